@@ -44,6 +44,10 @@ spec:
           type: string
           priority: 1
           jsonPath: .status.lsn
+        - name: Backup
+          type: string
+          priority: 1
+          jsonPath: .status.backup.state
         - name: Message
           type: string
           priority: 1
@@ -144,6 +148,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: quantity(self).compareTo(quantity('64Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
                       message: spec.maxSize is out of range; write a size from 64Mi to 1Pi
+                backup:
+                  description: Archives the branch in the cluster's spec.objectStore, under branches/NAME, with the cluster's key and retention. The archive stays when this is turned off or the branch is deleted. A branch with scripts is archived once they have run. Defaults to false.
+                  type: boolean
                 script:
                   description: SQL that runs as the superuser in one transaction before the first client gets in, such as for masking. It is read at the creation and at each reset. Branches of this branch inherit it.
                   type: object
@@ -272,6 +279,19 @@ spec:
                 refusal: {description: What the gateway tells clients while the branch cannot be served., type: string}
                 pod: {description: Name of the branch's pod while it has one., type: string}
                 computeGeneration: {description: Number of the newest pod., type: integer, format: int64}
+                backup:
+                  description: The backup of the branch's volume. It is refreshed every minute.
+                  type: object
+                  properties:
+                    state: {description: "waiting (for the scripts), starting, restorable, failing or stopped.", type: string}
+                    url: {description: URL for spec.bootstrap.restore.objectStore of a new cluster., type: string}
+                    volumeId: {description: UUID of the volume under that URL., type: string}
+                    fromLsn: {description: Earliest LSN that can be restored., type: string}
+                    fromTime: {description: Earliest time that can be restored., type: string}
+                    lsn: {description: Latest LSN that can be restored., type: string}
+                    time: {description: Time of the newest archived transaction., type: string}
+                    lagSeconds: {description: Age of the oldest commit that is not archived yet., type: integer, format: int64}
+                    message: {description: What is wrong or awaited., type: string}
                 detach:
                   description: The snapshot from which a cluster with spec.bootstrap.branch is made.
                   type: object

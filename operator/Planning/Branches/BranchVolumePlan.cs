@@ -67,17 +67,20 @@ internal static class BranchVolumePlan
     {
         var (status, now) = (draft.Status, draft.View.Now);
         bool isGone = draft.View.Stored is null ? draft.Old.Phase == BranchPhases.Lost : stored is null;
+        var stopped = BranchBackupPlan.Stopped(status.Backup);
         var end = DetachPlan.Reader(draft) is null ? status.CreatedAt + draft.Spec.Lifetime() : null;
         if (end <= now || (isGone && status.ExpiresAt <= now))
         {
             draft.Events.Add(new PlannedEvent(false, "Expired", "The branch has expired, and its data is deleted"));
-            draft.Status = status with { VolumeId = null, ExpiresAt = end <= now ? end : status.ExpiresAt, Size = null, Detach = null };
+            var expired = end <= now ? end : status.ExpiresAt;
+            draft.Status = status with { VolumeId = null, ExpiresAt = expired, Size = null, Detach = null, Backup = stopped };
             return;
         }
 
         draft.Waits(end - now);
         if (isGone || (draft.Cluster.Status?.VolumeId is { } root && root != status.RootVolumeId))
         {
+            draft.Status = status with { Backup = stopped };
             draft.Refuse("storage does not have its data");
             draft.Fail(
                 BranchPhases.Lost, "VolumeLost",
@@ -87,6 +90,7 @@ internal static class BranchVolumePlan
         else if (stored is not null)
         {
             Compare(draft, stored, end);
+            BranchBackupPlan.Plan(draft, stored);
         }
     }
 

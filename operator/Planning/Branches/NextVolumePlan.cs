@@ -127,6 +127,11 @@ internal static class NextVolumePlan
             return ("Restoring", $"{cluster} is being restored in place");
         }
 
+        if (BranchBackupPlan.WithoutArchive(draft) is { } refusal)
+        {
+            return (BranchBackupPlan.NoArchive, refusal);
+        }
+
         if (DetachPlan.Reader(draft) is { } reader)
         {
             return ("StillCopied", $"The branch is reset when DatabaseCluster {reader} has copied all pages");
@@ -213,6 +218,11 @@ internal static class NextVolumePlan
             Owner = BranchNames.Owner(draft.Branch),
             Replaces = draft.View.Stored is [var current, ..] ? current.Volume : "",
         };
+        if (draft.Spec.Backup == true && BranchBackupPlan.LastScript(draft, next.VolumeId, next.Scripts) is { } script)
+        {
+            (request.Backup, request.LastScript) = (true, script);
+        }
+
         if (draft.View.Snapshot is { } snapshot)
         {
             request.Snapshot = Names.StoredSnapshot(snapshot);

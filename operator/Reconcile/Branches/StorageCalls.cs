@@ -37,7 +37,7 @@ internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalo
         try
         {
             result = await storage.CallAsync(cluster, call, cancel);
-            if (call is StorageCall.Create or StorageCall.Update or StorageCall.Delete)
+            if (call is StorageCall.Create or StorageCall.Update or StorageCall.SetBackup or StorageCall.Delete)
             {
                 catalogs.Set(host, BranchNames.Owner(branch), result.Branch is { Hidden: false } stored ? [stored] : []);
             }

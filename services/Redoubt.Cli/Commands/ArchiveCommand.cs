@@ -3,6 +3,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Archive;
+using Redoubt.Cli.Commands.Branches;
+using Redoubt.Control.Branches;
+using Redoubt.Control.Resources;
 using Redoubt.Local;
 using Redoubt.Local.Archives;
 using Redoubt.Local.Clusters;
@@ -32,19 +35,24 @@ internal static class ArchiveCommand
 
         /// <summary>What limits or endangers a restore; null: nothing.</summary>
         public string? RestoreProblem { get; init; }
+
+        /// <summary>The branches that have archives beside it, deleted ones too; null: none.</summary>
+        public IReadOnlyList<string>? Branches { get; init; }
     }
 
     private static Command Status()
     {
         var (name, dir, to, key, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), To(), ArchiveOptions.Key(), ClusterOptions.Output());
-        var command = new Command("status", "Show the point-in-time recovery window and the archive lag.\n\nExample: ./redoubt archive status -o json") { name, dir, to, key, output };
+        var branch = Branch();
+        var command = new Command("status", "Show the point-in-time recovery window and the archive lag.\n\nExample: ./redoubt archive status -o json") { name, dir, to, key, branch, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = Paths(parsed, name, dir, to);
-            var live = parsed.GetValue(to) is null && await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } status }
+            var ofBranch = await BranchAsync(parsed, paths, to, branch, cancellation);
+            var live = parsed.GetValue(to) is null && ofBranch is null && await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } status }
                 ? status.Processes.SelectMany(p => (p.Segments ?? []).Select(s => (p.Name, s.Archive))).Where(s => s.Archive is not null).ToList() : [];
-            string? problem = live.Select(s => s.Archive!.Problem).FirstOrDefault(p => p is not null);
-            using var archive = await OpenAsync(parsed, paths, to, key, problem, cancellation);
+            string? problem = ofBranch?.Backup?.Message ?? live.Select(s => s.Archive!.Problem).FirstOrDefault(p => p is not null);
+            using var archive = await OpenAsync(parsed, paths, to, key, ofBranch, problem, cancellation);
             var shown = await archive.AskAsync(async found =>
             {
                 var (audit, end) = await AuditAsync(found, problem, cancellation);
@@ -59,6 +67,7 @@ internal static class ArchiveCommand
                         : (await RestoreEstimate.MeasureAsync(found, end.Base, TimeProvider.System, cancellation) with { LocalCopies = end.Base.Copies }).WholeSeconds,
                     FromTime = audit.Window is null or { FromTime: 0 } ? null : ArchiveRestore.Show(audit.Window.FromTime),
                     RestoreProblem = audit.Problem ?? live.Select(s => s.Archive!.Window?.Problem).FirstOrDefault(p => p is not null),
+                    Branches = await archive.BranchesAsync(cancellation) is [_, ..] names ? names : null,
                 };
             });
             if (parsed.GetValue(output) == "json")
@@ -82,6 +91,16 @@ internal static class ArchiveCommand
             if (shown.LagMs is { } lag)
             {
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Written by {(shown.Writer is "" ? "no copy" : shown.Writer)}, {lag / 1000.0:0.0} s behind.{(shown.Problem is null ? "" : $" Archiving is stalled: {shown.Problem}")}"));
+            }
+
+            if (shown is { LagMs: null, Problem: { } stalled })
+            {
+                Console.WriteLine($"Archiving is stalled: {stalled}");
+            }
+
+            if (shown.Branches is { } branches)
+            {
+                Console.WriteLine($"Branches with backups, which --branch NAME shows: {string.Join(", ", branches)}");
             }
 
             return 0;
@@ -110,11 +129,13 @@ internal static class ArchiveCommand
     {
         var (name, dir, to, key, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), To(), ArchiveOptions.Key(), ClusterOptions.Output());
         var restore = new Option<bool>("--restore") { Description = "If the check passes, also restore into a scratch cluster, start PostgreSQL, copy all pages, and remove that cluster." };
-        var command = new Command("check", "Read the whole archive and verify that it can be restored.\n\nExample: ./redoubt archive check --to s3://backups/demo") { name, dir, to, key, restore, output };
+        var branch = Branch();
+        var command = new Command("check", "Read the whole archive and verify that it can be restored.\n\nExample: ./redoubt archive check --to s3://backups/demo") { name, dir, to, key, branch, restore, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = Paths(parsed, name, dir, to);
-            using var archive = await OpenAsync(parsed, paths, to, key, problem: null, cancellation);
+            var ofBranch = await BranchAsync(parsed, paths, to, branch, cancellation);
+            using var archive = await OpenAsync(parsed, paths, to, key, ofBranch, ofBranch?.Backup?.Message, cancellation);
             bool json = parsed.GetValue(output) == "json";
             var report = await archive.AskAsync(found => ShowAsync(json, progress => new ArchiveCheck(found, progress).RunAsync(cancellation)));
             var restored = !parsed.GetValue(restore) || report.Problems.Count > 0 ? null
@@ -149,19 +170,42 @@ internal static class ArchiveCommand
 
     private static Option<string?> To() => new("--to", "--archive") { Description = "Archive URL (default: the cluster's archive)." };
 
+    private static Option<string?> Branch() => new("--branch") { Description = "Use the backup of this branch, which may be deleted." };
+
+    /// <returns>Null without <c>--branch</c>. It has a backup only while the cluster runs and backs the branch up.</returns>
+    private static async Task<NamedBranch?> BranchAsync(
+        ParseResult parsed, ClusterPaths paths, Option<string?> to, Option<string?> branch, CancellationToken cancellation)
+    {
+        if (parsed.GetValue(branch) is not { } given)
+        {
+            return null;
+        }
+
+        string name = BranchOptions.RequireName(given);
+        bool runs = parsed.GetValue(to) is null && await ControlClient.TryAskAsync(paths, new("status"), cancellation) is not null;
+        var listed = runs ? (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.List), cancellation)).Branches : [];
+        return new NamedBranch(name, listed.FirstOrDefault(b => b.Name == name)?.Backup);
+    }
+
+    private sealed record NamedBranch(string Name, BranchBackupStatus? Backup);
+
     /// <param name="problem">Why the cluster does not get on with its archive; null: it does.</param>
     private static Task<ArchiveLocator> OpenAsync(
-        ParseResult parsed, ClusterPaths paths, Option<string?> to, Option<string?> key, string? problem, CancellationToken cancellation)
+        ParseResult parsed, ClusterPaths paths, Option<string?> to, Option<string?> key, NamedBranch? branch, string? problem,
+        CancellationToken cancellation)
     {
         if (parsed.GetValue(to) is { } url)
         {
+            url = branch is null ? url : BranchArchive.UrlOf(url, branch.Name);
             return ArchiveLocator.OpenAsync(url, parsed.GetValue(key), null, cancellation);
         }
 
         var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}; name the archive with --to URL.", CliException.WrongUsage);
         string own = spec.Archive
             ?? throw new CliException($"{spec.Name} has no archive; start it with ./redoubt up --archive URL, or name one with --to URL.", CliException.WrongUsage);
-        return ArchiveLocator.OpenAsync(own, parsed.GetValue(key) ?? spec.ArchiveKey, spec.Volume, cancellation, problem);
+        (own, var volume) = branch is null ? (own, spec.Volume)
+            : (BranchArchive.UrlOf(own, branch.Name), branch.Backup?.VolumeId is { } id ? Guid.Parse(id) : (Guid?)null);
+        return ArchiveLocator.OpenAsync(own, parsed.GetValue(key) ?? spec.ArchiveKey, volume, cancellation, problem);
     }
 
     /// <summary>Does long work with a bar on a terminal, and a line now and then elsewhere.</summary>

@@ -15,6 +15,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     public async Task CreateAsync(string name, DatabaseCluster cluster, DatabaseBranchSpec spec)
     {
         cluster.RequireGateway();
+        RequireArchive(cluster, spec.Backup == true);
         await RequireOriginAsync($"{name} cannot be created", cluster, spec);
         try
         {
@@ -35,6 +36,18 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 
         Console.WriteLine($"{name} is ready, as {spec.Parent ?? spec.Cluster} was at {branch.Status!.Lsn}");
         Console.WriteLine($"Its credentials are in Secret {branch.Status.SecretName}. Connect: kubectl redoubt psql --branch {name}");
+        if (spec.Backup == true)
+        {
+            await AwaitBackupAsync(name, isOn: true);
+        }
+    }
+
+    public async Task SetBackupAsync(string name, bool isOn)
+    {
+        var branch = await api.BranchAsync(name);
+        RequireArchive(await api.ClusterAsync(branch.Spec.Cluster), isOn);
+        await api.PatchBranchAsync(name, new JsonObject { ["spec"] = new JsonObject { ["backup"] = isOn } });
+        await AwaitBackupAsync(name, isOn);
     }
 
     /// <param name="name">The branch.</param>
@@ -78,7 +91,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
             () => api.FindAsync<DatabaseBranch>(DatabaseBranch.Plural, name),
             b => b?.Uid() != branch.Uid(),
             b => b!.Status is { Phase: BranchPhases.Deleting, Message: { } message } ? message : "Waiting for the operator");
-        Console.WriteLine($"{name} is deleted");
+        Console.WriteLine($"{name} is deleted{(branch.Status?.Backup?.Url is { } url ? $"; its backup stays in {url}" : "")}");
     }
 
     public async Task DetachAsync(string name, string newName)
@@ -126,7 +139,17 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     /// <summary>Whether waiting would not help.</summary>
     private static bool IsRefused(DatabaseBranch branch) =>
         Ready(branch)?.Reason is "CreateFailed" or "ResetFailed" or "ScriptInvalid" or "ScriptsLost"
-            or "NameTaken" or "NoGateway" or "NoCluster";
+            or "NameTaken" or "NoGateway" or "NoCluster" or "NoArchive";
+
+    private static bool IsBackedUp(DatabaseBranch branch) => branch.Status?.Backup is { State: not BranchBackupStatus.Stopped };
+
+    private static void RequireArchive(DatabaseCluster cluster, bool isBackedUp)
+    {
+        if (isBackedUp && cluster.Spec.ObjectStore is null)
+        {
+            throw new PluginException($"A branch's backup needs the cluster's archive; first give {cluster.Name()} a spec.objectStore.");
+        }
+    }
 
     private static string Progress(DatabaseBranch branch) => branch.Status?.Message ?? "The operator has not reported on it yet";
 
@@ -145,6 +168,28 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         {
             throw new PluginException($"{refusal}, because its parent {spec.Parent} {why}.");
         }
+    }
+
+    /// <summary>Waits until storage has the setting, not for the first base backup.</summary>
+    private async Task AwaitBackupAsync(string name, bool isOn)
+    {
+        var wait = new Wait(deadline, $"the backup of branch {name}", $"The operator continues; see kubectl get dbb {name} -o wide");
+        var branch = await ForAsync(wait, name, b => (isOn && b.Spec.Backup != true)
+            || (b.Status?.ObservedGeneration == b.Generation() && (IsBackedUp(b) == isOn || Obstacle(b) is not null)));
+        if (IsBackedUp(branch) != isOn)
+        {
+            throw new PluginException($"The backup of {name} is not turned {(isOn ? "on" : "off")} yet: "
+                + (Obstacle(branch) ?? "spec.backup was not kept; upgrade the operator and its CRDs"));
+        }
+
+        var backup = branch.Status?.Backup;
+        Console.WriteLine(isOn
+            ? $"{name} is backed up to {backup!.Url}{(backup.Message is { } message ? $", but {message}" : "")}"
+            : $"{name} is not backed up{(backup?.Url is { } url ? $" any more; what is archived stays in {url}" : "")}");
+
+        static string? Obstacle(DatabaseBranch branch) =>
+            branch.Status?.Phase is BranchPhases.Expired or BranchPhases.Lost or BranchPhases.Failed ? branch.Status.Message
+            : branch.Status?.Conditions?.FirstOrDefault(c => c.Reason is "UpdateFailed" or "NoArchive")?.Message;
     }
 
     private Task<DatabaseBranch> ForAsync(Wait wait, string name, Func<DatabaseBranch, bool> isDone) =>

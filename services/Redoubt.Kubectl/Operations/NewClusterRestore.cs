@@ -13,16 +13,17 @@ internal static class NewClusterRestore
     /// <summary>After so long, a commit is either archived or reported as archive lag.</summary>
     private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(20);
 
-    public static async Task RunAsync(ClusterApi api, DatabaseCluster source, RestoreTarget target, string name, Deadline deadline)
+    public static async Task RunAsync(
+        ClusterApi api, DatabaseCluster source, RestoreTarget target, string name, Deadline deadline, DatabaseBranch? branch = null)
     {
         var spec = SpecOf(source, new BootstrapSpec
         {
             Snapshot = target.Snapshot is { } snapshot ? new SnapshotSourceSpec { Name = snapshot } : null,
-            Restore = target.Snapshot is null ? InArchive(source, target) : null,
+            Restore = branch is not null ? InBackup(source, branch, target) : target.Snapshot is null ? InArchive(source, target) : null,
         });
         await target.CheckSnapshotAsync(api, source);
         await RequireUnusedAsync(api, name);
-        if (target.Time is { } time && !source.IsStandby())
+        if (target.Time is { } time && !source.IsStandby() && branch is null)
         {
             await AwaitArchiveAsync(api, source.Name(), time, deadline);
         }
@@ -31,7 +32,8 @@ internal static class NewClusterRestore
         var wait = new Wait(deadline, $"{name} to be ready", $"The operator continues; see kubectl redoubt status {name}");
         var ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
         var restore = ready.Status!.Restore;
-        Console.WriteLine($"{name} is ready, as {source.Name()} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
+        string origin = branch?.Name() ?? source.Name();
+        Console.WriteLine($"{name} is ready, as {origin} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
         Console.WriteLine($"Its passwords are in its own Secrets. Connect: kubectl redoubt psql {name}");
         ready.PrintHeld();
     }
@@ -88,6 +90,26 @@ internal static class NewClusterRestore
             Time = target.TimeField,
             Lsn = target.Lsn,
         };
+    }
+
+    /// <summary>The restore itself waits for a time that the archive is about to reach.</summary>
+    private static RestoreSpec InBackup(DatabaseCluster source, DatabaseBranch branch, RestoreTarget target)
+    {
+        string name = branch.Name();
+        if (branch.Status?.Backup is not { Url: { } url } backup || source.Spec.ObjectStore is not { } own)
+        {
+            throw new PluginException($"{name} has no backup; turn it on with kubectl redoubt branch backup {name}");
+        }
+
+        if (backup.Lsn is null)
+        {
+            throw new PluginException($"Nothing of {name} is known to be restorable: its backup is {backup.State}"
+                + $"{(backup.Message is { } why ? $" ({why})" : "")}; see kubectl get dbb {name} -o wide");
+        }
+
+        var store = KubernetesJson.Deserialize<ObjectStoreSpec>(KubernetesJson.Serialize(own));
+        store.Url = url;
+        return new RestoreSpec { ObjectStore = store, VolumeId = backup.VolumeId, Time = target.TimeField, Lsn = target.Lsn };
     }
 
     private static async Task RequireUnusedAsync(ClusterApi api, string name)

@@ -34,7 +34,9 @@ internal static partial class BranchOptions
     private static readonly Option<string> SleepAfter = Options.Value(
         "--sleep-after", "DURATION", "create: stop PostgreSQL after this idle time, or never. Default: 5m.");
 
-    public static IReadOnlyList<Option> All => [From, At, Expires, MaxSize, SleepAfter, Script, ScriptDatabase];
+    private static readonly Option<bool> Backup = Options.Flag("--backup", "create: archive the branch in the cluster's object store.");
+
+    public static IReadOnlyList<Option> All => [From, At, Expires, MaxSize, SleepAfter, Script, ScriptDatabase, Backup];
 
     /// <summary>The spec without its cluster.</summary>
     /// <exception cref="PluginException">A value is invalid.</exception>
@@ -52,6 +54,7 @@ internal static partial class BranchOptions
             DeleteOnExpiry = expires is not null,
             MaxSize = invocation.Value(MaxSize) is { } size ? Quantity(size) : spec.MaxSize,
             Script = ReadScript(invocation),
+            Backup = invocation.Has(Backup) ? true : null,
             Compute = spec.Compute with
             {
                 SleepAfter = invocation.Value(SleepAfter) is not { } idle ? spec.Compute.SleepAfter

@@ -15,6 +15,7 @@ internal sealed class BranchVerb : Verb
 
     private static readonly Option<string> Cluster = Options.Value("--cluster", "NAME", "create, list: the cluster, if there are several.");
     private static readonly Option<string> As = Options.Value("--as", "NEW", "detach: name of the new cluster.");
+    private static readonly Option<bool> Off = Options.Flag("--off", "backup: turn it off. What is archived stays.");
 
     private static readonly Dictionary<string, Option[]> ActionOptions = new()
     {
@@ -23,16 +24,19 @@ internal sealed class BranchVerb : Verb
         ["reset"] = [BranchOptions.Script, BranchOptions.ScriptDatabase],
         ["delete"] = [],
         ["detach"] = [As],
+        ["backup"] = [Off],
     };
 
     public override string Name => "branch";
 
-    public override string Summary => "Create, list, reset, delete or detach branches: writable copies that share a cluster's storage.";
+    public override string Summary =>
+        "Create, list, reset, delete, detach or back up branches: writable copies that share a cluster's storage.";
 
     public override string Details => """
         create and reset return when clients can connect with the Secret BRANCH-app. reset discards the branch's data and keeps
         its address and passwords; one that fails or has not begun by --timeout is withdrawn. delete works also with children.
         detach makes a cluster of the branch, and deletes the branch when that has all pages. Run it again after an interruption.
+        backup turns on the backup of a branch that exists; kubectl redoubt restore --branch restores it.
         """;
 
     public override IReadOnlyList<string> Examples =>
@@ -40,7 +44,7 @@ internal sealed class BranchVerb : Verb
         "branch create pr-123 --cluster shop --expires 7d --script mask.sql", "branch reset pr-123", "branch detach pr-123 --as staging",
     ];
 
-    public override IReadOnlyList<Option> OwnOptions => [Cluster, .. BranchOptions.All, As];
+    public override IReadOnlyList<Option> OwnOptions => [Cluster, .. BranchOptions.All, As, Off];
 
     public override IReadOnlyList<string> Actions => [.. ActionOptions.Keys];
 
@@ -53,11 +57,11 @@ internal sealed class BranchVerb : Verb
     /// <summary>A table of branches; the columns are those of <c>kubectl get dbb</c>.</summary>
     public static string Format(IEnumerable<DatabaseBranch> branches) => Table.Format(
     [
-        ["BRANCH", "CLUSTER", "PARENT", "STATUS", "LSN", "SIZE", "EXPIRES"],
+        ["BRANCH", "CLUSTER", "PARENT", "STATUS", "LSN", "SIZE", "EXPIRES", "BACKUP"],
         .. branches.Select(b => new[]
         {
             b.Name(), b.Spec.Cluster, b.Spec.Parent, b.Status?.Phase, b.Status?.Lsn, b.Status?.Size,
-            b.Status?.ExpiresAt is { } end ? PointInTime.Format(end.ToUniversalTime()) : null,
+            b.Status?.ExpiresAt is { } end ? PointInTime.Format(end.ToUniversalTime()) : null, b.Status?.Backup?.State,
         }),
     ]);
 
@@ -70,6 +74,7 @@ internal sealed class BranchVerb : Verb
             "create" => CreateAsync(invocation, BranchName(invocation, action)),
             "reset" => ResetAsync(invocation, BranchName(invocation, action)),
             "delete" => DeleteAsync(invocation, BranchName(invocation, action)),
+            "backup" => BackupAsync(invocation, BranchName(invocation, action)),
             _ => DetachAsync(invocation, BranchName(invocation, action)),
         });
         return 0;
@@ -120,6 +125,9 @@ internal sealed class BranchVerb : Verb
         var api = await invocation.ApiAsync();
         await new BranchOperations(api, invocation.Deadline).DeleteAsync(await api.BranchAsync(name));
     }
+
+    private static async Task BackupAsync(Invocation invocation, string name) =>
+        await new BranchOperations(await invocation.ApiAsync(), invocation.Deadline).SetBackupAsync(name, !invocation.Has(Off));
 
     private static async Task DetachAsync(Invocation invocation, string name)
     {

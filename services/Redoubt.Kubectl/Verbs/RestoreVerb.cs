@@ -11,6 +11,7 @@ internal sealed class RestoreVerb : Verb
 {
     private static readonly Option<string> As = Options.Value("--as", "NEW", "Restore into a new cluster of this name.");
     private static readonly Option<bool> InPlace = Options.Flag("--in-place", "Restore the cluster itself. The default without --as.");
+    private static readonly Option<string> Branch = Options.Value("--branch", "BRANCH", "With --as: restore the backup of this branch.");
     private static readonly Option[] Targets = [Options.Snapshot, Options.ToTime, Options.ToLsn];
 
     public override string Name => "restore";
@@ -27,20 +28,32 @@ internal sealed class RestoreVerb : Verb
     public override IReadOnlyList<string> Examples =>
         ["restore shop --to-time '10 minutes ago' --as shop-restored", "restore shop --snapshot before-migration --in-place"];
 
-    public override IReadOnlyList<Option> OwnOptions => [.. Targets, As, InPlace];
+    public override IReadOnlyList<Option> OwnOptions => [.. Targets, As, InPlace, Branch];
 
     public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);
 
     public override async Task<int> RunAsync(Invocation invocation)
     {
         string? newName = invocation.Value(As) is { } given ? ObjectName.Checked(given, "cluster") : null;
+        string? branchName = invocation.Value(Branch) is { } named ? ObjectName.Checked(named, "branch") : null;
+        if (branchName is not null && (newName is null || invocation.Has(Options.Snapshot)))
+        {
+            throw PluginException.Usage("A branch's backup is restored into a new cluster; write --as NEW, and no --snapshot.");
+        }
+
         var target = Target(invocation, isInPlace: newName is null);
-        var cluster = await invocation.ClusterAsync();
+        var branch = branchName is null ? null : await (await invocation.ApiAsync()).BranchAsync(branchName);
+        if (branch is not null && invocation.Name is { } other && other != branch.Spec.Cluster)
+        {
+            throw new PluginException($"{branchName} is a branch of {branch.Spec.Cluster}, not of {other}; leave the cluster's name out.");
+        }
+
+        var cluster = await (branch is null ? invocation.ClusterAsync() : (await invocation.ApiAsync()).ClusterAsync(branch.Spec.Cluster));
         var api = await invocation.ApiAsync();
         if (newName is not null)
         {
-            Console.WriteLine($"Restoring {cluster.Name()} to {target} as the new cluster {newName}");
-            await NewClusterRestore.RunAsync(api, cluster, target, newName, invocation.Deadline);
+            Console.WriteLine($"Restoring {branchName ?? cluster.Name()} to {target} as the new cluster {newName}");
+            await NewClusterRestore.RunAsync(api, cluster, target, newName, invocation.Deadline, branch);
             return 0;
         }
 

@@ -1,6 +1,7 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Lineage;
 using Redoubt.Archive.Stores;
+using Redoubt.Control.Branches;
 using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Archives;
@@ -97,6 +98,13 @@ internal sealed class ArchiveLocator : IDisposable
         {
             throw context is null ? Failed(e) : new CliException($"{Failed(e).Message.TrimEnd('.')} ({context}).");
         }
+    }
+
+    /// <summary>The names of the branches that have archives under the store's URL.</summary>
+    public async Task<IReadOnlyList<string>> BranchesAsync(CancellationToken cancellation)
+    {
+        using var branches = ObjectStores.Open(BranchArchive.UrlOf(Url, ""));
+        return await branches.FoldersAsync(cancellation);
     }
 
     /// <inheritdoc/>

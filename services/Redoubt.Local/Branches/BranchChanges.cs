@@ -26,7 +26,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
             : await catalog.RequireAsync(from);
         var inherited = parent is null ? null : host.Folder.Require(parent);
         string database = request.ScriptDatabase ?? host.Stored.AppDatabase ?? "postgres";
-        var wanted = new CreateBranchRequest { Name = name, MaxBytes = (ulong)(request.MaxBytes ?? 0) };
+        var wanted = new CreateBranchRequest { Name = name, MaxBytes = (ulong)(request.MaxBytes ?? 0), Backup = request.Backup == true };
         return await MakeAsync(wanted, parent, request.At, volume => BranchRecord.New(name, volume) with
         {
             ParentLineage = inherited?.Lineage,
@@ -44,6 +44,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         var parent = old.ParentVolume == host.Root ? null : ParentOf(old, record);
         var inherited = parent is null ? [] : host.Folder.Require(parent).Scripts;
         var wanted = new CreateBranchRequest { Name = old.Name, MaxBytes = old.MaxBytes, Replaces = old.Volume };
+        wanted.Backup = old.Backup is not null;
         var made = await MakeAsync(wanted, parent, request.At, volume => record with
         {
             Scripts = [.. inherited, .. record.Scripts.Where(s => s.Id == old.Volume).Select(script => script with { Id = volume })],
@@ -57,6 +58,15 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
     public async Task<Branch> UpdateAsync(Branch branch, BranchRequest request)
     {
         var record = host.Folder.Require(branch);
+        if (request.Backup is { } backup)
+        {
+            RequireArchive(backup);
+            host.RequireQuorum();
+            var result = await catalog.CallAsync(new StorageCall.SetBackup(
+                new SetBackupRequest { Root = host.Root, Volume = branch.Volume, Backup = backup, LastScript = record.LastScript }));
+            branch = catalog.Require(result, "the change may still take effect, so repeat the command").Branch!;
+        }
+
         if (request.ExpiresAfterMs is not null || request.MaxBytes is not null)
         {
             host.RequireQuorum();
@@ -104,6 +114,15 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
     private static long? Expiry(BranchRequest request) =>
         request.ExpiresAfterMs is { } ms and not 0 ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + ms : request.ExpiresAfterMs;
 
+    private void RequireArchive(bool isBackedUp)
+    {
+        if (isBackedUp && host.Spec.Archive is null)
+        {
+            throw new CliException($"A branch's backup needs the cluster's archive, and {host.Spec.Name} runs without one; "
+                + $"run ./redoubt down {host.Options}, then ./redoubt up --archive URL {host.Options}");
+        }
+    }
+
     /// <summary>The parent as it is now, which may have been reset.</summary>
     private Branch ParentOf(Branch child, BranchRecord record) =>
         catalog.Find(child.ParentName) is { } parent
@@ -114,6 +133,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
 
     private async Task<Branch> MakeAsync(CreateBranchRequest wanted, Branch? parent, BranchPoint? at, Func<string, BranchRecord> recordOf)
     {
+        RequireArchive(wanted.Backup);
         host.RequireQuorum();
         (wanted.Root, wanted.ParentVolume) = (host.Root, parent?.Volume ?? host.Root);
         await PlaceAsync(wanted, parent, at);

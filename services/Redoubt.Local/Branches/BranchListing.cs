@@ -3,6 +3,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Orchestration.Branches;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -46,6 +47,7 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
             MaxBytes = (long)branch.MaxBytes,
             Copies = (int)branch.Copies,
             Volume = branch.Volume,
+            Backup = BackupStatus.Of(branch, host.Spec.Archive),
             Message = branch.Message.Length > 0 ? branch.Message : message,
         };
     }

@@ -42,6 +42,7 @@ internal sealed class BranchMaker(
                 var record = recordOf(wanted.Volume);
                 host.Folder.Write(wanted.Volume, record);
                 (wanted.ExpiresUnixMs, wanted.Owner, _hasScripts) = (record.ExpiresUnixMs, record.Owner, true);
+                wanted.LastScript = record.LastScript;
                 break;
             case BranchCreation.Step.Create:
                 Result = await catalog.CallAsync(new StorageCall.Create(wanted));

@@ -126,9 +126,14 @@ internal sealed class LocalBranches : IAsyncDisposable
             var shown = await _listing.DescribeAsync([branch]);
             await _changes.DeleteAsync(branch);
             int children = _catalog.Live.Count(child => child.ParentVolume == branch.Volume);
+            string?[] notices =
+            [
+                children == 0 ? null : "Its own branches stay as they are; its space is freed with the last of them.",
+                shown[0].Backup?.Url is { } url ? $"Its backup stays in {url} until you delete that folder." : null,
+            ];
             return new BranchAnswer([shown[0] with { State = "deleted", Message = null }])
             {
-                Notice = children == 0 ? null : "Its own branches stay as they are; its space is freed with the last of them.",
+                Notice = notices.Any(n => n is not null) ? string.Join(' ', notices.OfType<string>()) : null,
             };
         });
         _ = await _routing.SendAsync(_host.Stopping);
@@ -158,7 +163,7 @@ internal sealed class LocalBranches : IAsyncDisposable
             notice = $"No branch accepts connections now, because {problem}; see ./redoubt status {_host.Options}";
         }
 
-        return new BranchAnswer(await _listing.DescribeAsync(branches)) { Notice = notice };
+        return new BranchAnswer(await _listing.DescribeAsync(branches)) { Notice = notice, KnowsBackups = true };
     }
 
     /// <returns>What to tell the user; null: there was one.</returns>

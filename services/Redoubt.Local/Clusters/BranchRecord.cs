@@ -35,6 +35,9 @@ internal sealed record BranchRecord
     /// <summary>What storage keeps as the branch's <c>owner</c>.</summary>
     internal string Owner => Scripts.Count == 0 ? PlainOwner : "local, with scripts";
 
+    /// <summary>The id of the script after which the branch may be archived; empty: it has none.</summary>
+    internal string LastScript => Scripts is [.., var last] ? last.Id : "";
+
     /// <summary>A record with new passwords and no scripts.</summary>
     public static BranchRecord New(string name, string volume) => new()
     {

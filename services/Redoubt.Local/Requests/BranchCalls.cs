@@ -12,6 +12,11 @@ internal static class BranchCalls
     /// <exception cref="CliException">The cluster does not run, or the supervisor refuses.</exception>
     public static async Task<BranchAnswer> AskAsync(ClusterPaths paths, BranchRequest request, CancellationToken cancellation)
     {
+        if (request.Backup is not null && !(await AskAsync(paths, new BranchRequest(BranchVerb.List), cancellation)).KnowsBackups)
+        {
+            throw Outdated(paths, "backups of branches");
+        }
+
         try
         {
             // An earlier release takes an unknown command for a drill, and looks at its target first.
@@ -19,9 +24,7 @@ internal static class BranchCalls
         }
         catch (CliException e) when (e.Message == "There is no drill 'branch'.")
         {
-            string name = paths.TryLoad()?.Name ?? "demo", options = paths.Options(name);
-            throw new CliException(
-                $"{name} was started by a release without branches; run ./redoubt down {options}, then ./redoubt up {options}");
+            throw Outdated(paths, "branches");
         }
     }
 
@@ -55,5 +58,11 @@ internal static class BranchCalls
             throw new CliException($"{name} cannot {what} while it has {Plural.Of(names.Count, "branch", "branches")} ({shown}); "
                 + $"first run ./redoubt branch delete or ./redoubt branch detach for each, with {paths.Options(name)}");
         }
+    }
+
+    private static CliException Outdated(ClusterPaths paths, string feature)
+    {
+        string name = paths.TryLoad()?.Name ?? "demo", options = paths.Options(name);
+        return new($"{name} was started by a release without {feature}; run ./redoubt down {options}, then ./redoubt up {options}");
     }
 }

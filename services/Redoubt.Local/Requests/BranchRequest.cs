@@ -19,6 +19,9 @@ internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
     /// <summary>0: never.</summary>
     public long? SleepAfterMs { get; init; }
 
+    /// <summary>Whether it is archived.</summary>
+    public bool? Backup { get; init; }
+
     /// <summary>SQL that runs once before any client gets in.</summary>
     public string? Script { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Local.Requests;
 
@@ -36,6 +37,9 @@ internal sealed record ListedBranch
     public required int Copies { get; init; }
 
     public required string Volume { get; init; }
+
+    /// <summary>Null: it is not backed up.</summary>
+    public BranchBackupStatus? Backup { get; init; }
 
     /// <summary>What is wrong with it.</summary>
     public string? Message { get; init; }

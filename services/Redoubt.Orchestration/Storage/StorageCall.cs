@@ -10,6 +10,8 @@ public abstract record StorageCall(string Subject)
 
     public sealed record Update(UpdateBranchRequest Request) : StorageCall($"update {Request.Volume}");
 
+    public sealed record SetBackup(SetBackupRequest Request) : StorageCall($"backup {Request.Volume} {Request.Backup}");
+
     public sealed record Delete(string Volume) : StorageCall($"delete {Volume}");
 
     public sealed record TakeSnapshot(string Volume, string Name, string NeededBy) : StorageCall($"take {Name}");

@@ -62,6 +62,8 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
                     return done with { Branch = await AskAsync((to, with) => Branches(to).CreateAsync(create.Request, with), cancel) };
                 case StorageCall.Update update:
                     return done with { Branch = await AskAsync((to, with) => Branches(to).UpdateAsync(update.Request, with), cancel) };
+                case StorageCall.SetBackup backup:
+                    return done with { Branch = await AskAsync((to, with) => Branches(to).SetBackupAsync(backup.Request, with), cancel) };
                 case StorageCall.Delete delete:
                     await AskAsync((to, with) => Branches(to).DeleteAsync(new() { Root = root, Volume = delete.Volume }, with), cancel);
                     break;
@@ -78,6 +80,10 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound && call is StorageCall.Delete or StorageCall.DropSnapshot)
         {
             return done;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented && call is StorageCall.SetBackup)
+        {
+            throw Refusal.OlderRelease.ToException("storage runs a release that cannot back up branches; upgrade all storage first");
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.AlreadyExists && call is StorageCall.TakeSnapshot take)
         {

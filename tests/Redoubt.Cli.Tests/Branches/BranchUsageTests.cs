@@ -29,6 +29,7 @@ public sealed class BranchUsageTests : IDisposable
     [InlineData("branch create dev --max-size 1kB", "use 16MiB to")]
     [InlineData("branch create dev --script-database app", "needs a script")]
     [InlineData("branch create dev --script no-such-file.sql", "does not exist")]
+    [InlineData("branch update dev --backup yes", "'on'")]
     [InlineData("branch update dev", "Nothing is to be changed")]
     [InlineData("branch detach dev --as Big", "is not a valid cluster name")]
     [InlineData("uri --branch dev --replica 0", "A branch has no replicas")]

@@ -31,12 +31,13 @@ internal static class BranchCommand
         {
             Description = "Database in which the script runs (default: the application's, else postgres).",
         };
+        var backup = new Option<bool>("--backup") { Description = "Archive the branch beside the cluster, which needs an archive." };
         var start = Start();
         return OnOne(
             "create",
             "Create a branch. It copies no data, and sleeps until a client connects.",
             "dev --at '30 seconds ago' --expires 7d",
-            [from, at, expires, maxSize, sleepAfter, script, database, start],
+            [from, at, expires, maxSize, sleepAfter, script, database, backup, start],
             parsed => new BranchRequest(BranchVerb.Create)
             {
                 From = parsed.GetValue(from) is { } parent ? BranchOptions.RequireName(parent) : null,
@@ -44,12 +45,13 @@ internal static class BranchCommand
                 ExpiresAfterMs = BranchOptions.ReadDuration(parsed, expires),
                 MaxBytes = BranchOptions.ReadSize(parsed.GetValue(maxSize)),
                 SleepAfterMs = BranchOptions.ReadDuration(parsed, sleepAfter),
+                Backup = parsed.GetValue(backup) ? true : null,
                 ScriptDatabase = parsed.IsGiven(database) && !parsed.IsGiven(script)
                     ? throw new CliException("--script-database needs a script; name its file with --script.", CliException.WrongUsage)
                     : parsed.GetValue(database),
                 Script = parsed.GetValue(script) is { } file ? ScriptFile.Read(file) : null,
             },
-            (request, branch) => $"Created branch {branch.Name} from {branch.Parent} at {branch.Lsn}{Expiry(branch)}."
+            (request, branch) => $"Created branch {branch.Name} from {branch.Parent} at {branch.Lsn}{Expiry(branch)}.{Backup(branch)}"
                 + (request.Script is not null && branch.State == "sleeping" ? " Its script runs when the first client connects." : ""),
             start);
     }
@@ -70,26 +72,30 @@ internal static class BranchCommand
     private static Command Update()
     {
         var (expires, maxSize, sleepAfter) = (BranchOptions.Expires(), BranchOptions.MaxSize(), BranchOptions.SleepAfter());
-        Option[] options = [expires, maxSize, sleepAfter];
+        var backup = new Option<string?>("--backup") { Description = "Turn the branch's backup on or off. What is archived stays." };
+        backup.AcceptOnlyFromAmong("on", "off");
+        Option[] options = [expires, maxSize, sleepAfter, backup];
         foreach (var option in options)
         {
-            option.Description = option.Description!.Split(" (default: ")[0] + ".";
+            option.Description = option.Description!.Split(" (default: ")[0].TrimEnd('.') + ".";
         }
 
         return OnOne(
             "update",
-            "Change a branch's expiry, size limit or idle time.",
+            "Change a branch's expiry, size limit, idle time or backup.",
             "dev --expires 30d --max-size 20GiB",
             options,
             parsed => !options.Any(parsed.IsGiven)
-                ? throw new CliException("Nothing is to be changed; give --expires, --max-size or --sleep-after.", CliException.WrongUsage)
+                ? throw new CliException(
+                    "Nothing is to be changed; give --expires, --max-size, --sleep-after or --backup.", CliException.WrongUsage)
                 : new BranchRequest(BranchVerb.Update)
                 {
                     ExpiresAfterMs = BranchOptions.ReadDuration(parsed, expires),
                     MaxBytes = BranchOptions.ReadSize(parsed.GetValue(maxSize)),
                     SleepAfterMs = BranchOptions.ReadDuration(parsed, sleepAfter),
+                    Backup = parsed.GetValue(backup) is { } value ? value == "on" : null,
                 },
-            (_, branch) => $"Updated branch {branch.Name}; its size limit is {Size(branch.MaxBytes)}{Expiry(branch)}.");
+            (_, branch) => $"Updated branch {branch.Name}; its size limit is {Size(branch.MaxBytes)}{Expiry(branch)}.{Backup(branch)}");
     }
 
     private static Command Delete() => OnOne(
@@ -177,22 +183,30 @@ internal static class BranchCommand
     {
         var table = new Table().RoundedBorder().Caption(CommandName.AsTyped("./redoubt uri --branch NAME prints a URI."));
         table.AddColumns("branch", "parent", "LSN", "state", "size", "limit", "expires (UTC)");
+        bool hasBackups = branches.Any(branch => branch.Backup is not null);
+        table.AddColumns(hasBackups ? ["backup"] : (string[])[]);
         foreach (var branch in branches)
         {
+            string backup = branch.Backup is not { } shown ? "off" : $"{shown.State}{(shown.Message is null ? "" : ": ")}{shown.Message}";
             table.AddRow(
+            [
                 branch.Name,
                 branch.Parent,
                 branch.Lsn,
                 Markup.Escape(branch.Message is { } message ? $"{branch.State}: {message}" : branch.State),
                 Size(branch.Bytes),
                 Size(branch.MaxBytes),
-                branch.Expires is { } time ? Readable(time) : "never");
+                branch.Expires is { } time ? Readable(time) : "never",
+                .. hasBackups ? [Markup.Escape(backup)] : (string[])[],
+            ]);
         }
 
         return table;
     }
 
     private static string Expiry(ListedBranch branch) => branch.Expires is { } time ? $"; it expires at {Readable(time)} UTC" : "";
+
+    private static string Backup(ListedBranch branch) => branch.Backup?.Url is { } url ? $" It is backed up to {url}." : "";
 
     private static string Readable(string time) => time[..19].Replace('T', ' ');
 

@@ -33,6 +33,9 @@ public sealed record DatabaseBranchSpec
     /// <summary>Limit of what it adds to one copy, a Kubernetes quantity of bytes.</summary>
     [JsonPropertyName("maxSize")] public string MaxSize { get; init; } = "10Gi";
 
+    /// <summary>Whether it is archived in the cluster's object store; null: it is not.</summary>
+    [JsonPropertyName("backup")] public bool? Backup { get; init; }
+
     [JsonPropertyName("script")] public BranchScriptSpec? Script { get; init; }
 
     [JsonPropertyName("compute")] public BranchComputeSpec Compute { get; init; } = new();

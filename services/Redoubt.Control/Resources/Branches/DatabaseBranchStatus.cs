@@ -61,6 +61,9 @@ public sealed record DatabaseBranchStatus
     /// <summary>Number of its newest pod.</summary>
     [JsonPropertyName("computeGeneration")] public long? ComputeGeneration { get; init; }
 
+    /// <summary>Null: the volume has never been backed up.</summary>
+    [JsonPropertyName("backup")] public BranchBackupStatus? Backup { get; init; }
+
     /// <summary>The snapshot that a new cluster is made from.</summary>
     [JsonPropertyName("detach")] public DetachStatus? Detach { get; init; }
 }
