@@ -150,6 +150,13 @@ internal static class InPlacePlan
         var running = draft.ComputePods.Concat(draft.Replicas).Where(p => !p.IsTerminal()).ToList();
         foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() is Names.Compute or Names.Replica or Names.Restore))
         {
+            if (pod.Role() == Names.Replica && !pod.IsTerminating())
+            {
+                // Its drain would prolong the outage, and it has nothing to save.
+                draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 1, What(decided)));
+                continue;
+            }
+
             draft.DeletePod(pod, What(decided));
         }
 

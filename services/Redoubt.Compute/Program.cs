@@ -106,6 +106,7 @@ catch (IOException e)
 }
 
 using var stop = new CancellationTokenSource();
+int drains = 0;
 IAgent agent = options.ReaderSocket is not null
     ? new ReaderAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
     : options.IsReplica ? new ReplicaAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
@@ -168,5 +169,14 @@ int PortAfterPromotion()
 void Stop(PosixSignalContext context)
 {
     context.Cancel = true;
+
+    // A second signal ends the drain. The follower of an archive writes to storage, so it makes way for its successor at once.
+    if (context.Signal == PosixSignal.SIGTERM && options is { RoleFile: not null, Follow: null }
+        && status is { Agent.PromotedTo: null, Login: not null } && Interlocked.Exchange(ref drains, 1) == 0)
+    {
+        _ = PodDrain.RunAsync(status, logger, stop.Token).ContinueWith(_ => stop.Cancel(), TaskScheduler.Default);
+        return;
+    }
+
     stop.Cancel();
 }

@@ -72,7 +72,7 @@ internal static class ReplicaCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var which = new Argument<string>("NAME") { Description = "Replica name, such as replica-0." };
-        var command = new Command("remove", "Stop a replica and delete its files.\n\nExample: ./redoubt replica remove replica-0") { which, name, dir };
+        var command = new Command("remove", "Let a replica's transactions finish for up to 30 s, then stop it and delete its files.\n\nExample: ./redoubt replica remove replica-0") { which, name, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
             var request = new ControlRequest("replica remove", parsed.GetValue(which));

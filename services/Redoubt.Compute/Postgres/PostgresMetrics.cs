@@ -52,7 +52,9 @@ public sealed class PostgresMetrics
           FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() GROUP BY 1, 2;
         SELECT COALESCE(d.datname::text, ''), l.mode, count(*)::float8, count(*) FILTER (WHERE NOT l.granted)::float8
           FROM pg_locks l LEFT JOIN pg_database d ON d.oid = l.database WHERE l.pid IS DISTINCT FROM pg_backend_pid() GROUP BY 1, 2;
-        SELECT current_setting('max_connections')::float8, extract(epoch FROM pg_postmaster_start_time())::float8
+        SELECT current_setting('max_connections')::float8, extract(epoch FROM pg_postmaster_start_time())::float8,
+               (SELECT count(*)::float8 FROM pg_stat_activity
+                 WHERE backend_type = 'client backend' AND state = 'active' AND application_name <> '{AgentLogin.ApplicationName}')
         """;
 
     /// <summary>
@@ -94,6 +96,7 @@ public sealed class PostgresMetrics
     private readonly Gauge _up;
     private readonly Gauge _maxConnections;
     private readonly Gauge _started;
+    private readonly Gauge _active;
     private readonly Family _size;
     private readonly Family _xidAge;
     private readonly Family _multixactAge;
@@ -113,6 +116,7 @@ public sealed class PostgresMetrics
         _up = factory.CreateGauge("pg_up", "1 if PostgreSQL answered the last metrics query.");
         _maxConnections = factory.CreateGauge("pg_settings_max_connections", "Value of max_connections.");
         _started = factory.CreateGauge("pg_postmaster_start_time_seconds", "Start time of PostgreSQL (Unix time).");
+        _active = factory.CreateGauge("redoubt_active_sessions", "Client sessions that are running a statement. For autoscalers.");
         _size = new Family(factory, "pg_database_size_bytes", "Size of the database.", "datname");
         _xidAge = new Family(factory, "pg_database_xid_age", "Age of the oldest unfrozen transaction ID. PostgreSQL stops accepting writes near 2^31.", "datname");
         _multixactAge = new Family(factory, "pg_database_multixact_age", "Age of the oldest unfrozen multixact ID.", "datname");
@@ -176,6 +180,7 @@ public sealed class PostgresMetrics
             if (login is null)
             {
                 Show([_sessions, _longest, _locks, _waiting], []); // they have ended with PostgreSQL, and must fire no alert
+                _active.Set(0);
             }
 
             _up.Set(isUp ? 1 : 0);
@@ -201,6 +206,7 @@ public sealed class PostgresMetrics
         {
             _maxConnections.Set(reader.GetDouble(0));
             _started.Set(reader.GetDouble(1));
+            _active.Set(reader.GetDouble(2));
         }
     }
 

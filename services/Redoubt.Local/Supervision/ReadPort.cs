@@ -21,7 +21,7 @@ internal sealed class ReadPort : IAsyncDisposable
     private const int MostStartup = 10_000;     // MAX_STARTUP_PACKET_LENGTH
     private const int CopyBytes = 32 << 10;
     private static readonly TimeSpan StartupPatience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
     private readonly TcpListener _listener;
     private readonly Func<Task<int[]>> _look;
     private readonly CancellationTokenSource _stop = new();

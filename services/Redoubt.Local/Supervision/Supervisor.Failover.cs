@@ -125,7 +125,7 @@ internal sealed partial class Supervisor
 
         var seen = await Task.WhenAll(_replicas.Where(Follows).Select(async r => (Replica: r, Runs: await r.IsKeptAliveAsync(), Report: await ReportAsync(r))));
         var reports = seen.ToDictionary(s => s.Replica, s => s.Report);
-        return ReplicaChoice.ForPromotion(seen.Where(s => s.Runs).Select(s => s.Replica), r => new ReplicaCandidate(reports[r]));
+        return ReplicaChoice.ForPromotion(seen.Where(s => s.Runs).Select(s => s.Replica), r => new ReplicaCandidate(reports[r], IsDraining: _drain.Has(r)));
     }
 
     private async Task<ComputeReport?> ReportAsync(ManagedProcess replica)

@@ -12,6 +12,7 @@ internal sealed partial class Supervisor
     private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(10);
     private readonly SemaphoreSlim _changing = new(1);
+    private readonly LocalDrain _drain = new();
     private volatile IReadOnlyList<ManagedProcess> _replicas = [];
 
     private IReadOnlyList<ManagedProcess> Replicas => _replicas;
@@ -67,9 +68,30 @@ internal sealed partial class Supervisor
         throw new CliException($"{replica.Is.Name} does not answer yet; see ./redoubt status and {_paths.LogOf(replica.Is.Name)}.");
     }
 
-    /// <summary>Stops a replica and deletes its folder.</summary>
+    /// <summary>Drains a replica, stops it and deletes its folder.</summary>
     /// <exception cref="CliException">There is none of that name.</exception>
     public async Task<string> RemoveReplicaAsync(string name)
+    {
+        if (_replicas.FirstOrDefault(r => r.Is.Name == name) is not { } replica || await _status.SaysAsync(replica) is not (_, ProcessStates.Ready))
+        {
+            return await DeleteReplicaAsync(name);
+        }
+
+        try
+        {
+            // Outside the lock: a failover does not wait for it.
+            int port = int.Parse(replica.Is.Environment[Variables.Port], System.Globalization.CultureInfo.InvariantCulture);
+            string server = LocalDatabase.ConnectionString(port, passFile: new SecretFolder(_paths).PassFile);
+            bool isIdle = await _drain.RunAsync(replica, server, _stop.Token);
+            return await DeleteReplicaAsync(name) + (isIdle ? "" : $"; sessions that were still busy after {ReplicaDrain.Limit.Seconds} s were ended");
+        }
+        finally
+        {
+            _drain.End(replica);
+        }
+    }
+
+    private async Task<string> DeleteReplicaAsync(string name)
     {
         await _changing.WaitAsync(_stop.Token);
         try
@@ -93,7 +115,7 @@ internal sealed partial class Supervisor
     private async Task<int[]> FreshReplicasAsync()
     {
         var lags = await Task.WhenAll(_replicas.Where(Follows).Select(async r => (Replica: r, Lag: await _status.LagMsAsync(r))));
-        return [.. lags.Where(l => l.Lag < ReplicaChoice.MaxReadLagMs).Select(l => int.Parse(l.Replica.Is.Environment[Variables.Port], System.Globalization.CultureInfo.InvariantCulture))];
+        return [.. lags.Where(l => l.Lag < ReplicaChoice.MaxReadLagMs && !_drain.Has(l.Replica)).Select(l => int.Parse(l.Replica.Is.Environment[Variables.Port], System.Globalization.CultureInfo.InvariantCulture))];
     }
 
     private ManagedProcess MakeReplica(ReplicaSpec replica)

@@ -1,0 +1,50 @@
+using System.Net.Sockets;
+using Npgsql;
+using Redoubt.Compute.Postgres;
+using Redoubt.Control.Replicas;
+
+namespace Redoubt.Compute.Life;
+
+/// <summary>A replica whose pod is deleted or evicted serves on while Kubernetes takes it out of the Services.</summary>
+internal static partial class PodDrain
+{
+    /// <summary>Every node's kube-proxy hears of the deletion, and rewrites its rules at most once a second.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns when the replica may stop.</summary>
+    public static async Task RunAsync(AgentStatus status, ILogger logger, CancellationToken cancellation)
+    {
+        Draining(logger, ReplicaDrain.Limit.TotalSeconds);
+        bool isIdle = await ReplicaDrain.WaitAsync(Settling, end => CountAsync(status.Login, end), TimeProvider.System, cancellation)
+            .ConfigureAwait(false);
+        if (!isIdle)
+        {
+            StillBusy(logger);
+        }
+    }
+
+    private static async Task<long?> CountAsync(AgentLogin? login, CancellationToken cancellation)
+    {
+        if (login is null)
+        {
+            return 0;
+        }
+
+        try
+        {
+            await using var connection = await login.OpenAsync(cancellation).ConfigureAwait(false);
+            await using var command = new NpgsqlCommand(ReplicaDrain.BusySessions, connection);
+            return (long?)await command.ExecuteScalarAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is NpgsqlException or LockedOutException or IOException or TimeoutException or SocketException)
+        {
+            return null;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Draining: sessions get up to {Seconds} s to finish their transactions")]
+    private static partial void Draining(ILogger logger, double seconds);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The drain has ended, and sessions that are still busy are terminated")]
+    private static partial void StillBusy(ILogger logger);
+}
