@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.Status;
 
 /// <summary>Free space on the disk of a storage process.</summary>
@@ -5,4 +7,17 @@ namespace Redoubt.Control.Status;
 /// <param name="Free">Free bytes.</param>
 /// <param name="State">One of <see cref="DiskStates"/>.</param>
 /// <param name="Message">What follows from the state; empty while there is enough space.</param>
-public sealed record DiskReport(long Total, long Free, string? State, string? Message);
+public sealed record DiskReport(long Total, long Free, string? State, string? Message)
+{
+    /// <summary>Free bytes below which the state is <see cref="DiskStates.Low"/>; 0 from release 0.2.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long LowBelow { get; init; }
+
+    /// <summary>Bytes of WAL files that replication slots still need; 0 from release 0.2.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long HeldForSlots { get; init; }
+
+    /// <summary>Bytes of WAL files that are not archived yet; 0 from release 0.2.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long HeldForArchive { get; init; }
+}

@@ -38,7 +38,11 @@ internal static class StatusEndpoints
         app.MapGet("/healthz", () => Results.Text("ok\n"));
         app.MapGet("/readyz", () => Results.Text($"{progress.Report.Describe()}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
         app.MapGet("/status", () => Results.Json(
-            new StorageReport { Name = options.Name, Zone = options.Zone, Index = options.Index, State = ProcessStates.Restoring, Seeding = progress.Report },
+            new StorageReport
+            {
+                Name = options.Name, Zone = options.Zone, Index = options.Index, State = ProcessStates.Restoring, Seeding = progress.Report,
+                Disk = ReportOf(new DiskSpace(options)),
+            },
             StatusJson.Storage));
         MapMetrics(app, metrics);
     }
@@ -107,7 +111,6 @@ internal static class StatusEndpoints
     private static StorageReport StatusOf(SegmentHost host)
     {
         SegmentReport[] segments = [.. host.Segments.Select(ReportOf)];
-        var room = host.Disk.Room;
         return new StorageReport
         {
             Name = host.Name,
@@ -116,9 +119,19 @@ internal static class StatusEndpoints
             State = segments.Any(s => s.State == SegmentStates.Failed) ? ProcessStates.Failed
                 : segments.FirstOrDefault(s => s.State != SegmentStates.Complete)?.State ?? ProcessStates.Ready,
             Segments = segments,
-            Disk = new DiskReport(room.Total, room.Free, NameOf(room.State), room.Message),
+            Disk = ReportOf(host.Disk) with
+            {
+                HeldForSlots = host.Segments.Sum(s => s.HeldForSlots),
+                HeldForArchive = host.Segments.Sum(s => s.HeldForArchive),
+            },
             Branches = host.Branches.Report,
         };
+    }
+
+    private static DiskReport ReportOf(DiskSpace disk)
+    {
+        var room = disk.Room;
+        return new DiskReport(room.Total, room.Free, NameOf(room.State), room.Message) { LowBelow = disk.Thresholds(room.Total).Low };
     }
 
     private static SegmentReport ReportOf(Segment segment)

@@ -207,6 +207,9 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         (_lastFlush, _removed, _hasRemovedCut) = (context.Time.GetTimestamp(), 0, false);
     }
 
+    /// <summary>From where replication slots needed the log at the last upkeep.</summary>
+    public ulong SlotsNeed { get; private set; } = ulong.MaxValue;
+
     /// <summary><see cref="Upkeep"/>, with failures logged: they are tried again a second later.</summary>
     public void UpkeepSafely()
     {
@@ -232,7 +235,8 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
 
         ledger.Log.KeepSpares(retention.Spares);
-        if (ledger.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(SlotRetention.NeededFrom(store, ledger.LogStart))) is var (last, begins))
+        SlotsNeed = SlotRetention.NeededFrom(store, ledger.LogStart);
+        if (ledger.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(SlotsNeed)) is var (last, begins))
         {
             // Its pages count against a branch's limit before the log stops counting.
             context.Space.NoteStore(context.Group, store.Bytes);

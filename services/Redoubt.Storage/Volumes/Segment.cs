@@ -232,6 +232,12 @@ internal sealed partial class Segment : IDisposable
     /// <summary>How much room its disk has.</summary>
     public DiskState Room => _context.Space.Room.State;
 
+    /// <summary>Bytes of finished log files that replication slots need.</summary>
+    public long HeldForSlots => Log.Finished().Where(f => f.MaxEnd > _housekeeper.SlotsNeed).Sum(f => (long)f.Size);
+
+    /// <summary>Bytes of finished log files that wait for the archive.</summary>
+    public long HeldForArchive => _archive is null ? 0 : Log.Finished().Where(f => f.MaxEnd > _ledger.Archived).Sum(f => (long)f.Size);
+
     /// <summary>Blocks while room is tight: the longer the less there is, and while more log is kept than has to be. What is left of a small volume belongs to the page
     /// store for as long as it merges: a merge that runs out of room frees nothing, and the next one needs more.</summary>
     /// <param name="session">The writer's.</param>
