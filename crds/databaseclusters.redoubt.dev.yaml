@@ -59,8 +59,10 @@ spec:
               message: metadata.name is longer than 40 characters; choose a shorter name, because the names of pods and Services are made from it
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
               message: metadata.name must start with a letter and hold only lower-case letters, digits and '-', because Services are named after it; write for example my-database
-            - rule: self.spec.storage.size == oldSelf.spec.storage.size || !has(oldSelf.status) || !has(oldSelf.status.storageSize) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.storageSize)) >= 0
+            - rule: quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || !has(oldSelf.status) || !has(oldSelf.status.storageSize) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.storageSize)) >= 0
               message: spec.storage.size cannot shrink below what the volumes have (status.storageSize); write that size or a larger one
+            - rule: '!has(self.spec.storage.autoGrow) || quantity(self.spec.storage.autoGrow.limit).compareTo(quantity(self.spec.storage.size)) >= 0'
+              message: spec.storage.autoGrow.limit is less than spec.storage.size; write a limit of at least that size
             - rule: '!(has(self.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot))'
               message: spec.bootstrap names an archive and a snapshot; write restore or snapshot, not both
             - rule: '!has(self.spec.bootstrap.branch) || !(has(self.spec.bootstrap.restore) || has(self.spec.bootstrap.snapshot))'
@@ -813,7 +815,7 @@ spec:
                       minimum: 1
                       maximum: 2
                     size:
-                      description: Size of each copy's persistent volume. May grow, but cannot be less than status.storageSize.
+                      description: Size of each copy's persistent volume. It can be raised, and lowered only as far as status.storageSize. With autoGrow it is the least size.
                       type: string
                       default: 10Gi
                       maxLength: 24
@@ -821,6 +823,27 @@ spec:
                       x-kubernetes-validations:
                         - rule: quantity(self).compareTo(quantity('64Mi')) >= 0
                           message: spec.storage.size is too small for WAL and pages; write at least 64Mi
+                    autoGrow:
+                      description: Expands all volumes when one has less than 20% free, or would be full within an hour. The StorageClass must allow expansion. The size is in status.storageSize.
+                      type: object
+                      required: [limit]
+                      properties:
+                        limit:
+                          description: Largest size to which a volume grows, such as 500Gi.
+                          type: string
+                          maxLength: 24
+                          pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations:
+                            - rule: quantity(self).compareTo(quantity('1Pi')) <= 0
+                              message: spec.storage.autoGrow.limit is larger than any volume; write at most 1Pi
+                        step:
+                          description: What one resize adds, as a share of the size from 10% or as a size from 100Mi.
+                          type: string
+                          default: 25%
+                          maxLength: 24
+                          x-kubernetes-validations:
+                            - rule: self.matches('^([1-9][0-9]{1,2}%|[1-9][0-9]{2,5}Mi?|[1-9][0-9]{0,3}[GT]i?)$')
+                              message: spec.storage.autoGrow.step is not a step; write a whole share from 10% to 999%, or a whole size from 100Mi, such as 25% or 50Gi
                     storageClassName:
                       description: StorageClass of the persistent volumes. Defaults to the default StorageClass. Immutable.
                       type: string
@@ -1661,6 +1684,10 @@ spec:
                   description: Largest size requested for a persistent volume of the cluster. spec.storage.size can be lowered to this value.
                   type: string
                   maxLength: 24
+                storageResizingSince:
+                  description: With spec.storage.autoGrow, the time since which the resize of a volume is unfinished.
+                  type: string
+                  format: date-time
                 verify:
                   description: State of the test restores scheduled by spec.objectStore.verify.
                   type: object

@@ -43,7 +43,7 @@ public static class ClusterPlanner
         }
 
         // What pods refer to comes first: without it they are refused too, and that is not the cause.
-        foreach (var refusal in snapshot.Refusals.Where(r => r.IsTold).OrderBy(r => r.IsAboutPods))
+        foreach (var refusal in snapshot.Refusals.Where(r => r.IsTold && !r.IsAboutResize).OrderBy(r => r.IsAboutPods))
         {
             draft.Problems.Add(refusal.ToProblem(draft.Spec));
         }

@@ -6,6 +6,7 @@ using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Computes;
@@ -38,6 +39,7 @@ internal static class ComputePlan
         draft.ChosenComputeImages = draft.OldComputeImages;
 
         draft.NextCompute = Build(draft, draft.ComputeGeneration + 1, images);
+        new CpuResizePlan(draft, images, draft.NextCompute).Plan();
         if (draft.ComputePods.LastOrDefault(p => p.IsLiving()) is { } current)
         {
             if (ReasonToReplace(draft, current, draft.NextCompute) is { } reason && Replace(draft, current, images, reason))

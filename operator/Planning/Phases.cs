@@ -57,8 +57,10 @@ public static class Phases
         ["Unschedulable"] = "scheduling",
         ["VolumeCannotGrow"] = "size",
         ["VolumeDeletionHeld"] = "volume",
+        ["VolumeLimitReached"] = "size",
         ["VolumeLost"] = "volume",
         ["VolumeNotMade"] = "volume",
+        ["VolumeResizeFailed"] = "size",
         ["WebhookRefused"] = "webhook",
     };
 

@@ -193,6 +193,12 @@ public sealed class PlanDraft
     /// <summary>Filled in by <see cref="StoragePlan"/>: whether every storage pod is what the spec asks for.</summary>
     public bool StorageIsCurrent { get; set; }
 
+    /// <summary>Filled in by <see cref="StoragePlan"/>; null where that has not run, and without <c>spec.storage.autoGrow</c>.</summary>
+    internal Resizing.VolumeGrowthPlan? Growth { get; set; }
+
+    /// <summary>Filled in by <see cref="ComputePlan"/>: names of the pods that get the spec's CPU in place, and so are not replaced.</summary>
+    public HashSet<string> Resized { get; } = [];
+
     /// <summary>Set by <see cref="StoragePlan"/>: whether a copy is taken away together with its volume in this plan. No other goes then.</summary>
     public bool CopyGoes { get; set; }
 
@@ -317,7 +323,7 @@ public sealed class PlanDraft
     private bool IsHere(string name) => Names.StorageGeneration(Name, name) == StorageGeneration;
 
     /// <summary>The same for a compute pod. One that an operator without gateways has made would never find them.</summary>
-    public bool IsCurrentCompute(V1Pod pod, V1Pod wanted) => IsCurrent(pod, wanted)
+    public bool IsCurrentCompute(V1Pod pod, V1Pod wanted) => (IsCurrent(pod, wanted) || Resized.Contains(pod.Metadata.Name))
         && (Spec.GatewayInForce() is null || pod.Spec.Containers.Any(c => c.Env?.Any(e => e.Name == Variables.GatewayFile) == true));
 
     /// <summary>Whether a pod is what the builder would make today.</summary>

@@ -48,6 +48,9 @@ public abstract record PlanStep(string Why)
     /// <param name="Instead">The one that makes way.</param>
     public sealed record CheckPod(V1Pod Pod, V1Pod Instead) : PlanStep("");
 
+    /// <summary>Change the CPU of a compute pod's container in place. A null limit stays as it is.</summary>
+    public sealed record ResizePod(ObjectKey Key, ResourceQuantity Request, ResourceQuantity? Limit) : PlanStep("");
+
     /// <summary>Set annotations of a pod.</summary>
     public sealed record AnnotatePod(ObjectKey Key, IReadOnlyDictionary<string, string> Annotations, string Why) : PlanStep(Why);
 

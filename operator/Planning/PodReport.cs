@@ -16,6 +16,9 @@ public sealed record PodReport(StorageReport? Storage, ComputeReport? Compute, D
     /// <summary>UTC: since when it answers again after a silence; null when it never was silent.</summary>
     public DateTime? BackSince { get; init; }
 
+    /// <summary>Of a storage pod: bytes a second by which its volume fills; null while little is known.</summary>
+    public double? FillRate { get; init; }
+
     /// <summary>UTC: when a primary last answered that it sleeps; null when it never has.</summary>
     public DateTime? AsleepAt { get; init; }
 

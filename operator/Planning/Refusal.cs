@@ -18,6 +18,12 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
     /// <summary>Subject of the deletion of an object.</summary>
     public static string DeletionOf(ResourceType type, string name) => $"deletion of {type.Kind} {name}";
 
+    /// <summary>Subject of the resize of a pod.</summary>
+    public static string ResizeOf(string pod) => "resize of Pod " + pod;
+
+    /// <summary>A pod that cannot be resized is replaced, so this is no problem of the cluster.</summary>
+    public bool IsAboutResize => Subject.StartsWith(ResizeOf(""), StringComparison.Ordinal);
+
     /// <summary>Subject of the creation of the pods of a role.</summary>
     public static string PodsOf(string role) => "Pod " + role;
 

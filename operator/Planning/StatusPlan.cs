@@ -83,6 +83,12 @@ internal static class StatusPlan
             conditions.Set(ConditionTypes.GatewayReady, gateway.ReadyInstances > 0, reason, message);
         }
 
+        if (draft.Spec.Storage.AutoGrow is not null
+            && (draft.Growth?.Condition ?? draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.VolumesCanGrow)) is { } growth)
+        {
+            conditions.All.Add(growth);
+        }
+
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
         conditions.SetRollbacks();
@@ -113,6 +119,7 @@ internal static class StatusPlan
             FailedComputeImage = draft.FailedComputeImage,
             LastRestart = restart,
             StorageSize = LargestSize(draft),
+            StorageResizingSince = draft.Growth?.ResizingSince,
             Archive = archive,
             Restore = draft.Restore ?? draft.OldStatus.Restore,
             Restoring = draft.Restoring,

@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -12,7 +13,11 @@ namespace Redoubt.Operator.Planning;
 /// </summary>
 internal static class StoragePlan
 {
-    public static void Plan(PlanDraft draft) => StorageRollPlan.Plan(draft, Keep(draft));
+    public static void Plan(PlanDraft draft)
+    {
+        draft.Growth = VolumeGrowthPlan.Plan(draft);
+        StorageRollPlan.Plan(draft, Keep(draft));
+    }
 
     /// <summary>Makes what is missing, and takes no pod away that serves.</summary>
     /// <returns>The pods as they should be, by copy.</returns>
@@ -53,7 +58,7 @@ internal static class StoragePlan
         if (copy.Claim is null)
         {
             draft.Create(
-                ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Zone, draft.VolumeId, draft.Spec.Storage.Size),
+                ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Zone, draft.VolumeId, VolumeSizes.ForNewClaim(draft)),
                 draft.WasOpened ? $"the volume of {copy.Name} is gone; the copy is rebuilt from its peers" : $"{copy.Name} needs a volume",
                 draft.WasOpened ? [new PlannedEvent(true, "VolumeReplaced", $"The volume of {copy.Name} is gone; it gets an empty one and is rebuilt from its peers")] : []);
             return true;
@@ -82,7 +87,8 @@ internal static class StoragePlan
         }
         else if (copy.Claim.Metadata.DeletionTimestamp is null && !lost)
         {
-            draft.Apply(RepairPlan.WithNode(ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Claim.Metadata.Label(Names.ZoneLabel), draft.VolumeId, Size(draft, copy.Claim)), copy));
+            var claim = RepairPlan.WithNode(ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Claim.Metadata.Label(Names.ZoneLabel), draft.VolumeId, Size(draft, copy.Claim)), copy);
+            draft.Steps.Add(new PlanStep.Apply(claim) { Told = draft.Growth?.Grow(copy, claim) ?? [] });
             return true;
         }
 
@@ -154,7 +160,7 @@ internal static class StoragePlan
 
     private static bool IsTooLargeToBind(PlanDraft draft, V1PersistentVolumeClaim claim) =>
         !draft.WasOpened && claim.Metadata.DeletionTimestamp is null && claim.Status?.Phase is null or "Pending"
-        && claim.Spec.Resources.Requests["storage"].ToDecimal() > new ResourceQuantity(draft.Spec.Storage.Size).ToDecimal();
+        && claim.Requested() > VolumeSizes.Of(VolumeSizes.ForNewClaim(draft));
 
     /// <summary>The size to ask for: the spec's, unless that is less or the class of the volume cannot grow.</summary>
     private static string Size(PlanDraft draft, V1PersistentVolumeClaim claim)
@@ -168,11 +174,10 @@ internal static class StoragePlan
         }
 
         var className = claim.Spec.StorageClassName;
-        var storageClass = draft.Snapshot.StorageClasses.FirstOrDefault(s => s.Metadata.Name == className);
-        if (draft.Snapshot.StorageClasses.Count > 0 && storageClass?.AllowVolumeExpansion != true)
+        if (!VolumeGrowthPlan.CanExpand(draft, claim))
         {
             draft.Problems.Add(new Problem(
-                "VolumeCannotGrow",
+                VolumeGrowthPlan.CannotGrow,
                 $"Volume {claim.Metadata.Name} cannot grow from {have} to {want}: StorageClass {className} does not allow expansion; "
                 + $"set allowVolumeExpansion: true on the class, or set spec.storage.size to {have}"));
             return have.ToString();

@@ -211,6 +211,7 @@ public sealed class ClusterReconciler(
         expectations.Forget(key);
         caches.ForgetSecrets(key);
         metrics.ClusterReady.RemoveLabelled(key.Namespace, key.Name);
+        metrics.VolumesCanGrow.RemoveLabelled(key.Namespace, key.Name);
         metrics.Gateways.Set(key, status: null);
         foreach (var state in SegmentStates.All)
         {
@@ -223,6 +224,15 @@ public sealed class ClusterReconciler(
         var ready = status.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         metrics.ClusterReady.WithLabels(key.Namespace, key.Name).Set(ready ? 1 : 0);
         metrics.Gateways.Set(key, status);
+        if (status.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.VolumesCanGrow) is { } growth)
+        {
+            metrics.VolumesCanGrow.WithLabels(key.Namespace, key.Name).Set(growth.Status == "True" ? 1 : 0);
+        }
+        else
+        {
+            metrics.VolumesCanGrow.RemoveLabelled(key.Namespace, key.Name);
+        }
+
         foreach (var state in SegmentStates.All)
         {
             metrics.ClusterSegments.WithLabels(key.Namespace, key.Name, state).Set(status.Segments?.Count(s => s.State == state) ?? 0);

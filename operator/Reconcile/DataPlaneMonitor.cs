@@ -6,6 +6,7 @@ using k8s.Models;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -211,7 +212,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         {
             // Clients time out until the second failure takes the pod out of its Service.
             target.Due = target is { IsBehindService: true, HasStarted: true, FailingSince: not null, Report: not { IsReachable: false } } ? default
-                : time.GetUtcNow() + (target.FailingSince is not null || target.Period < Quiet ? Busy : Durations.Max(target.Period, Share * targets.Count));
+                : time.GetUtcNow() + (target.FailingSince is not null || target.Period < Quiet || FillsSoon(target) ? Busy : Durations.Max(target.Period, Share * targets.Count));
             target.Asking = false;
         }
     }
@@ -252,6 +253,9 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         // Just after each whole second of a writer's silence: one of them is the end of its lease.
         return WriterSilence(target.Report) is { } ms and >= 1_500 and < WatchedSilenceMs ? TimeSpan.FromMilliseconds(1_010 - (ms % 1_000)) : null;
     }
+
+    /// <summary>A load takes the rest of so small a volume within a few polls.</summary>
+    private static bool FillsSoon(Target target) => target.Period != Drowsy && target.Report?.Storage?.Disk?.Free < 512 << 20;
 
     private static long? WriterSilence(PodReport? report) => report?.Storage?.Segments.Max(s => s.WriterSilentMs);
 
@@ -336,8 +340,10 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
 
         compute = compute is null || compute.LastWords is { Length: > 0 } ? compute : compute with { LastWords = target.LastFailure };
         compute = compute is not null && now < target.NoOrdersUntil ? compute with { OrderNonce = null } : compute;
+        target.Fill.Note(storage?.Disk, now);
         target.Report = new PodReport(storage, compute, null, target.Report?.Compute?.Vdl, target.Acks.Milliseconds)
         {
+            FillRate = target.Fill.BytesPerSecond,
             BackSince = target.Report is { IsReachable: false } ? now.UtcDateTime : target.Report?.BackSince,
             AsleepAt = compute?.State == ProcessStates.Sleeping ? now.UtcDateTime : target.Report?.AsleepAt,
         };
@@ -367,7 +373,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     {
         null => "",
         { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.ScriptError} {c.LastWords} {string.Join(',', report.Lagging())}",
-        { Storage: { } s } => $"{report.IsReachable} {s.State} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
+        { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Disk?.Total} {DiskPressure.Of(report)} {DiskPressure.Causes(report)} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
         _ => report.IsReachable ? "reachable" : "unreachable",
     };
 
@@ -391,6 +397,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         public string? Node { get; } = node;
         public TimeSpan Pace { get; set; }
         public AckPace Acks { get; } = new();
+        public FillRate Fill { get; } = new();
         public DateTimeOffset MeasureDue { get; set; }
         public string? LastFailure { get; set; }
         public Uri Address { get; } = address;

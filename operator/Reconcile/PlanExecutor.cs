@@ -105,6 +105,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             PlanStep.Create { Object: var o } => ($"{ResourceType.Of(o).Kind} {o.Metadata.Name}", generation),
             PlanStep.Delete d => (Refusal.DeletionOf(d.Type, d.Key.Name), d.Uid ?? generation),
             PlanStep.CheckPod c => ($"changed Pod {c.Pod.Role()}", c.Pod.Metadata.Annotation(Names.SpecHashAnnotation) ?? ""),
+            PlanStep.ResizePod r => (Refusal.ResizeOf(r.Key.Name), generation),
             PlanStep.Annotate a => ($"annotation of {a.Type.Kind} {a.Key.Name}", string.Join(',', a.Annotations.Values)),
             PlanStep.Disown d => ($"owners of {d.Type.Kind} {d.Key.Name}", generation),
             PlanStep.AnnotatePod a => ($"{string.Join(", ", a.Annotations.Keys)} of Pod {a.Key.Name}", generation),
@@ -130,6 +131,11 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             case PlanStep.CheckPod check:
                 await CheckAsync(check, cancel);
                 accepted[check.Pod.Metadata.Annotation(Names.SpecHashAnnotation)!] = ObjectKey.Of(cluster);
+                break;
+            case PlanStep.ResizePod resize:
+                var resized = await api.ResizeCpuAsync(resize.Key, Names.Compute, resize.Request, resize.Limit, cancel);
+                expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(ResourceType.Pods, resized.ResourceVersion));
+                Log.Step(log, ObjectKey.Of(cluster).ToString(), $"resized Pod {resize.Key.Name} to {resize.Request} CPU");
                 break;
             case PlanStep.AnnotatePod annotate:
                 await MarkAsync(cluster, annotate.Key, [], annotate.Annotations.Select(a => KeyValuePair.Create(a.Key, (string?)a.Value)), $"annotated Pod {annotate.Key.Name}: {annotate.Why}", cancel);

@@ -211,6 +211,21 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
         SendAsync<T>("patch", HttpMethod.Patch, PathOf(ResourceType.Of<T>(), key) + new Query().Add("fieldManager", FieldManager),
             patch.ToJsonString(), "application/merge-patch+json", cancel);
 
+    /// <summary>Sets a container's CPU through the pod's subresource <c>resize</c>; 404 where Kubernetes has none.</summary>
+    public async Task<V1ObjectMeta> ResizeCpuAsync(ObjectKey pod, string container, ResourceQuantity request, ResourceQuantity? limit, CancellationToken cancel)
+    {
+        var resources = new JsonObject { ["requests"] = new JsonObject { ["cpu"] = request.ToString() } };
+        if (limit is not null)
+        {
+            resources["limits"] = new JsonObject { ["cpu"] = limit.ToString() };
+        }
+
+        var containers = new JsonArray(new JsonObject { ["name"] = container, ["resources"] = resources });
+        string patch = new JsonObject { ["spec"] = new JsonObject { ["containers"] = containers } }.ToJsonString();
+        string path = PathOf(ResourceType.Pods, pod) + "/resize" + new Query().Add("fieldManager", FieldManager);
+        return (await SendAsync<V1Pod>("patch", HttpMethod.Patch, path, patch, "application/strategic-merge-patch+json", cancel)).Metadata;
+    }
+
     /// <summary>JSON merge patch of the metadata of an object of any kind.</summary>
     /// <returns>The metadata as it is now.</returns>
     public Task<V1ObjectMeta> PatchMetadataAsync(ResourceType type, ObjectKey key, JsonObject metadata, CancellationToken cancel) =>

@@ -19,6 +19,8 @@ public sealed class OperatorMetrics
         Relists = factory.CreateCounter("redoubt_operator_relists_total", "Full list requests by informers, by kind.", "kind");
         Clusters = factory.CreateGauge("redoubt_operator_clusters", "DatabaseClusters that the operator manages.");
         ClusterReady = factory.CreateGauge("redoubt_cluster_ready", "1 when the condition Ready is True.", "namespace", "name");
+        VolumesCanGrow = factory.CreateGauge(
+            "redoubt_cluster_volumes_can_grow", "1 when the condition VolumesCanGrow is True. Only with spec.storage.autoGrow.", "namespace", "name");
         ClusterSegments = factory.CreateGauge("redoubt_cluster_segments", "Segments of a cluster by state.", "namespace", "name", "state");
         ClusterBranches = factory.CreateGauge("redoubt_cluster_branches", "DatabaseBranches of a cluster by phase.", "namespace", "name", "phase");
         StreamReady = factory.CreateGauge(
@@ -35,6 +37,7 @@ public sealed class OperatorMetrics
     public Counter Relists { get; }
     public Gauge Clusters { get; }
     public Gauge ClusterReady { get; }
+    public Gauge VolumesCanGrow { get; }
     public Gauge ClusterSegments { get; }
     public Gauge ClusterBranches { get; }
     public Gauge StreamReady { get; }
@@ -45,7 +48,7 @@ public sealed class OperatorMetrics
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()
     {
-        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments, ClusterBranches, StreamReady, .. Verify.Gauges, .. Gateways.Gauges])
+        foreach (var gauge in (Gauge[])[ClusterReady, VolumesCanGrow, ClusterSegments, ClusterBranches, StreamReady, .. Verify.Gauges, .. Gateways.Gauges])
         {
             foreach (var labels in gauge.GetAllLabelValues().ToList())
             {

@@ -22,6 +22,12 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     [InlineData("{objectStore: {url: 's3://backups', region: r, verifyTimeout: 1h}}", "write verify")]
     [InlineData("{storage: {copies: 0}}", "must be 6")]
     [InlineData("{storage: {size: 1Ki}}", "write at least 64Mi")]
+    [InlineData("{storage: {autoGrow: {}}}", "autoGrow.limit: Required")]
+    [InlineData("{storage: {autoGrow: {limit: 5Gi}}}", "write a limit of at least that size")]
+    [InlineData("{storage: {autoGrow: {limit: 500GB}}}", "autoGrow.limit")]
+    [InlineData("{storage: {autoGrow: {limit: 9999999999999999999Pi}}}", "write at most 1Pi")]
+    [InlineData("{storage: {autoGrow: {limit: 1Ti, step: 0%}}}", "such as 25% or 50Gi")]
+    [InlineData("{storage: {autoGrow: {limit: 1Ti, step: '25'}}}", "such as 25% or 50Gi")]
     [InlineData("{storage: {groups: 65}}", "64")]
     [InlineData("{storage: {pageCopies: 2}}", "must be 6 or 3")]
     [InlineData("{storage: {copies: 3, pageCopies: 6}}", "more than spec.storage.copies")]
@@ -143,6 +149,12 @@ public sealed partial class AdmissionTests : IAsyncLifetime
         harness.Apply("{storage: {size: 20Gi}}");
         Assert.Contains("cannot shrink", Assert.Throws<ApiException>(() => harness.Apply("{storage: {size: 8Gi}}")).Message, StringComparison.Ordinal);
         harness.Apply("{storage: {size: 9Gi}}");
+
+        // The volumes have grown by themselves.
+        cluster = harness.Registry.Get(harness.ClusterType, "default", "demo");
+        harness.Registry.SetStatusForTest(harness.ClusterType, cluster, new System.Text.Json.Nodes.JsonObject { ["storageSize"] = "50Gi" });
+        harness.Apply("{storage: {size: 12Gi, autoGrow: {limit: 20Gi}}}");
+        harness.Apply("{storage: {size: 12Gi}}");
     }
 
     [Fact]
@@ -244,7 +256,8 @@ public sealed partial class AdmissionTests : IAsyncLifetime
             text = ManifestsIn(text);
         }
 
-        foreach (var manifest in Yaml.Documents(text))
+        // The test's API server lacks KEDA's definitions.
+        foreach (var manifest in Yaml.Documents(text).Where(m => m.Text("kind") != "ScaledObject"))
         {
             var type = harness.Registry.FindKind(manifest.Text("apiVersion")!, manifest.Text("kind")!)!;
             harness.Registry.Create(type, "default", manifest, new WriteOptions("test") { DryRun = true });

@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: "The volume of {{ $labels.namespace }}/{{ $labels.pod }} is nearly full"
           runbook_url: RUNBOOKS/RedoubtVolumeNearlyFull.md
+      - alert: RedoubtVolumesCannotGrow
+        expr: redoubt_cluster_volumes_can_grow == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The volumes of {{ $labels.namespace }}/{{ $labels.name }} have reached their limit, or cannot be resized"
+          runbook_url: RUNBOOKS/RedoubtVolumesCannotGrow.md
       - alert: RedoubtDiskLies
         expr: redoubt_storage_quarantined == 1
         labels: {severity: warning}

@@ -36,6 +36,7 @@ public static class ScratchClusterBuilder
         spec.Postgres.Parameters = spec.Postgres.Parameters is { } parameters ? SynchronousStandbys.Without(parameters) : null;
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote) = (null, null, null, null);
         (spec.Storage.Copies, spec.Replicas, spec.Paused, spec.DeletionPolicy) = (1, 0, false, "Delete");
+        spec.Storage.StartAt(source.Status.StorageSize);
 
         // It has no clients, and its alerts would be noise.
         (spec.Roles, spec.Databases, spec.Postgres.PgHba) = (null, null, null);

@@ -13,7 +13,10 @@ internal sealed record Shortfall(string Type, string Reason, string Message)
 {
     /// <summary>Warnings about an object that does all that its spec asks for.</summary>
     private static readonly HashSet<string> Warnings =
-        ["Placement", "CopySlow", "NodeNotReady", "ArchiveNotRestorable", "ComputeEnded", "StorageDegraded", "BackupFailing"];
+    [
+        "Placement", "CopySlow", "NodeNotReady", "ArchiveNotRestorable", "ComputeEnded", "StorageDegraded", "BackupFailing",
+        "VolumeLimitReached",
+    ];
 
     /// <summary>What may pass without anybody's help: an outage, a node that an autoscaler adds, an object that is applied next.</summary>
     private static readonly HashSet<string> Transient =

@@ -33,6 +33,9 @@ public static class ConditionTypes
     /// <summary>A storage disk was put back to an older state. It is there for a day, or until the disk counts again.</summary>
     public const string StorageRolledBack = "StorageRolledBack";
 
+    /// <summary>The volumes would grow if they ran short of space. Only of a cluster with <c>spec.storage.autoGrow</c>.</summary>
+    public const string VolumesCanGrow = "VolumesCanGrow";
+
     /// <summary>A gateway accepts connections. Only of a cluster that has gateways.</summary>
     public const string GatewayReady = "GatewayReady";
 

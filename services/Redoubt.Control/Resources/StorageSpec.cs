@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
@@ -20,6 +21,9 @@ public sealed class StorageSpec
     /// <summary>Size of the volume of each copy, a Kubernetes quantity of bytes; may grow.</summary>
     [JsonPropertyName("size")] public string Size { get; set; } = "10Gi";
 
+    /// <summary>Null: the volumes grow only with <see cref="Size"/>.</summary>
+    [JsonPropertyName("autoGrow")] public AutoGrowSpec? AutoGrow { get; set; }
+
     [JsonPropertyName("storageClassName")] public string? StorageClassName { get; set; }
 
     /// <summary>Node label that names the zone of a node.</summary>
@@ -34,4 +38,14 @@ public sealed class StorageSpec
     [JsonPropertyName("resources")] public ContainerResources? Resources { get; set; }
 
     [JsonPropertyName("podTemplate")] public PodTemplateSpec? PodTemplate { get; set; }
+
+    /// <summary>Makes the spec of a copy of a cluster begin with the size to which the cluster's volumes have grown.</summary>
+    /// <param name="grown">The cluster's <see cref="DatabaseClusterStatus.StorageSize"/>.</param>
+    public void StartAt(string? grown)
+    {
+        Size = Larger(Size, grown ?? Size);
+        AutoGrow?.Limit = Larger(AutoGrow.Limit, Size);
+
+        static string Larger(string a, string b) => new ResourceQuantity(b).ToDecimal() > new ResourceQuantity(a).ToDecimal() ? b : a;
+    }
 }

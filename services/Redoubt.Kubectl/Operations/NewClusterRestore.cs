@@ -73,6 +73,7 @@ internal static class NewClusterRestore
         spec.Postgres.Parameters = spec.Postgres.Parameters is { } parameters ? SynchronousStandbys.Without(parameters) : null;
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Paused) = (null, null, null, null, false);
         (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
+        spec.Storage.StartAt(source.Status?.StorageSize);
         (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas) = (null, null, null);
         return spec;
     }

@@ -51,6 +51,11 @@ internal sealed class StatusVerb : Verb
         }
 
         Section(Copies(status) + (status.PageLayout is { } pages ? $"\nPages: {pages.Message}" : ""));
+        if (cluster.Condition(ConditionTypes.VolumesCanGrow) is { } growth)
+        {
+            Section(growth.Message);
+        }
+
         Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
         if (cluster.Condition(ConditionTypes.GatewayReady) is { } gateways)
         {

@@ -20,6 +20,7 @@ internal static class KubernetesOnly
     {
         ["spec.restoreTo"] = "./redoubt restore --in-place",
         ["spec.promote"] = "./redoubt promote",
+        ["spec.storage.autoGrow"] = "grow the file system, which needs no restart",
         ["spec.objectStore.verify"] = "./redoubt archive check --restore",
         ["spec.objectStore.verifyTimeout"] = "timeout(1)",
     };

@@ -47,7 +47,16 @@ public sealed class ManifestReaderTests : IDisposable
         named is null ? null : $"Not applied, because only Kubernetes supports them: {named}.",
         KubernetesOnly.In(Read($"{{objectStore: {{url: 's3://backups/a', region: r, {field}}}}}")));
 
+    [Fact]
+    public void Growing_volumes_are_named_with_what_does_the_same_here() => Assert.EndsWith(
+        "spec.storage.autoGrow (here: grow the file system, which needs no restart).",
+        KubernetesOnly.In(Read("{storage: {autoGrow: {limit: 1Ti}}}")));
+
     [Theory]
+    [InlineData("{storage: {autoGrow: {limit: 1Gi}}}", 4, "write a limit of at least that size")]
+    [InlineData("{storage: {autoGrow: {limit: lots}}}", 4, "spec.storage.autoGrow.limit")]
+    [InlineData("{storage: {autoGrow: {step: 50%}}}", 4, "limit")]
+    [InlineData("{storage: {autoGrow: {limit: 1Ti, step: 5%}}}", 4, "such as 25% or 50Gi")]
     [InlineData("{storage: {copies: many}}", 4, "spec.storage.copies must be of type integer, not many")]
     [InlineData("{storage: {copies: \"1\"}}", 4, "remove the quotes")]
     [InlineData("\n  storage: {copys: 3}", 5, "spec.storage.copys is not a known field; spec.storage takes copies, ")]

@@ -56,6 +56,10 @@ rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps, secrets, serviceaccounts]
     verbs: [get, list, watch, create, patch, delete]
+  # A change of a compute's CPU needs no new pod.
+  - apiGroups: [""]
+    resources: [pods/resize]
+    verbs: [patch]
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]

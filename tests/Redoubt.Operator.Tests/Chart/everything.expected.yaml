@@ -330,6 +330,10 @@ rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps, secrets, serviceaccounts]
     verbs: [get, list, watch, create, patch, delete]
+  # A change of a compute's CPU needs no new pod.
+  - apiGroups: [""]
+    resources: [pods/resize]
+    verbs: [patch]
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
@@ -649,6 +653,15 @@ spec:
         runbook_url: https://example.com/runbooks/RedoubtVolumeNearlyFull.md
         summary: The volume of {{ $labels.namespace }}/{{ $labels.pod }} is nearly full
       expr: redoubt_storage_disk_state >= 1
+      for: 5m
+      labels:
+        severity: warning
+    - alert: RedoubtVolumesCannotGrow
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtVolumesCannotGrow.md
+        summary: The volumes of {{ $labels.namespace }}/{{ $labels.name }} have reached
+          their limit, or cannot be resized
+      expr: redoubt_cluster_volumes_can_grow == 0
       for: 5m
       labels:
         severity: warning

@@ -1,0 +1,36 @@
+using Redoubt.Control.Status;
+
+namespace Redoubt.Operator.Planning.Resizing;
+
+/// <summary>Whether a copy's volume should grow, by what its process reports.</summary>
+internal static class DiskPressure
+{
+    private const int ForecastSeconds = 3600;
+
+    /// <summary>Two WAL files are held in ordinary operation.</summary>
+    private const long LeastCause = 32 << 20;
+
+    /// <summary>Why it should, in words that do not change with each report; null: it has enough free space, or does not say.</summary>
+    public static string? Of(PodReport? report) => report is not { IsReachable: true, Storage.Disk: { Total: > 0 } disk } ? null
+        : disk.Free < disk.Total / 5 ? "has less than 20% free"
+
+        // Small volumes shorten their history, and stop their branches, with more than 20% free.
+        : disk.Free < disk.LowBelow + (disk.LowBelow / 2) || disk.State is not (null or DiskStates.Ample) ? "is short of free space"
+
+        // A volume cannot shrink, and a fast load may end long before the hour.
+        : disk.Free < disk.Total / 2 && disk.Free < report.FillRate * ForecastSeconds ? "would be full within an hour"
+        : null;
+
+    /// <summary>What holds a twentieth of the volume without being data, as clauses to append; empty when nothing does.</summary>
+    public static string Causes(PodReport? report)
+    {
+        if (report?.Storage?.Disk is not { } disk)
+        {
+            return "";
+        }
+
+        long least = Math.Max(disk.Total / 20, LeastCause + 1);
+        return (disk.HeldForSlots >= least ? "; a replication slot holds WAL there: start its consumer, or drop the slot" : "")
+            + (disk.HeldForArchive >= least ? "; WAL waits there for the archive: see the condition Archiving" : "");
+    }
+}
