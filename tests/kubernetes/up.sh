@@ -70,6 +70,13 @@ kind: StorageClass
 metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
 provisioner: redoubt.test/folders
 volumeBindingMode: WaitForFirstConsumer
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: limited}
+provisioner: redoubt.test/folders
+volumeBindingMode: WaitForFirstConsumer
+allowVolumeExpansion: true
 END
 # The end-to-end suite provisions volumes as they are claimed. Without it, each node has some that are ready-made.
 for n in "${nodes[@]}"; do

@@ -6,7 +6,7 @@ namespace Redoubt.EndToEnd;
 
 /// <summary>
 /// Serves the StorageClass <c>local</c> of the test cluster: a folder for each claim, on the node that the scheduler has chosen, as in
-/// kind. A volume has no size limit and does not grow.
+/// kind. A volume has no size limit and does not grow, unless it is one of the <see cref="LimitedVolumes"/>.
 /// </summary>
 internal sealed class VolumeProvisioner : IAsyncDisposable
 {
@@ -56,7 +56,13 @@ internal sealed class VolumeProvisioner : IAsyncDisposable
     private async Task ProvisionAsync()
     {
         var claims = await _client.ListPersistentVolumeClaimForAllNamespacesAsync(resourceVersion: "0", cancellationToken: _stop.Token);
-        foreach (var claim in claims.Items.Where(c => c.Spec is { StorageClassName: "local", VolumeName: null or "" }))
+        foreach (var claim in claims.Items)
+        {
+            await LimitedVolumes.ResizeAsync(_client, claim, _stop.Token);
+        }
+
+        foreach (var claim in claims.Items.Where(
+            c => c.Spec is { StorageClassName: "local" or LimitedVolumes.ClassName, VolumeName: null or "" }))
         {
             if (claim.GetAnnotation("volume.kubernetes.io/selected-node") is not { } node || _provisioned.Contains(claim.Uid()))
             {
@@ -65,7 +71,9 @@ internal sealed class VolumeProvisioner : IAsyncDisposable
 
             try
             {
-                await _client.CreatePersistentVolumeAsync(Volume(claim, node), cancellationToken: _stop.Token);
+                var volume = Volume(claim, node);
+                await (claim.Spec.StorageClassName == LimitedVolumes.ClassName ? LimitedVolumes.MountAsync(volume) : Task.CompletedTask);
+                await _client.CreatePersistentVolumeAsync(volume, cancellationToken: _stop.Token);
             }
             catch (HttpOperationException e) when (e.Response.StatusCode == System.Net.HttpStatusCode.Conflict)
             {
@@ -104,6 +112,7 @@ internal sealed class VolumeProvisioner : IAsyncDisposable
         {
             if (volume.Spec.Local?.Path is { } folder && folder.StartsWith(_state + "/", StringComparison.Ordinal))
             {
+                await (volume.Spec.StorageClassName == LimitedVolumes.ClassName ? LimitedVolumes.UnmountAsync(volume) : Task.CompletedTask);
                 if (Directory.Exists(folder))
                 {
                     Directory.Delete(folder, recursive: true);
