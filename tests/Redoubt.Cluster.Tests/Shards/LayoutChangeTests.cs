@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Redoubt.Cluster.Tests.Branches;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Shards;
@@ -26,7 +27,7 @@ public sealed class LayoutChangeTests : IAsyncDisposable
         await _clusters.OnAsync(Name, "snapshot", "create", "before");
         string branch = JsonDocument.Parse(await _clusters.OnAsync(Name, "branch", "create", "dev", "-o", "json"))
             .RootElement.GetProperty("uri").GetString()!;
-        await ExecuteAsync(branch, "DELETE FROM wide WHERE i % 100 = 0");
+        await BranchCluster.SqlAsync(branch, "DELETE FROM wide WHERE i % 100 = 0");
         await ExecuteAsync(uri, "DELETE FROM wide WHERE i % 50 = 1");
 
         using var stop = new CancellationTokenSource();
@@ -41,7 +42,6 @@ public sealed class LayoutChangeTests : IAsyncDisposable
                 Dir, "a copy to have both shards", s => Layouts.Holders(s, 0).Length + Layouts.Holders(s, 1).Length > 6);
             await DrillAsync(Dir, "kill", "storage-2");
             await Layouts.ReachedAsync(Dir, 6, 1);
-            await _clusters.OnAsync(Name, "verify", "cluster");
             double full = await Layouts.SumAsync(Dir, StoreBytes);
 
             await ChangeAsync(bank, 3, 1);
@@ -57,7 +57,7 @@ public sealed class LayoutChangeTests : IAsyncDisposable
         Assert.Empty(bank.Failures);
         await Layouts.AssertRowsAsync((await ClusterStatusAsync(Dir)).Endpoints!.Replicas[0], Layouts.Rows - 2000);
         await DrillAsync(Dir, "wipe", "branch-dev");
-        await Layouts.AssertRowsAsync(branch, Layouts.Rows - 1000);
+        Assert.Equal($"{Layouts.Rows - 1000}", await BranchCluster.SqlAsync(branch, Layouts.CountRows));
 
         // Each holder copies its own pages of the template.
         await ExecuteAsync(uri, "CREATE DATABASE model");

@@ -44,8 +44,10 @@ public sealed class GoldenPlannerTests
     [InlineData("pages-5-volume-goes", 5)]
     public void The_last_holder_of_a_shard_is_not_evicted(string name, int available)
     {
-        var draft = new PlanDraft(GoldenCase.Read(Path.Combine(Folder, name + ".input.yaml")).Snapshot());
-        Assert.Equal(available, DrainPlan.MinAvailable(draft));
+        var plan = ClusterPlanner.Plan(GoldenCase.Read(Path.Combine(Folder, name + ".input.yaml")).Snapshot());
+        var budgets = plan.Steps.OfType<PlanStep.Apply>().Select(s => s.Object).OfType<V1PodDisruptionBudget>();
+        var budget = Assert.Single(budgets, b => b.Metadata.Name.Contains("storage", StringComparison.Ordinal));
+        Assert.Contains($"\"minAvailable\":{available},", k8s.KubernetesJson.Serialize(budget), StringComparison.Ordinal);
     }
 
     [Fact]
