@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Npgsql;
 using Redoubt.Control.Resources;
@@ -53,9 +55,11 @@ public sealed class BranchBackupTests
         var spec = ClusterSpec.Load(new ClusterPaths(clusters.Dir("then")).Spec)!;
         Assert.Equal((spec.Volume, null), (spec.CopyId, spec.Archive));
         await clusters.SqlAsync("then", "CREATE EXTENSION dblink");
-        var refusal = await Assert.ThrowsAsync<PostgresException>(
-            () => clusters.SqlAsync("then", $"SELECT dblink_connect('host=127.0.0.1 port={spec.Port}')"));
-        Assert.Contains("connects to no other server", refusal.Detail);
+        using var outside = new TcpListener(IPAddress.Loopback, 0);
+        outside.Start();
+        string connect = $"SELECT dblink_connect('host=127.0.0.1 port={((IPEndPoint)outside.LocalEndpoint).Port} connect_timeout=2')";
+        await Assert.ThrowsAsync<PostgresException>(() => clusters.SqlAsync("then", connect));
+        Assert.False(outside.Pending());
 
         async Task<BranchBackupStatus> ArchivedAsync()
         {
