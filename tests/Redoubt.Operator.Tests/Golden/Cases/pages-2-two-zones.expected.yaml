@@ -1,0 +1,124 @@
+steps: []
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - PersistentVolumeClaim demo-storage-0
+  - PersistentVolumeClaim demo-storage-1
+  - PersistentVolumeClaim demo-storage-2
+  - PersistentVolumeClaim demo-storage-3
+  - PersistentVolumeClaim demo-storage-4
+  - PersistentVolumeClaim demo-storage-5
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+events: []
+status:
+  phase: Ready
+  message: Ready
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL 17 in demo-compute-1 accepts connections and commits
+      observedGeneration: 1
+      reason: AcceptingConnections
+      status: "True"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL accepts all parameters
+      observedGeneration: 1
+      reason: Accepted
+      status: "True"
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: All segments are complete; the copies are in 2 zones only, and the loss of one stops writes
+      observedGeneration: 1
+      reason: AllComplete
+      status: "True"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The cluster matches its spec
+      observedGeneration: 1
+      reason: UpToDate
+      status: "False"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Nothing is wrong
+      observedGeneration: 1
+      reason: Sound
+      status: "False"
+      type: Degraded
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-1
+  computeGeneration: 1
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/0
+  pageLayout:
+    pageCopies: 3
+    pageShards: 2
+    currentHolders: 3
+    message: 3 page copies in 2 shards, 3 current holders; the copies are not in three zones of two, so the loss of a zone and one more disk can lose pages
+  segmentsReady: 6/6
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: a
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-3
+      group: 0
+      zone: b
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-4
+      group: 0
+      zone: a
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-5
+      group: 0
+      zone: b
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
