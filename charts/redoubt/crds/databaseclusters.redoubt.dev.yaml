@@ -898,7 +898,7 @@ spec:
                     podTemplate: *podTemplate
                   x-kubernetes-validations:
                     - rule: "!has(self.pageCopies) || self.copies >= self.pageCopies"
-                      message: spec.storage.pageCopies is more than spec.storage.copies; leave it out
+                      message: spec.storage.pageCopies is more than spec.storage.copies; remove it
                     - rule: "!has(self.pageShards) || (self.copies == 6 && has(self.pageCopies) && self.pageCopies == 3) || self.pageShards == 1"
                       message: spec.storage.pageShards 2 needs pageCopies 3 and copies 6; write these, or leave it out
                     - rule: "!has(self.pageCopies) || self.groups == 1 || self.copies <= self.pageCopies"
