@@ -682,6 +682,16 @@ spec:
       for: 1h
       labels:
         severity: warning
+    - alert: RedoubtPageHoldersLow
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtPageHoldersLow.md
+        summary: Some pages of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} have {{ $value }} current holders of 3
+      expr: min by (namespace, cluster, redoubt_cluster) (sum by (namespace, cluster,
+        redoubt_cluster, shard) (redoubt_storage_shard_current)) < 2
+      for: 5m
+      labels:
+        severity: critical
     - alert: RedoubtCopySlow
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtCopySlow.md
