@@ -94,7 +94,8 @@ public sealed class LayoutChangeTests
     [Fact]
     public void The_shards_of_a_large_table_are_about_equal_and_the_same_in_a_copied_database()
     {
-        var keys = Enumerable.Range(0, 4000).Select(i => new PageKey(new RelFileLocator(1663, 5, 16384), Fork.Main, (uint)i * 128)).ToList();
+        var keys = Enumerable.Range(0, 4000)
+            .Select(i => new PageKey(new RelFileLocator(1663, 5, 16384), Fork.Main, (uint)i * 128)).ToList();
         Assert.InRange(keys.Count(key => Partitions.Shards[0].Holds(key)), 1900, 2100);
         Assert.All(keys, key => Assert.Equal(Partitions.Of(key), Partitions.Of(key with { Rel = new RelFileLocator(1, 2, 16384) })));
         Assert.True(Partitions.None.Holds(PageKey.Slru(Fork.SlruXact, 7)));

@@ -19,7 +19,7 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
         ReadAsync(pin.Id, range, Partitions.All, only: null, cancellation);
 
     /// <summary>The pages of some partitions that also meet a condition.</summary>
-    /// <exception cref="SegmentNotReadyException">The store lacks a partition, is not applied up to the pin, or is being filled.</exception>
+    /// <exception cref="SegmentNotReadyException">The store lacks a partition, is behind the pin, or is being filled.</exception>
     public async IAsyncEnumerable<BasePages> ReadAsync(
         string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, [EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -30,7 +30,7 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
 
     private IEnumerable<SegmentState> Answers => Others.Select(report).OfType<SegmentState>();
 
-    /// <summary>Up to where all holders, and where two holders, of each shard that this copy does not keep have flushed their pages.</summary>
+    /// <summary>Up to where all holders, and two holders, of each shard that this copy lacks have flushed their pages.</summary>
     /// <param name="held">By this copy's store.</param>
     public (ulong All, ulong Two) Flushed(Partitions held)
     {

@@ -24,7 +24,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3), StreamTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Everything but the pages of relations. The free space of other shards is advice, and is left out if nobody sends it.</summary>
+    /// <summary>Everything but relation pages. Other shards' free space is advice, and is left out if nobody sends it.</summary>
     public async IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var foreign = Foreign(request.OwnOnly, Partitions.All);
@@ -42,7 +42,8 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
 
         foreach (var (bytes, isLast) in foreign.Count == 0 ? [] : rows.Pieces(PinnedPages.ChunkBytes))
         {
-            yield return new BaseChunk { Rows = UnsafeByteOperations.UnsafeWrap(bytes), Crc32C = Crc32C.Compute(bytes.Span), Last = isLast };
+            var wrapped = UnsafeByteOperations.UnsafeWrap(bytes);
+            yield return new BaseChunk { Rows = wrapped, Crc32C = Crc32C.Compute(bytes.Span), Last = isLast };
         }
     }
 
@@ -65,9 +66,11 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         foreach (var part in keys.Index().GroupBy(key => foreign.Find(shard => shard.Overlaps(Partitions.Of(key.Item)))))
         {
             var some = new GetPinnedPagesRequest(request) { Keys = ByteString.CopyFrom([.. part.SelectMany(k => k.Item)]), OwnOnly = true };
-            var reply = await (part.Key == Partitions.None ? pinned.PagesAsync(some, cancellation) : AskAsync(part.Key, peer => peer.Snapshots
-                .GetPinnedPagesAsync(some, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation).ResponseAsync))
-                .ConfigureAwait(false);
+            var reading = part.Key == Partitions.None
+                ? pinned.PagesAsync(some, cancellation)
+                : AskAsync(part.Key, peer => peer.Snapshots
+                    .GetPinnedPagesAsync(some, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation).ResponseAsync);
+            var reply = await reading.ConfigureAwait(false);
             foreach (var (from, (to, _)) in part.Index())
             {
                 reply.Pages.Span.Slice(from * PageRedo.PageSize, PageRedo.PageSize).CopyTo(pages.AsSpan(to * PageRedo.PageSize));
@@ -91,7 +94,13 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
     }
 
     public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) => ReadAsync(
-        new FetchPinnedPagesRequest { Segment = peers.Id(context.Group), Pin = pin.Id, First = Encode(range.First), End = Encode(range.End) },
+        new FetchPinnedPagesRequest
+        {
+            Segment = peers.Id(context.Group),
+            Pin = pin.Id,
+            First = Encode(range.First),
+            End = Encode(range.End),
+        },
         cancellation);
 
     /// <exception cref="RpcException">The holder ends its stream early, or is silent for long.</exception>

@@ -71,13 +71,15 @@ public sealed class LayoutTests
         Assert.InRange(states[logOnly].PageStoreBytes, 0UL, 1024UL * PageRedo.PageSize / 20);
         await AssertPagesAsync(root, logOnly);
         await AssertPinnedAsync(volume, logOnly, pin, root.Model());
-        var listed = await volume.Snapshots(0).ListAsync(new ListSnapshotsRequest { Volume = volume.Root }, cancellationToken: Cancellation);
+        var listed = await volume.Snapshots(0)
+            .ListAsync(new ListSnapshotsRequest { Volume = volume.Root }, cancellationToken: Cancellation);
         Assert.InRange(Assert.Single(listed.Snapshots).Copies, 1U, 3U);
 
         // A caller that knows no partitions must not take what the copy has for everything.
         var checksums = new ChecksumPagesRequest { Segment = volume.Id(), Epoch = root.Epoch, ReadPoint = root.End, CompleteAt = root.End };
         using var call = volume.Client(logOnly).ChecksumPages(checksums, cancellationToken: Cancellation);
-        Assert.Equal(Refusal.Partition, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Cancellation))).Refusal());
+        var refused = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Cancellation));
+        Assert.Equal(Refusal.Partition, refused.Refusal());
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
