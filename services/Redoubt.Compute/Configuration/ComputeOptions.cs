@@ -96,6 +96,9 @@ public sealed record ComputeOptions
     /// <summary>Names the gateways and the idle time before a sleep; it may change, appear or go. Null: there are none.</summary>
     public string? GatewayFile { get; init; }
 
+    /// <summary>Where an import or export is ordered. A branch takes no order.</summary>
+    public ImportFiles Import { get; init; } = new(null, null);
+
     /// <summary>Whether each line of the log is a JSON object, PostgreSQL's messages too.</summary>
     public bool JsonLogs { get; init; }
 
@@ -217,6 +220,7 @@ public sealed record ComputeOptions
             DeclaredFile = s.Optional(Variables.DeclaredFile),
             RolePasswordsDir = s.Optional(Variables.RolePasswordsDir),
             GatewayFile = s.Optional(Variables.GatewayFile),
+            Import = new ImportFiles(branch is null ? s.Optional(Variables.ImportFile) : null, s.Optional(Variables.ImportUriFile)),
             JsonLogs = s.JsonLogs,
             CacheSizeMb = s.Number(Variables.CacheSizeMb, 0, 1 << 20, 64),
             DiskSizeFile = s.Optional(Variables.DiskSizeFile),

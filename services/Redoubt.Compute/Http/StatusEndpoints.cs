@@ -76,6 +76,7 @@ public static class StatusEndpoints
             Promotion = status.Promotion,
             OrderNonce = status.Agent is null && !status.HasGateways ? null : status.OrderNonce,
             Follow = status.Follow is { } follow ? new FollowReport(follow.Place, follow.LagMs, follow.Problem) { Superseded = follow.Superseded } : null,
+            Import = status.Import,
             PostgresPid = status.PostgresPid,
             StartedMs = status.StartedMs,
             PendingRestart = status.PendingRestart,

@@ -4,6 +4,7 @@ using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
+using Redoubt.Control.Imports;
 
 namespace Redoubt.Compute.Life;
 
@@ -61,6 +62,9 @@ public sealed class AgentStatus : ServerStatus
 
     /// <summary>How far the volume is behind the archive that it follows; null: it follows none.</summary>
     public FollowProgress? Follow { get; set; }
+
+    /// <summary>The answer to the order of an import or export; null without one.</summary>
+    public ImportReport? Import { get; set; }
 
     /// <summary>Where PostgreSQL's flushes wait; null before the first life.</summary>
     public FlushGate? Gate { get; set; }

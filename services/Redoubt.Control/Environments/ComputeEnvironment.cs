@@ -104,6 +104,12 @@ public sealed record ComputeEnvironment
     /// <summary>Where a replica's agent takes a change stream's orders; see <see cref="Streams.ReaderSocketPath"/>.</summary>
     public string? ReaderSocket { get; init; }
 
+    /// <summary>File with the <see cref="Imports.ImportOrder"/>.</summary>
+    public string? ImportFile { get; init; }
+
+    /// <summary>File with the <see cref="Imports.ServerUri"/> of that order.</summary>
+    public string? ImportUriFile { get; init; }
+
     /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>
     public IEnumerable<KeyValuePair<string, string>>? InitDb { get; init; }
 
@@ -151,5 +157,7 @@ public sealed record ComputeEnvironment
         { Variables.Branch, Branch },
         { Variables.BranchScriptsFile, BranchScriptsFile },
         { Variables.ReaderSocket, ReaderSocket },
+        { Variables.ImportFile, ImportFile },
+        { Variables.ImportUriFile, ImportUriFile },
     }.Concat(InitDb ?? []);
 }

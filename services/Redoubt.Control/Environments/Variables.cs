@@ -73,6 +73,8 @@ public static class Variables
     public const string GatewayFile = "REDOUBT_GATEWAY_FILE";
     public const string Branch = "REDOUBT_BRANCH";
     public const string BranchScriptsFile = "REDOUBT_BRANCH_SCRIPTS_FILE";
+    public const string ImportFile = "REDOUBT_IMPORT_FILE";
+    public const string ImportUriFile = "REDOUBT_IMPORT_URI_FILE";
 
     // Gateway
     public const string LinkListen = "REDOUBT_LINK_LISTEN";

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Postgres;
 
 namespace Redoubt.Control.Status;
@@ -41,6 +42,9 @@ public sealed record ComputeReport
 
     /// <summary>The archive that a standby cluster follows; null in other clusters.</summary>
     public FollowReport? Follow { get; init; }
+
+    /// <summary>Primary only: the answer to its <see cref="ImportOrder"/>; null without one.</summary>
+    public ImportReport? Import { get; init; }
 
     /// <summary>Primary only: how long it has slept, in milliseconds; null while it is awake.</summary>
     public long? SleepingMs { get; init; }

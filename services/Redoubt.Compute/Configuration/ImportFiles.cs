@@ -1,0 +1,40 @@
+using System.Text.Json;
+using Redoubt.Control.Imports;
+
+namespace Redoubt.Compute.Configuration;
+
+/// <summary>The two files through which a platform orders an import or export. Either may be missing, appear or change.</summary>
+/// <param name="OrderFile">Holds the <see cref="ImportOrder"/>; null: this process takes none.</param>
+/// <param name="UriFile">Holds the <see cref="ServerUri"/>.</param>
+public sealed record ImportFiles(string? OrderFile, string? UriFile)
+{
+    /// <summary>The present order; null when there is none.</summary>
+    /// <exception cref="FormatException">The file holds something else.</exception>
+    public ImportOrder? ReadOrder()
+    {
+        try
+        {
+            return ImportOrder.Parse(Read(OrderFile));
+        }
+        catch (JsonException e)
+        {
+            throw new FormatException($"{OrderFile} is no order that this release knows: {e.Message}", e);
+        }
+    }
+
+    /// <summary>The other server; null while the file is missing or empty.</summary>
+    /// <exception cref="FormatException">The file holds no URI.</exception>
+    public ServerUri? ReadUri() => Read(UriFile) is var text && string.IsNullOrWhiteSpace(text) ? null : ServerUri.Parse(text);
+
+    private static string Read(string? path)
+    {
+        try
+        {
+            return File.Exists(path) ? File.ReadAllText(path) : "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return ""; // it is being swapped
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using System.Text.Json;
+
+namespace Redoubt.Control.Imports;
+
+/// <summary>
+/// What a platform wants of an import or export now (docs/internals/import.md). It is the JSON file that <c>REDOUBT_IMPORT_FILE</c> names,
+/// replaced atomically; a missing or empty file is no order. The other server's <see cref="ServerUri"/> is in a file of its own,
+/// <c>REDOUBT_IMPORT_URI_FILE</c>, which may come late and may change. The primary's agent reads both several times a second while
+/// PostgreSQL runs, and answers with <see cref="Status.ComputeReport.Import"/>.
+/// </summary>
+/// <remarks>
+/// The order is a desired state: give the same files to the primary and to each replica that can succeed it, and leave them in place.
+/// Without an order an agent contacts nobody, whatever its volume has recorded. A sleeping primary must be woken to see a new order.
+/// </remarks>
+public sealed record ImportOrder
+{
+    /// <summary>Identifies one import from its start to its end. A start after a cancel or a refusal needs a new one.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Fixed for an <see cref="Id"/>.</summary>
+    public ImportDirection Direction { get; init; }
+
+    /// <summary>Fixed for an <see cref="Id"/>.</summary>
+    public ImportMethod Method { get; init; }
+
+    /// <summary>The databases to copy; null or empty: all. Fixed once the import has begun.</summary>
+    public IReadOnlyList<string>? Databases { get; init; }
+
+    /// <summary>How far it shall go.</summary>
+    public ImportGoal Goal { get; init; }
+
+    /// <summary>
+    /// Any text that changes each time the user asks for the <see cref="Goal"/>. A check, and a start or cutover that was refused, are
+    /// repeated only for a new one. <see cref="ImportReport.Request"/> echoes it.
+    /// </summary>
+    public string? Request { get; init; }
+
+    /// <summary>Any text; a new one asks for a verification, and <see cref="ImportVerification.Request"/> echoes it.</summary>
+    public string? VerifyRequest { get; init; }
+
+    /// <summary>The cutover subscribes the old server to the new one. A check then tests that direction too.</summary>
+    public bool Reverse { get; init; }
+
+    /// <summary>
+    /// <c>host:port</c> at which the other server reaches this cluster's primary, also after a failover. An export and
+    /// <see cref="Reverse"/> need it, and <c>wal_level = logical</c>. The agent creates the role that logs in there.
+    /// </summary>
+    public string? ClusterAddress { get; init; }
+
+    /// <summary>Reads the file's text; null when it is empty.</summary>
+    /// <exception cref="JsonException">It is no such document.</exception>
+    public static ImportOrder? Parse(string text) =>
+        string.IsNullOrWhiteSpace(text) ? null : JsonSerializer.Deserialize(text, ImportJson.Default.ImportOrder);
+
+    /// <summary>The file's text.</summary>
+    public string ToJson() => JsonSerializer.Serialize(this, ImportJson.Default.ImportOrder);
+}

@@ -1,0 +1,44 @@
+namespace Redoubt.Control.Imports;
+
+/// <summary>The values of <see cref="ImportReport.Phase"/>.</summary>
+public static class ImportPhases
+{
+    /// <summary>The check runs. Nothing has been changed.</summary>
+    public const string Checking = "Checking";
+
+    /// <summary>The answer to <see cref="ImportGoal.Check"/> when nothing blocks; there may be warnings.</summary>
+    public const string Checked = "Checked";
+
+    /// <summary>The check found an obstacle, or could not log in; see <see cref="ImportReport.Refusal"/>. Nothing has been changed.</summary>
+    public const string Refused = "Refused";
+
+    /// <summary>Roles, schema and rows are being copied. From here on the import is under way.</summary>
+    public const string Copying = "Copying";
+
+    /// <summary>Indexes and constraints are being built.</summary>
+    public const string Indexing = "Indexing";
+
+    /// <summary>The target applies the source's changes. A refused cutover returns here.</summary>
+    public const string Following = "Following";
+
+    /// <summary>The cutover runs.</summary>
+    public const string CuttingOver = "CuttingOver";
+
+    /// <summary>The target takes writes, and the old server follows it.</summary>
+    public const string Reversing = "Reversing";
+
+    /// <summary>The target takes writes, and nothing is left on the source.</summary>
+    public const string Complete = "Complete";
+
+    /// <summary>After <see cref="ImportGoal.Rollback"/>: the old server takes writes again.</summary>
+    public const string RolledBack = "RolledBack";
+
+    /// <summary>It cannot go on, as when the slot is lost; <see cref="ImportReport.Problem"/> says why. Only a cancel helps.</summary>
+    public const string Failed = "Failed";
+
+    /// <summary>A cancel runs.</summary>
+    public const string Cancelling = "Cancelling";
+
+    /// <summary>Nothing is left on the source.</summary>
+    public const string Cancelled = "Cancelled";
+}
