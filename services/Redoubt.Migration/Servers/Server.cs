@@ -1,0 +1,122 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Npgsql;
+
+namespace Redoubt.Migration.Servers;
+
+/// <summary>One side of an import or export.</summary>
+/// <param name="role">What messages call it: <c>source</c> or <c>target</c>.</param>
+/// <param name="connectionString">Npgsql's. Its database is the one for questions about the whole server.</param>
+public sealed class Server(string role, string connectionString)
+{
+    /// <summary>
+    /// Startup options outrank the settings of a role or database. With these no timeout ends a long read, no policy hides a row, no
+    /// user's function stands in for a built-in one, and equal values have equal text on every server.
+    /// </summary>
+    private const string Options = "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 "
+        + "-c row_security=off -c search_path=pg_catalog,pg_temp -c default_transaction_read_only=off -c jit=off "
+        + @"-c default_transaction_isolation=read\ committed -c standard_conforming_strings=on -c quote_all_identifiers=off "
+        + "-c DateStyle=ISO,MDY -c IntervalStyle=postgres -c TimeZone=UTC -c extra_float_digits=3 -c bytea_output=hex";
+
+    private readonly NpgsqlConnectionStringBuilder _settings = new(connectionString);
+
+    /// <summary><c>source</c> or <c>target</c>.</summary>
+    public string Role => role;
+
+    /// <summary>Opens a session without timeouts. Every name outside <c>pg_catalog</c> needs its schema there.</summary>
+    /// <param name="database">Null: that of the connection string.</param>
+    /// <param name="cancellation">Ends the attempt.</param>
+    /// <exception cref="MigrationException">The server cannot be reached, or refuses the login.</exception>
+    public async Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(connectionString)
+        {
+            Database = database ?? _settings.Database,
+            Options = $"{_settings.Options} {Options}".Trim(),
+            ApplicationName = _settings.ApplicationName ?? "redoubt_import",
+            Pooling = false,
+            CommandTimeout = 0,
+
+            // Without a timeout, only these notice a peer that has vanished.
+            TcpKeepAlive = _settings.Host is not ['/' or '@', ..],
+            TcpKeepAliveTime = _settings.Host is ['/' or '@', ..] ? 0 : 15,
+            TcpKeepAliveInterval = _settings.Host is ['/' or '@', ..] ? 0 : 5,
+        };
+        var connection = new NpgsqlConnection(settings.ConnectionString);
+        try
+        {
+            await connection.OpenAsync(cancellation);
+            await connection.ExecuteAsync(
+                connection.PostgreSqlVersion.Major switch
+                {
+                    >= 17 => "SET transaction_timeout = 0; SET idle_session_timeout = 0",
+                    >= 14 => "SET idle_session_timeout = 0",
+                    _ => "SELECT",
+                },
+                cancellation);
+            return connection;
+        }
+        catch (Exception e)
+        {
+            await connection.DisposeAsync();
+            if (e is NpgsqlException or SocketException or TimeoutException or IOException or AuthenticationException)
+            {
+                throw new MigrationException(Refusal(e, settings.Database ?? settings.Username), e);
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Runs work in a session of its own.</summary>
+    /// <exception cref="MigrationException">The session cannot be opened, is lost, or a statement fails.</exception>
+    public async Task<T> InSessionAsync<T>(string? database, Func<NpgsqlConnection, Task<T>> work, CancellationToken cancellation)
+    {
+        await using var connection = await OpenAsync(database, cancellation);
+        try
+        {
+            return await work(connection);
+        }
+        catch (NpgsqlException e)
+        {
+            throw Failure(e, connection.Database);
+        }
+    }
+
+    /// <summary>The sentence for a statement that failed in one of this server's databases.</summary>
+    public MigrationException Failure(NpgsqlException error, string database) => new(
+        error is PostgresException refused
+            ? $"A statement failed in database \"{database}\" of {this}: {refused.MessageText}."
+            : $"The connection to {this} was lost; check the server and the network, and try again.",
+        error);
+
+    /// <summary>Such as <c>the source at db.example.com:5432</c>.</summary>
+    public override string ToString() => _settings.Host is ['/' or '@', ..] ? $"the {role}"
+        : FormattableString.Invariant($"the {role} at {_settings.Host}:{_settings.Port}");
+
+    private string Refusal(Exception error, string? database)
+    {
+        string user = _settings.Username ?? "", subject = "T" + ToString()[1..];
+        return error switch
+        {
+            PostgresException { SqlState: PostgresErrorCodes.InvalidPassword } =>
+                $"{subject} refused the password of user \"{user}\"; correct the user name or the password in the URI.",
+            PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } =>
+                $"{subject} has no database \"{database}\"; name one that exists.",
+            PostgresException { SqlState: PostgresErrorCodes.InvalidAuthorizationSpecification } e =>
+                $"{subject} refused the login ({e.MessageText}); check the role, the server's pg_hba.conf and the URI's sslmode.",
+            PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } e =>
+                $"{subject} refused the session ({e.MessageText}); grant user \"{user}\" CONNECT on database \"{database}\".",
+            PostgresException e => $"{subject} refused the session ({e.MessageText}); fix that and try again.",
+            _ when error.Message.StartsWith("No password has been provided", StringComparison.Ordinal) =>
+                $"{subject} asks for the password of user \"{user}\"; put it into the URI.",
+            _ when error is AuthenticationException || error.InnerException is AuthenticationException
+                || error.Message.Contains("SSL", StringComparison.Ordinal) =>
+                $"TLS to {this} failed ({Cause(error)}); check the URI's sslmode and sslrootcert.",
+            _ => $"{subject} cannot be reached ({Cause(error)}); check the URI's host and port, listen_addresses and the firewall.",
+        };
+    }
+
+    private static string Cause(Exception error) =>
+        error.GetBaseException() is TimeoutException ? "no answer" : error.GetBaseException().Message.TrimEnd('.');
+}
