@@ -153,8 +153,8 @@ internal sealed class SourceServer : IAsyncDisposable
     }
 
     /// <summary>Installs among Redoubt's downloads, because PostgreSQL's user cannot enter root's cache.</summary>
-    private static async Task<string> CondaAsync(string environment, params string[] packages) =>
-        Path.GetDirectoryName(await CondaForge.RequireAsync("initdb", Path.Combine(RepositoryLayout.Downloads, environment), packages))!;
+    private static async Task<string> CondaAsync(string name, params string[] packages) =>
+        Path.GetDirectoryName(await CondaForge.RequireAsync("initdb", Path.Combine(RepositoryLayout.Downloads, "tools", name), packages))!;
 
     private async Task<bool> AnswersAsync()
     {
