@@ -49,6 +49,9 @@ public sealed partial class ControlState
     /// <summary>Timeline of the log.</summary>
     public uint Timeline => Now(CheckPointFields.ThisTimeLine);
 
+    /// <summary>While the log is another server's (<see cref="ForeignWal"/>), that server's timeline; otherwise null.</summary>
+    public uint? ForeignTimeline => ForeignWal.TimelineOf(Now(CheckPointFields.PrevTimeLine));
+
     /// <summary>Next <c>FullTransactionId</c> to hand out.</summary>
     public ulong NextFullXid => CheckPointFields.UInt64(_now, CheckPointFields.NextXid);
 
@@ -194,6 +197,9 @@ public sealed partial class ControlState
         Lsn = lsn;
         LastRecordStart = lastRecordStart;
     }
+
+    /// <summary>Goes back to the last checkpoint's redo point, where the recovery of a base backup begins.</summary>
+    internal void RewindToRedo() => (Lsn, LastRecordStart) = (LastCheckpointRedo, Lsn.Invalid);
 
     private static WalFormatException Bad(string message) => new(Lsn.Invalid, message);
 

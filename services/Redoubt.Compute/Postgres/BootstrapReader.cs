@@ -9,7 +9,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>Reads from storage what a data directory needs at the read point: from a complete segment of each group.</summary>
-public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetcher fetcher, ILogger logger)
+public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetcher? fetcher, ILogger logger)
 {
     private const int PagesAtOnce = 32;
     private const int ForksAtOnce = 16;
@@ -38,7 +38,7 @@ public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetche
     }
 
     /// <summary>All pages of every init fork.</summary>
-    /// <remarks>Blocks.</remarks>
+    /// <remarks>Blocks. Only this needs the fetcher.</remarks>
     public IReadOnlyDictionary<RelFileLocator, byte[]> ReadInitForks(BootstrapData data)
     {
         var forks = data.Forks.Where(f => f.Key.Fork == Fork.Init).ToArray();
@@ -65,7 +65,7 @@ public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetche
         for (uint block = 0; block < blocks; block += PagesAtOnce)
         {
             int count = (int)Math.Min(PagesAtOnce, blocks - block);
-            fetcher.Get(new PageKey(rel, Fork.Init, block), count, contents.AsMemory((int)block * PageRedo.PageSize, count * PageRedo.PageSize));
+            fetcher!.Get(new PageKey(rel, Fork.Init, block), count, contents.AsMemory((int)block * PageRedo.PageSize, count * PageRedo.PageSize));
         }
 
         return contents;

@@ -2,13 +2,14 @@ using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Compute.Shipping;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>
 /// Ships a cleanly shut down data directory as import entries at LSNs 1, 2, 3 … (docs/decisions/0003): databases, fork sizes, pages that are not all
-/// zero, small files, and last the counters of pg_control.
+/// zero, small files, and last the counters of pg_control. A physical import adds the same items one by one.
 /// </summary>
 public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter router)
 {
@@ -24,12 +25,48 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
     public async Task<ControlState> ImportAsync(string data, CancellationToken cancellationToken)
     {
         var control = ControlState.FromControlFile(version, await File.ReadAllBytesAsync(Path.Combine(data, "global/pg_control"), cancellationToken).ConfigureAwait(false));
-        await Task.Run(() => Send(data, control, cancellationToken), cancellationToken).ConfigureAwait(false);
-        await writer.WhenDurableAsync(new Lsn(_end)).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Task.Run(() => Send(data, cancellationToken), cancellationToken).ConfigureAwait(false);
+        await FinishAsync(control, cancellationToken).ConfigureAwait(false);
         return control;
     }
 
-    private void Send(string data, ControlState control, CancellationToken cancellationToken)
+    /// <summary>Adds a database's folder in a tablespace.</summary>
+    public void AddDatabase(DatabaseId database) => Add(router.All, _items.Database(database.DbOid, database.SpcOid));
+
+    /// <summary>Adds a tablespace, as a folder of the data directory.</summary>
+    public void AddTablespace(uint oid) => Add(router.All, _items.Tablespace(oid, ""));
+
+    /// <summary>Adds a small file.</summary>
+    public void AddFile(string path, ReadOnlySpan<byte> contents) => Add(1, _items.File(path, contents));
+
+    /// <summary>Makes a fork or SLRU at least so many blocks long.</summary>
+    public void AddSize(in PageKey fork, uint blocks) => Add(fork.IsSlru ? 1 : router.All, _items.ForkSize(fork.Rel, fork.Fork, blocks));
+
+    /// <summary>Adds a page. Blocks while the writer's window is full.</summary>
+    public void AddPage(in PageKey key, ReadOnlySpan<byte> page, CancellationToken cancellationToken)
+    {
+        int g = router.GroupOf(key);
+        _pages[g].AddPage(key, page);
+        if (_pages[g].IsFull)
+        {
+            FlushPages(g, cancellationToken);
+        }
+    }
+
+    /// <summary>Adds the counters, and waits until everything is durable on a write quorum of every group.</summary>
+    public async Task FinishAsync(ControlState control, CancellationToken cancellationToken)
+    {
+        for (int g = 0; g < _pages.Length; g++)
+        {
+            FlushPages(g, cancellationToken);
+        }
+
+        Add(1, _items.Control(control.Encode()));
+        writer.Ship();
+        await writer.WhenDurableAsync(new Lsn(_end)).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private void Send(string data, CancellationToken cancellationToken)
     {
         var sizes = new SortedDictionary<PageKey, uint>();
         var files = new List<(string Path, PageKey First)>();
@@ -37,7 +74,7 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
         foreach (string folder in Directory.GetDirectories(Path.Combine(data, "base")).Order(StringComparer.Ordinal))
         {
             uint db = uint.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture);
-            Add(router.All, _items.Database(db, RelPath.DefaultSpace));
+            AddDatabase(new DatabaseId(RelPath.DefaultSpace, db));
             Collect(data, $"base/{db}", new DatabaseId(RelPath.DefaultSpace, db), sizes, files);
         }
 
@@ -54,7 +91,7 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
 
         foreach (var (fork, blocks) in sizes)
         {
-            Add(fork.IsSlru ? 1 : router.All, _items.ForkSize(fork.Rel, fork.Fork, blocks));
+            AddSize(fork, blocks);
         }
 
         foreach (var (path, first) in files)
@@ -62,14 +99,7 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
             SendPages(path, first, cancellationToken);
         }
 
-        for (int g = 0; g < _pages.Length; g++)
-        {
-            FlushPages(g, cancellationToken);
-        }
-
-        Add(1, _items.File("PG_VERSION", File.ReadAllBytes(Path.Combine(data, "PG_VERSION"))));
-        Add(1, _items.Control(control.Encode()));
-        writer.Ship();
+        AddFile("PG_VERSION", File.ReadAllBytes(Path.Combine(data, "PG_VERSION")));
     }
 
     private void Collect(
@@ -84,7 +114,7 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
             }
             else if (name is "PG_VERSION" or "pg_filenode.map")
             {
-                Add(1, _items.File($"{folder}/{name}", File.ReadAllBytes(file)));
+                AddFile($"{folder}/{name}", File.ReadAllBytes(file));
             }
         }
     }
@@ -102,16 +132,9 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
         using var file = File.OpenHandle(path);
         for (long offset = 0; RandomAccess.Read(file, _page, offset) == _page.Length; offset += _page.Length, key = key with { Block = key.Block + 1 })
         {
-            if (_page.AsSpan().IndexOfAnyExcept((byte)0) < 0)
+            if (_page.AsSpan().ContainsAnyExcept((byte)0))
             {
-                continue;
-            }
-
-            int g = router.GroupOf(key);
-            _pages[g].AddPage(key, _page);
-            if (_pages[g].IsFull)
-            {
-                FlushPages(g, cancellationToken);
+                AddPage(key, _page, cancellationToken);
             }
         }
     }
@@ -129,6 +152,11 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
     private void Add(ulong mask, ReadOnlyMemory<byte> item)
     {
         ulong start = _end++;
+        if (_end >= VdlRecovery.FirstRecord)
+        {
+            throw new InvalidOperationException("The data directory is too large to be imported as files; import it logically.");
+        }
+
         writer.Add(LogEntryKind.Import, new Lsn(start), new Lsn(_end), mask, item.Span, Stopwatch.GetTimestamp());
     }
 }

@@ -1,0 +1,170 @@
+using System.Diagnostics;
+using System.Globalization;
+using Npgsql;
+using Redoubt.Migration.Servers;
+using Redoubt.Wal;
+
+namespace Redoubt.Migration.Physical;
+
+/// <summary>
+/// The one transaction that closes the source's databases, also to superusers (docs/decisions/0198). The volume's WAL ends right before its
+/// commit record, so the volume has every earlier commit, and its databases stay open. Until that commit, any failure reopens the source.
+/// </summary>
+/// <param name="Xid">The transaction.</param>
+/// <param name="Database">The one that stays open; it has no tables.</param>
+/// <param name="Reopen">The statements that undo it.</param>
+public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<string> Reopen)
+{
+    private const string Mark = Scope.OwnSchema + ".cutover";
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>A login holds a lock on its database from before it reads pg_database until pg_stat_activity shows it.</summary>
+    private const string EndLogins = """
+        SELECT count(pg_terminate_backend(pid)) FROM pg_locks
+        WHERE locktype = 'object' AND classid = 'pg_database'::regclass AND granted AND pid <> pg_backend_pid()
+          AND objid <> (SELECT oid FROM pg_database WHERE datname = current_database())
+        """;
+
+    private const string EndSessions = """
+        SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
+        WHERE datname <> current_database() AND application_name <> $1 AND backend_type <> 'autovacuum worker'
+        """;
+
+    private const string EndCatalogReaders = """
+        SELECT pg_terminate_backend(pid) FROM pg_locks WHERE relation = 'pg_database'::regclass AND granted AND pid <> pg_backend_pid()
+        """;
+
+    /// <summary>A base backup has the positions of subscriptions only in a file that is not copied. This puts them into the WAL.</summary>
+    private const string LogOrigins = """
+        SELECT pg_replication_origin_advance(external_id, remote_lsn) FROM pg_replication_origin_status WHERE remote_lsn <> '0/0'
+        """;
+
+    /// <summary>The closure that this import has committed; null when the source is open.</summary>
+    public static async Task<SourceClosure?> FindAsync(PhysicalSource source, NpgsqlConnection session, CancellationToken cancellation)
+    {
+        const string Marks = """
+            SELECT split_part(setting, ' ', 2), datname::text FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase,
+              unnest(setconfig) setting WHERE split_part(setting, ' ', 1) = $1
+            """;
+        const string Closed = "SELECT datname::text FROM pg_database WHERE NOT datallowconn AND xmin::text = $1 ORDER BY 1";
+        var marks = await session.RowsAsync(Marks, row => (row.GetString(0), row.GetString(1)), cancellation, $"{Mark}={source.Name}");
+        return marks is [var (xid, database)] ? Of(xid, database, await session.TextsAsync(Closed, cancellation, xid)) : null;
+    }
+
+    /// <summary>Closes the source. Logins wait from the call of <paramref name="paused"/> on.</summary>
+    /// <param name="source">Its WAL must be streaming.</param>
+    /// <param name="paused">Called when the pause begins, before the unlogged tables are looked at for the last time.</param>
+    /// <param name="prepare">
+    /// Gets the transaction and a position before its commit. It returns once the volume has that position and will stop at the commit, with
+    /// a reason to refuse or null.
+    /// </param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <returns>The closure, or why the source stays open.</returns>
+    /// <exception cref="NpgsqlException">It is unknown whether the source is closed.</exception>
+    public static async Task<(SourceClosure? Closure, string? Refusal)> CloseAsync(
+        PhysicalSource source, Action paused, Func<uint, Lsn, Task<string?>> prepare, CancellationToken cancellation)
+    {
+        await using var unlogged = await UnloggedData.WatchAsync(source, cancellation);
+        await using var session = await OpenOutsideAsync(source, cancellation);
+        if ((await PreparedAsync(session, cancellation) ?? await unlogged.FindAsync(cancellation)) is { } early)
+        {
+            return (null, early);
+        }
+
+        paused();
+        string? refusal = await StopWritersAsync(source, session, cancellation)
+            ?? await PreparedAsync(session, cancellation) ?? await unlogged.FindAsync(cancellation);
+        if (refusal is not null)
+        {
+            return (null, refusal);
+        }
+
+        const string Open = "SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname <> current_database()";
+        var closed = await session.TextsAsync(Open + " ORDER BY 1", cancellation);
+        string xid = (await session.ScalarAsync<string>("SELECT pg_current_xact_id()::xid::text", cancellation))!;
+        await session.ExecuteAsync(
+            string.Concat(closed.Select(name => $"ALTER DATABASE {Sql.Identifier(name)} ALLOW_CONNECTIONS false;"))
+            + $"ALTER DATABASE {Sql.Identifier(session.Database)} SET {Mark} = '{source.Name} {xid}'; {LogOrigins}",
+            cancellation);
+        string? flushed = await session.ScalarAsync<string>($"SELECT pg_logical_emit_message(false, '{Mark}', '', true)::text", cancellation);
+        var closure = Of(xid, session.Database, closed);
+        if (await prepare(closure.Xid, Lsn.Parse(flushed)) is { } late)
+        {
+            return (null, late);
+        }
+
+        await session.ExecuteAsync("COMMIT", cancellation);
+        return (closure, null);
+    }
+
+    private static SourceClosure Of(string xid, string database, List<string> closed) => new(
+        uint.Parse(xid, CultureInfo.InvariantCulture),
+        database,
+        [
+            .. closed.Select(name => $"ALTER DATABASE {Sql.Identifier(name)} ALLOW_CONNECTIONS true;"),
+            $"ALTER DATABASE {Sql.Identifier(database)} RESET {Mark};",
+        ]);
+
+    /// <summary>A session cannot close its own database. Operators such as CloudNativePG need postgres, so it stays open if it can.</summary>
+    private static async Task<NpgsqlConnection> OpenOutsideAsync(PhysicalSource source, CancellationToken cancellation)
+    {
+        const string HasData = $"""
+            SELECT EXISTS (SELECT FROM {Scope.Relations} WHERE {Scope.UserSchema} AND c.relkind IN ('r', 'p', 'm', 'S'))
+              OR EXISTS (SELECT FROM pg_largeobject_metadata)
+            """;
+        bool hasData = await source.Server.InSessionAsync("postgres", s => s.ScalarAsync<bool>(HasData, cancellation), cancellation);
+        return await source.Server.OpenAsync(hasData ? "template1" : "postgres", cancellation);
+    }
+
+    private static async Task<string?> PreparedAsync(NpgsqlConnection session, CancellationToken cancellation) =>
+        await session.ScalarAsync<string>("SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 1", cancellation) is { } gid
+            ? $"The source has the prepared transaction {Sql.Literal(gid)}; commit it or roll it back, and cut over again."
+            : null;
+
+    /// <summary>Begins the transaction. Its lock holds back every login, and the sessions that exist are ended.</summary>
+    private static async Task<string?> StopWritersAsync(PhysicalSource source, NpgsqlConnection session, CancellationToken cancellation)
+    {
+        var clock = Stopwatch.StartNew();
+        await session.ExecuteAsync("SET lock_timeout = '200ms'; SET synchronous_commit = on", cancellation);
+        while (!await TryLockAsync(session, cancellation))
+        {
+            if (clock.Elapsed > Timeout)
+            {
+                return "The source's catalog pg_database stays locked; end what locks it, and cut over again.";
+            }
+
+            await session.ExecuteAsync(EndCatalogReaders, cancellation);
+        }
+
+        while (true)
+        {
+            long logins = await session.ScalarAsync<long>(EndLogins, cancellation);
+            await session.ExecuteAsync("SELECT pg_stat_clear_snapshot()", cancellation);
+            if (logins + await session.ScalarAsync<long>(EndSessions, cancellation, source.Name) == 0)
+            {
+                return null;
+            }
+
+            if (clock.Elapsed > Timeout)
+            {
+                return "A session on the source does not end; look at its pg_stat_activity, and cut over again.";
+            }
+
+            await Task.Delay(5, cancellation);
+        }
+    }
+
+    private static async Task<bool> TryLockAsync(NpgsqlConnection session, CancellationToken cancellation)
+    {
+        try
+        {
+            await session.ExecuteAsync("BEGIN; LOCK pg_database IN ACCESS EXCLUSIVE MODE", cancellation);
+            return true;
+        }
+        catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected)
+        {
+            await session.ExecuteAsync("ROLLBACK", cancellation);
+            return false;
+        }
+    }
+}

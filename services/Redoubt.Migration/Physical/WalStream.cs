@@ -1,0 +1,121 @@
+using System.Globalization;
+using System.Text;
+using Npgsql;
+using Npgsql.Replication;
+using NpgsqlTypes;
+using Redoubt.Migration.Servers;
+using Redoubt.Wal;
+
+namespace Redoubt.Migration.Physical;
+
+/// <summary>Reads the source's WAL record by record, along the history of its timelines.</summary>
+/// <param name="source">Its slot must exist.</param>
+/// <param name="version">The source's.</param>
+public sealed class WalStream(PhysicalSource source, PgVersion version)
+{
+    private volatile PhysicalReplicationConnection? _connection;
+
+    /// <summary>Takes a record, which is valid during the call.</summary>
+    /// <returns>False ends the stream.</returns>
+    public delegate bool RecordTaker(WalRecord record);
+
+    /// <summary>The timeline that has the WAL after a position, and where that timeline ends.</summary>
+    /// <param name="history">The history file of the source's present timeline.</param>
+    /// <param name="present">That timeline.</param>
+    /// <param name="timeline">On which the WAL before <paramref name="at"/> was written.</param>
+    /// <param name="at">End of the last record that was read.</param>
+    /// <exception cref="ImportFailedException">That WAL is not in the source's history.</exception>
+    public static (uint Timeline, Lsn? End) Continuation(string history, uint present, uint timeline, Lsn at)
+    {
+        var ancestors = history.Split('\n').Select(line => line.Split('\t')).Where(fields => fields is [[>= '0' and <= '9', ..], _, ..])
+            .Select(fields => (Timeline: uint.Parse(fields[0], CultureInfo.InvariantCulture), End: Lsn.Parse(fields[1]))).ToList();
+        if (timeline != present && !ancestors.Exists(ancestor => ancestor.Timeline == timeline && ancestor.End >= at))
+        {
+            throw new ImportFailedException($"A failover or restore of the source has lost WAL before {at} that is imported already");
+        }
+
+        return ancestors.Find(ancestor => ancestor.Timeline >= timeline && ancestor.End > at) is { Timeline: > 0 } next
+            ? (next.Timeline, next.End)
+            : (present, null);
+    }
+
+    /// <summary>Lets the source remove the WAL before a position.</summary>
+    public void Confirm(Lsn durable) => _connection?.SetReplicationStatus(new NpgsqlLogSequenceNumber(durable.Value));
+
+    /// <summary>Reads until the taker declines a record.</summary>
+    /// <param name="control">The end of the WAL so far. The taker applies each record to it.</param>
+    /// <param name="take">Gets the records.</param>
+    /// <param name="flush">Called before each wait for the source; it may block.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <exception cref="ImportFailedException">The source does not have the WAL that comes next.</exception>
+    public async Task RunAsync(ControlState control, RecordTaker take, Action flush, CancellationToken cancellation)
+    {
+        try
+        {
+            while (await ReadTimelineAsync(control, take, flush, cancellation))
+            {
+                flush();
+            }
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UndefinedFile)
+        {
+            throw new ImportFailedException($"The source has removed the WAL after {control.Lsn}, which the import still needs");
+        }
+    }
+
+    /// <returns>True when the timeline has ended.</returns>
+    private async Task<bool> ReadTimelineAsync(ControlState control, RecordTaker take, Action flush, CancellationToken cancellation)
+    {
+        await using var connection = await source.OpenReplicationAsync(cancellation);
+        var system = await connection.IdentifySystem(cancellation);
+        if (system.SystemId != control.SystemIdentifier.ToString(CultureInfo.InvariantCulture))
+        {
+            throw new MigrationException($"Replication connections to {source.Server} reach another server; connect without a proxy.");
+        }
+
+        uint mine = control.ForeignTimeline!.Value;
+        string history = system.Timeline == mine ? "" : await HistoryAsync(system.Timeline, cancellation);
+        var (timeline, end) = Continuation(history, system.Timeline, mine, control.Lsn);
+        if ((ulong)system.XLogPos < control.Lsn.Value)
+        {
+            throw new ImportFailedException($"The source has lost WAL before {control.Lsn} that is imported already");
+        }
+
+        using var reader = new WalStreamReader(version, control.Lsn);
+        var buffer = new byte[256 << 10];
+        var at = WalAddress.PageStart(control.Lsn);
+        var slot = new PhysicalReplicationSlot(source.Name);
+        _connection = connection;
+        await foreach (var message in connection.StartReplication(slot, new NpgsqlLogSequenceNumber(at.Value), cancellation, timeline))
+        {
+            for (int read; (read = await message.Data.ReadAtLeastAsync(buffer, buffer.Length, false, cancellation)) > 0; at += (ulong)read)
+            {
+                reader.Append(at, buffer.AsSpan(0, read));
+            }
+
+            while (reader.TryRead(out var record))
+            {
+                if (!take(record))
+                {
+                    return false;
+                }
+
+                if (control.Lsn >= end)
+                {
+                    return true;
+                }
+            }
+
+            flush();
+        }
+
+        throw new MigrationException($"The WAL stream from {source.Server} has ended; the import connects again.");
+    }
+
+    private async Task<string> HistoryAsync(uint timeline, CancellationToken cancellation)
+    {
+        await using var session = await source.OpenAsync(cancellation);
+        string path = string.Create(CultureInfo.InvariantCulture, $"pg_wal/{timeline:X8}.history");
+        return Encoding.UTF8.GetString(await session.ScalarAsync<byte[]>("SELECT pg_read_binary_file($1, true)", cancellation, path) ?? []);
+    }
+}

@@ -1,0 +1,63 @@
+using Redoubt.Control.Imports;
+
+namespace Redoubt.Orchestration.Imports;
+
+/// <summary>
+/// Fills a new volume from a base backup and the source's WAL (docs/decisions/0197). The point of no return is the commit that closes the
+/// source. It is recorded there, so every connection looks for it first, and a closed source overrules any order. An empty plan lets
+/// PostgreSQL start.
+/// </summary>
+internal static class PhysicalImport
+{
+    /// <summary>What the volume records.</summary>
+    public enum Stage { Empty, Following, CutOver, Complete }
+
+    public enum Step { Wait, Check, Copy, Connect, Follow, CloseSource, RecordCutover, DropSlot, Complete }
+
+    public static Step[] Plan(View view) => view switch
+    {
+        { Stage: Stage.Complete } => [],
+        { Stage: Stage.CutOver } => [Step.Complete],
+        { HasAllWal: true } => [Step.RecordCutover],
+        { Goal: null } => [Step.Wait],
+        { Stage: Stage.Empty, Goal: ImportGoal.Cancel } => view.IsSlotDropped ? [] : [Step.DropSlot],
+        { IsFailed: true } => view.IsSlotDropped ? [Step.Wait] : [Step.DropSlot],
+        { Stage: Stage.Empty, IsRefused: true } => [Step.Wait],
+        { Stage: Stage.Empty, IsChecked: false } => [Step.Check],
+        { Stage: Stage.Empty } => view.Goal == ImportGoal.Check ? [Step.Wait] : [Step.Copy],
+        { Goal: ImportGoal.Cancel, IsSlotDropped: true } => [Step.Wait],
+        { IsConnected: false } => [Step.Connect],
+        { IsSourceClosed: true } => [Step.Follow],
+        { Goal: ImportGoal.Cancel } => [Step.DropSlot],
+        { Goal: ImportGoal.Check, IsRefused: false, IsChecked: false } => [Step.Check],
+        { Goal: ImportGoal.Cutover, IsRefused: false, IsCaughtUp: true } => view.IsChecked ? [Step.CloseSource] : [Step.Check],
+        _ => [Step.Follow],
+    };
+
+    /// <param name="Stage">Of the volume.</param>
+    /// <param name="Goal">Null: there is no order.</param>
+    public sealed record View(Stage Stage, ImportGoal? Goal)
+    {
+        /// <summary>The check for the present request has found no obstacle.</summary>
+        public bool IsChecked { get; init; }
+
+        /// <summary>The present request is refused.</summary>
+        public bool IsRefused { get; init; }
+
+        /// <summary>The sessions of earlier agents have ended, and <see cref="IsSourceClosed"/> is known.</summary>
+        public bool IsConnected { get; init; }
+
+        /// <summary>The volume has the WAL up to the backup's end, and nearly all since.</summary>
+        public bool IsCaughtUp { get; init; }
+
+        public bool IsSourceClosed { get; init; }
+
+        /// <summary>The volume has every record before the commit that closed the source.</summary>
+        public bool HasAllWal { get; init; }
+
+        /// <summary>It cannot go on, as when the source has removed WAL that the volume lacks.</summary>
+        public bool IsFailed { get; init; }
+
+        public bool IsSlotDropped { get; init; }
+    }
+}
