@@ -1,6 +1,96 @@
+using Redoubt.Migration.Servers;
+
 namespace Redoubt.Migration.Verification;
 
+/// <summary>
+/// The statement behind <see cref="SchemaDigest"/>. It hashes catalog rows, because the functions that print definitions lock tables.
+/// What VACUUM, ANALYZE, TRUNCATE, REINDEX and REFRESH change is left out, and so are temporary objects.
+/// </summary>
 internal static class DigestQuery
 {
-    public const string Text = "SELECT '' WHERE false";
+    /// <summary>FirstNormalObjectId (access/transam.h).</summary>
+    private const string Created = "x.oid >= 16384";
+
+    /// <summary>
+    /// A column counts by its catalog row's xmin too: ALTER COLUMN TYPE … USING can rewrite every value and leave the definition as it
+    /// was, and logical replication sends none of that.
+    /// </summary>
+    private const string RelationParts = $"""
+        SELECT c.oid, ROW(c.oid, relowner, relam, relkind, relpersistence, relrowsecurity, relforcerowsecurity, relreplident, relacl,
+          reloptions, relpartbound)::text FROM pg_class c
+        UNION ALL SELECT attrelid, ROW(attnum, attname, atttypid, atttypmod, attnotnull, attacl, CASE relkind WHEN 'r' THEN a.xmin END)::text
+          FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid WHERE attnum > 0
+        UNION ALL SELECT indrelid, ROW(relname, relam, reloptions, indisunique, indisprimary, indimmediate, indisreplident, indkey,
+          indcollation, indclass, indoption, indexprs, indpred)::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indisvalid
+        UNION ALL SELECT conrelid, ROW(conname, contype, condeferrable, condeferred, convalidated, confrelid, confupdtype, confdeltype,
+          conkey, confkey, conbin)::text FROM pg_constraint
+        UNION ALL SELECT adrelid, ROW(adnum, adbin)::text FROM pg_attrdef
+        UNION ALL SELECT tgrelid, x::text FROM pg_trigger x WHERE NOT tgisinternal
+        UNION ALL SELECT ev_class, x::text FROM pg_rewrite x WHERE {Created}
+        UNION ALL SELECT polrelid, x::text FROM pg_policy x
+        UNION ALL SELECT inhrelid, x::text FROM pg_inherits x
+        UNION ALL SELECT seqrelid, x::text FROM pg_sequence x
+        UNION ALL SELECT ftrelid, x::text FROM pg_foreign_table x
+        """;
+
+    private const string OtherParts = $"""
+        SELECT n.tableoid, n.oid, n::text FROM pg_namespace n WHERE {Scope.UserSchema}
+        UNION ALL SELECT x.tableoid, x.oid, x::text FROM types x
+        UNION ALL SELECT x.tableoid, x.oid, e::text FROM types x JOIN pg_enum e ON enumtypid = x.oid
+        UNION ALL SELECT x.tableoid, x.oid, k::text FROM types x JOIN pg_constraint k ON contypid = x.oid
+        UNION ALL SELECT 'pg_ts_config'::regclass, mapcfg, x::text FROM pg_ts_config_map x WHERE mapcfg >= 16384
+        UNION ALL SELECT x.tableoid, x.oid, x::text FROM publications x
+        UNION ALL SELECT x.tableoid, x.oid, r::text FROM publications x JOIN pg_publication_rel r ON prpubid = x.oid
+        UNION ALL SELECT 'pg_foreign_server'::regclass, srvid, x::text FROM pg_user_mappings x
+        """;
+
+    /// <summary>A cutover locks writers out with the database's privileges and default_transaction_read_only, so these do not count.</summary>
+    private const string NamedParts = $"""
+        SELECT 'the comment on ' || pg_describe_object(classoid, objoid, objsubid), description
+          FROM pg_description, pg_identify_object(classoid, objoid, 0) o
+          WHERE objoid >= 16384 AND classoid <> 'pg_largeobject'::regclass AND o.type NOT IN ('publication', 'subscription')
+            AND coalesce(o.schema, o.name, '') !~ '^(pg_temp|{Scope.OwnSchema}$)'
+        UNION ALL SELECT 'the database', ROW(oid, datdba)::text FROM pg_database WHERE datname = current_database()
+        UNION ALL SELECT 'the setting ' || split_part(setting, '=', 1), ROW(setdatabase, setrole, setting)::text
+          FROM pg_db_role_setting, unnest(setconfig) setting
+          WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+            AND setting !~ '^default_transaction_read_only='
+        UNION ALL SELECT 'role ' || rolname, ROW(oid, rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolreplication, rolbypassrls,
+          ARRAY(SELECT DISTINCT roleid FROM pg_auth_members WHERE member = x.oid ORDER BY 1))::text
+          FROM pg_roles x WHERE {Created} AND rolname NOT LIKE {Scope.OwnNames}
+        """;
+
+    /// <summary>Catalogs whose whole rows count, with the column that holds the schema.</summary>
+    private static readonly (string Name, string? Schema)[] Catalogs =
+    [
+        ("pg_proc", "pronamespace"), ("pg_operator", "oprnamespace"), ("pg_opclass", "opcnamespace"), ("pg_opfamily", "opfnamespace"),
+        ("pg_collation", "collnamespace"), ("pg_conversion", "connamespace"), ("pg_statistic_ext", "stxnamespace"),
+        ("pg_ts_config", "cfgnamespace"), ("pg_ts_dict", "dictnamespace"), ("pg_ts_parser", "prsnamespace"),
+        ("pg_ts_template", "tmplnamespace"), ("pg_extension", null), ("pg_cast", null), ("pg_default_acl", null),
+        ("pg_event_trigger", null), ("pg_foreign_data_wrapper", null), ("pg_foreign_server", null), ("pg_language", null),
+        ("pg_transform", null), ("pg_am", null), ("pg_amop", null), ("pg_amproc", null),
+    ];
+
+    /// <summary>Each row is 16 hexadecimal digits, a space and an object's name.</summary>
+    public static string Text { get; } = $"""
+        WITH schemas AS (SELECT oid FROM pg_namespace n WHERE {Scope.UserSchema} OR nspname = 'pg_catalog'),
+        types AS (SELECT x.tableoid, x.* FROM pg_type x
+          WHERE {Created} AND typrelid = 0 AND typarray <> 0 AND typnamespace IN (TABLE schemas)),
+        publications AS (SELECT x.tableoid, x.* FROM pg_publication x WHERE pubname NOT LIKE {Scope.OwnNames}),
+        parts (class, id, body) AS (
+          SELECT c.tableoid, id, body FROM ({RelationParts}) p (id, body) JOIN ({Scope.Relations}) ON c.oid = id
+            WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f', 'c') AND {Scope.UserSchema}
+          UNION ALL {OtherParts}
+          {string.Concat(Catalogs.Select(WholeRows))}),
+        objects (name, body) AS (
+          SELECT coalesce(pg_describe_object(class, id, 0), 'object ' || id), string_agg(body, ' ' ORDER BY body COLLATE "C")
+            FROM parts GROUP BY class, id
+          UNION ALL {NamedParts})
+        SELECT left(encode(sha256(textsend(string_agg(body, ' ' ORDER BY body COLLATE "C"))), 'hex'), 16) || ' ' || translate(name, E'\n', ' ')
+          FROM objects WHERE name IS NOT NULL GROUP BY translate(name, E'\n', ' ')
+        """;
+
+    private static string WholeRows((string Name, string? Schema) catalog) =>
+        $" UNION ALL SELECT x.tableoid, x.oid, x::text FROM {catalog.Name} x WHERE {Created}"
+        + (catalog.Schema is null ? "" : $" AND {catalog.Schema} IN (TABLE schemas)");
 }

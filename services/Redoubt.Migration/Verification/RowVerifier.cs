@@ -2,7 +2,10 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Verification;
 
-/// <summary>Compares every replicated row while the source takes writes.</summary>
+/// <summary>
+/// Compares every replicated row while the source takes writes. It needs only the right to read. Sequences, large objects, unlogged
+/// tables and materialized views are copied at the cutover, and are not compared.
+/// </summary>
 /// <param name="source">Publishes.</param>
 /// <param name="target">Subscribes, and has finished the first copy of all tables.</param>
 /// <param name="catchUp">Ends when a database of the target shows all that the source had committed before the call.</param>
@@ -14,7 +17,39 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
     /// <summary>Is told the tables and rows that are done, after each table.</summary>
     public Action<int, long>? Progress { get; init; }
 
+    /// <summary>How many rows' keys are in memory at once. More are read in further scans.</summary>
+    public int BatchRows { get; init; } = 200_000;
+
     /// <exception cref="MigrationException">A server is lost, or refuses to show all rows.</exception>
-    public Task<VerifyResult> RunAsync(IReadOnlyList<string> databases, CancellationToken cancellation) =>
-        throw new NotImplementedException($"{source}{target}{catchUp}");
+    public async Task<VerifyResult> RunAsync(IReadOnlyList<string> databases, CancellationToken cancellation)
+    {
+        List<RowDifference> differences = [];
+        (int tables, long rows) = (0, 0);
+        foreach (string database in databases.TakeWhile(_ => differences.Count <= Limit))
+        {
+            await using var from = await Side.OpenAsync(source, database, cancellation);
+            await using var to = await Side.OpenAsync(target, database, cancellation);
+            string encoding = from.Encoding == "SQL_ASCII" && to.Encoding == "SQL_ASCII" ? "SQL_ASCII" : "UTF8";
+            var copies = (await to.TablesAsync(encoding, cancellation)).ToDictionary(table => table.Name);
+            await catchUp(database, cancellation);
+            foreach (var table in (await from.TablesAsync(encoding, cancellation)).TakeWhile(_ => differences.Count <= Limit))
+            {
+                if (!copies.Remove(table.Name, out var copy) || !copy.Columns.SequenceEqual(table.Columns))
+                {
+                    differences.Add(new RowDifference(database, table.Name, "", DifferenceKind.Table));
+                    continue;
+                }
+
+                var comparison = new TableComparison(table, from, to, () => catchUp(database, cancellation), BatchRows, cancellation);
+                var found = await comparison.RunAsync(Limit - differences.Count);
+                differences.AddRange(found.Select(one => new RowDifference(database, table.Name, one.Row, one.Kind)));
+                (tables, rows) = (tables + 1, rows + comparison.Rows);
+                Progress?.Invoke(tables, rows);
+            }
+
+            differences.AddRange(copies.Keys.Select(name => new RowDifference(database, name, "", DifferenceKind.Table)));
+        }
+
+        return new VerifyResult(tables, rows, [.. differences.Take(Limit)], differences.Count > Limit);
+    }
 }

@@ -31,7 +31,8 @@ public sealed class SchemaDigest
     [
         .. _hashes.Keys.Union(earlier._hashes.Keys).Order(StringComparer.Ordinal)
             .Where(name => _hashes.GetValueOrDefault(name) != earlier._hashes.GetValueOrDefault(name))
-            .Select(name => $"{name} was {(!_hashes.ContainsKey(name) ? "dropped" : earlier._hashes.ContainsKey(name) ? "changed" : "created")}"),
+            .Select(name => !_hashes.ContainsKey(name) ? $"{name} was dropped"
+                : earlier._hashes.ContainsKey(name) ? $"{name} was changed" : $"{name} was created"),
     ];
 
     /// <summary>One line for each object, about 50 bytes long.</summary>

@@ -1,0 +1,87 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Verification;
+
+/// <summary>
+/// The session in which one side's rows are read. Each statement is a transaction of its own, so nothing is locked or kept from VACUUM
+/// while the comparison waits, and none sorts, so none writes a temporary file.
+/// </summary>
+internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncDisposable
+{
+    /// <summary>Money prints by the locale. Parallel workers would take the CPU time of the source's clients.</summary>
+    private const string Settings = "SET lc_monetary = 'C'; SET max_parallel_workers_per_gather = 0; SET enable_mergejoin = off; "
+        + "SET default_transaction_read_only = on";
+
+    public static async Task<Side> OpenAsync(Server server, string database, CancellationToken cancellation)
+    {
+        var side = new Side(server, await server.OpenAsync(database, cancellation));
+        try
+        {
+            await side.ReadAsync(Settings, [], _ => { }, cancellation);
+            return side;
+        }
+        catch
+        {
+            await side.DisposeAsync();
+            throw;
+        }
+    }
+
+    public string Encoding => connection.PostgresParameters["server_encoding"];
+
+    public Task<List<ComparedTable>> TablesAsync(string encoding, CancellationToken cancellation) =>
+        GuardAsync(() => ComparedTable.ListAsync(connection, encoding, cancellation));
+
+    public Task<long> CountAsync(ComparedTable table, CancellationToken cancellation) =>
+        GuardAsync(() => connection.ScalarAsync<long>(table.Count, cancellation));
+
+    /// <summary>Hands over each row as it arrives.</summary>
+    /// <returns>How many there were.</returns>
+    public Task<long> ReadAsync(string sql, object[] arguments, Action<NpgsqlDataReader> take, CancellationToken cancellation) =>
+        GuardAsync(async () =>
+        {
+            await using var command = connection.Command(sql, arguments);
+            await using var reader = await command.ExecuteReaderAsync(cancellation);
+            long rows = 0;
+            try
+            {
+                for (; await reader.ReadAsync(cancellation); rows++)
+                {
+                    take(reader);
+                }
+            }
+            catch (OperationCanceledException)
+            {
+                // Closing the reader would otherwise read the rest of the table.
+                command.Cancel();
+                throw;
+            }
+
+            return rows;
+        });
+
+    /// <summary>Reads a column that holds a row's hash.</summary>
+    public static long Hash(NpgsqlDataReader row, int column) => BitConverter.ToInt64(row.GetFieldValue<byte[]>(column));
+
+    public ValueTask DisposeAsync() => connection.DisposeAsync();
+
+    private async Task<T> GuardAsync<T>(Func<Task<T>> work)
+    {
+        try
+        {
+            return await work();
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw new MigrationException(
+                $"User \"{connection.UserName}\" cannot read all rows in database \"{connection.Database}\" of {server} "
+                + $"({e.MessageText}); it needs SELECT on every table, and BYPASSRLS where policies apply to it.",
+                e);
+        }
+        catch (NpgsqlException e)
+        {
+            throw server.Failure(e, connection.Database);
+        }
+    }
+}
