@@ -1,0 +1,121 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Checks;
+
+/// <summary>The obstacles inside one database of the source: the user's rights, and objects that replication does not carry.</summary>
+internal static class DatabaseChecks
+{
+    private const string Table = "format('%I.%I', nspname, relname)", Me = "quote_ident(current_user)";
+
+    private const string Privileged = "(SELECT rolsuper OR rolbypassrls FROM pg_roles WHERE rolname = current_user)";
+
+    /// <summary>The relations whose rows or values are read: the user's, and those that extensions have marked for dumps.</summary>
+    private const string Copied = $"""
+        relkind IN ('r', 'p', 'S') AND ({Scope.UserRelation} OR c.oid IN (SELECT unnest(extconfig) FROM pg_extension))
+        """;
+
+    /// <summary>Each statement selects a problem and its fix.</summary>
+    private static readonly (Severity Severity, string Code, string Sql)[] Rules =
+    [
+        (Severity.Blocker, "database-owner", $"""
+            SELECT format('User %s does not own the database, so it cannot publish it or lock writers out at the cutover.', {Me}),
+              CASE WHEN rolsuper THEN format('Run as a superuser: ALTER DATABASE %I OWNER TO %s;', datname, {Me})
+                ELSE format('Run: GRANT %I TO %s;', rolname, {Me}) END
+            FROM pg_database JOIN pg_roles r ON r.oid = datdba WHERE datname = current_database() AND NOT pg_has_role(datdba, 'USAGE')
+            """),
+        (Severity.Blocker, "create-right", $"""
+            SELECT format('User %s may not create a publication.', {Me}), format('Run: GRANT CREATE ON DATABASE %I TO %s;', datname, {Me})
+            FROM pg_database WHERE datname = current_database() AND pg_has_role(datdba, 'USAGE') AND NOT has_database_privilege(oid, 'CREATE')
+            """),
+        (Severity.Blocker, "table-owner", $"""
+            SELECT format('Only their owner %I can publish %s.', rolname,
+                CASE count(*) WHEN 1 THEN 'table ' ELSE count(*) || ' tables, such as ' END || min({Table})),
+              CASE WHEN rolsuper THEN format('Connect as a superuser, or run as one: %s',
+                  string_agg(format('ALTER TABLE %s OWNER TO %s;', {Table}, {Me}), ' ' ORDER BY nspname, relname))
+                ELSE format('Run: GRANT %I TO %s;', rolname, {Me}) END
+            FROM {Scope.Relations} JOIN pg_roles r ON r.oid = relowner
+            WHERE {Scope.ReplicatedTable} AND NOT pg_has_role(relowner, 'USAGE') GROUP BY rolname, rolsuper ORDER BY 1
+            """),
+        (Severity.Blocker, "read-right", $"""
+            SELECT format('User %s cannot read everything in schema %I, such as %I.', {Me}, nspname, min(relname)),
+              format('Run as a superuser: GRANT pg_read_all_data TO %s;', {Me})
+            FROM {Scope.Relations} WHERE {Copied} AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT'))
+            GROUP BY nspname ORDER BY 1
+            """),
+        (Severity.Blocker, "row-security", $"""
+            SELECT format('Row security on table %s would hide rows from user %s.', {Table}, {Me}),
+              format('Run as a superuser: ALTER ROLE %s BYPASSRLS;', {Me})
+            FROM {Scope.Relations} WHERE relkind = 'r' AND {Copied} AND relrowsecurity AND NOT {Privileged}
+              AND (relforcerowsecurity OR NOT pg_has_role(relowner, 'USAGE')) ORDER BY 1
+            """),
+        (Severity.Blocker, "large-object-right", $"""
+            SELECT format('User %s cannot read %s of the large objects of %I, such as %s.', {Me}, count(*), rolname, min(l.oid)),
+              CASE WHEN rolsuper THEN 'Connect as a superuser, or grant SELECT on each of them.' ELSE format('Run: GRANT %I TO %s;', rolname, {Me}) END
+            FROM pg_largeobject_metadata l JOIN pg_roles r ON r.oid = lomowner
+            WHERE NOT current_setting('is_superuser')::bool AND NOT current_setting('lo_compat_privileges')::bool AND NOT EXISTS (
+              SELECT FROM aclexplode(coalesce(lomacl, acldefault('L', lomowner)))
+              WHERE privilege_type = 'SELECT' AND CASE grantee WHEN 0 THEN true ELSE pg_has_role(grantee, 'USAGE') END)
+            GROUP BY rolname, rolsuper ORDER BY 1
+            """),
+        (Severity.Blocker, "hash-partition", $"""
+            WITH RECURSIVE hashed_by_oid (type) AS (
+              SELECT oid FROM pg_type WHERE typtype = 'e'
+              UNION SELECT t.oid FROM pg_type t JOIN hashed_by_oid ON type IN (typbasetype, typelem))
+            SELECT format('Table %s is partitioned by the hash of an enum, which differs between servers.', {Table}),
+              'Partition it by list, or by the hash of another column.'
+            FROM {Scope.Relations} JOIN pg_partitioned_table ON partrelid = c.oid WHERE partstrat = 'h' AND {Scope.UserRelation} AND (
+              EXISTS (SELECT FROM pg_attribute JOIN hashed_by_oid ON type = atttypid WHERE attrelid = c.oid AND attnum = ANY (partattrs))
+              OR EXISTS (SELECT FROM pg_opclass WHERE oid = ANY (partclass) AND opcintype = 'anyenum'::regtype)) ORDER BY 1
+            """),
+        (Severity.Blocker, "extension-storage", """
+            SELECT format('Extension %I keeps rows where logical replication cannot follow them.', extname),
+              'Move this database with the extension''s own tools, and leave it out here.'
+            FROM pg_extension WHERE extname IN ('timescaledb', 'citus')
+            """),
+        (Severity.Warning, "pause", $"""
+            SELECT format('%s take %s, and are copied while writes are paused.', what, pg_size_pretty(bytes)),
+              'Plan for a longer pause at the cutover, or delete what you do not need.'
+            FROM (SELECT 'Unlogged tables', sum(relpages::int8) * 8192 FROM {Scope.Relations}
+                WHERE relkind = 'r' AND relpersistence = 'u' AND {Scope.UserRelation}
+              UNION ALL SELECT 'Large objects', pg_relation_size('pg_largeobject')) sizes (what, bytes) WHERE bytes > 32 * 1024 * 1024
+            """),
+        (Severity.Warning, "materialized-view", $"""
+            SELECT format('Materialized view %s is refreshed on the target, so it can be newer than on the source.', {Table}),
+              'Nothing, unless the application relies on its old contents.'
+            FROM {Scope.Relations} WHERE relkind = 'm' AND relispopulated AND {Scope.UserRelation} ORDER BY 1
+            """),
+        (Severity.Warning, "scheduled-jobs", """
+            SELECT 'The jobs of pg_cron are held on the target until the cutover, and go on running on the source after it.',
+              'Unschedule them on the source after the cutover.' FROM pg_extension WHERE extname = 'pg_cron'
+            """),
+        (Severity.Warning, "subscription", $"""
+            SELECT format('Subscription %I writes into the source, and is not moved.', subname),
+              'Disable it before the cutover, and create it on the target afterwards.'
+            FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())
+              AND subname NOT LIKE {Scope.OwnNames} ORDER BY 1
+            """),
+        (Severity.Warning, "user-mapping", $"""
+            SELECT format('User %s cannot read the options of the user mapping for %I on server %I.', {Me}, usename, srvname),
+              'Set them on the target with ALTER USER MAPPING after the cutover.'
+            FROM pg_user_mappings WHERE umoptions IS NULL AND NOT current_setting('is_superuser')::bool ORDER BY 1
+            """),
+        (Severity.Warning, "library", $"""
+            SELECT DISTINCT format('Functions outside any extension need the library %s.', probin), 'Install it on the target before the start.'
+            FROM pg_proc p WHERE p.oid >= 16384 AND probin IS NOT NULL AND NOT EXISTS (
+              SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e') ORDER BY 1
+            """),
+    ];
+
+    public static async Task<List<Obstacle>> RunAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        List<Obstacle> found = [];
+        foreach (var (severity, code, sql) in Rules)
+        {
+            found.AddRange(await connection.RowsAsync(
+                sql, row => new Obstacle(severity, code, connection.Database, row.GetString(0), row.GetString(1)), cancellation));
+        }
+
+        return found;
+    }
+}

@@ -1,0 +1,45 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Checks;
+
+/// <summary>Whether the target holds anything that the copy would destroy: it drops and recreates the databases that it fills.</summary>
+public static class Emptiness
+{
+    private const string FirstObject = $"""
+        SELECT pg_describe_object(class, id, 0) FROM (
+          SELECT 1, c.tableoid, c.oid FROM {Scope.Relations} WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND {Scope.UserSchema}
+          UNION ALL SELECT 2, c.tableoid, c.oid FROM {Scope.Relations} WHERE relkind IN ('S', 'c') AND {Scope.UserSchema}
+          UNION ALL SELECT 3, p.tableoid, p.oid FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE {Scope.UserSchema}
+          UNION ALL SELECT 4, t.tableoid, t.oid FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace
+            WHERE typtype IN ('d', 'e', 'r') AND {Scope.UserSchema}
+          UNION ALL (SELECT 5, 'pg_largeobject'::regclass, oid FROM pg_largeobject_metadata LIMIT 1)
+          UNION ALL SELECT 6, tableoid, oid FROM pg_foreign_server) objects (rank, class, id)
+        WHERE NOT EXISTS (SELECT FROM pg_depend WHERE classid = class AND objid = id AND objsubid = 0 AND deptype IN ('e', 'i'))
+        ORDER BY rank, id LIMIT 1
+        """;
+
+    /// <summary>Such as <c>table public.orders</c>; null in a database that has only schemas and extensions.</summary>
+    /// <param name="connection">From <see cref="Server.OpenAsync"/>.</param>
+    /// <param name="cancellation">Ends the statement.</param>
+    public static Task<string?> FirstObjectAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        connection.ScalarAsync<string>(FirstObject, cancellation);
+
+    /// <summary>An import needs a whole empty cluster. An export needs only the databases that it writes.</summary>
+    internal static async Task<Obstacle?> CheckAsync(Server target, string[] databases, bool export, CancellationToken cancellation)
+    {
+        var existing = await target.InSessionAsync(null, session => session.TextsAsync(Scope.Databases, cancellation), cancellation);
+        foreach (string database in export ? existing.Intersect(databases) : existing)
+        {
+            if (await target.InSessionAsync(database, session => FirstObjectAsync(session, cancellation), cancellation) is { } name)
+            {
+                return new Obstacle(
+                    Severity.Blocker, "not-empty", null,
+                    $"The {(export ? "target" : "cluster")} is not empty: database \"{database}\" has {name}.",
+                    export ? "Export to another server, or drop that database there." : "Import into a new cluster.");
+            }
+        }
+
+        return null;
+    }
+}
