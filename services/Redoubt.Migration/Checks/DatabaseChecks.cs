@@ -26,7 +26,8 @@ internal static class DatabaseChecks
             """),
         (Severity.Blocker, "create-right", $"""
             SELECT format('User %s may not create a publication.', {Me}), format('Run: GRANT CREATE ON DATABASE %I TO %s;', datname, {Me})
-            FROM pg_database WHERE datname = current_database() AND pg_has_role(datdba, 'USAGE') AND NOT has_database_privilege(oid, 'CREATE')
+            FROM pg_database WHERE datname = current_database() AND pg_has_role(datdba, 'USAGE')
+              AND NOT has_database_privilege(oid, 'CREATE')
             """),
         (Severity.Blocker, "table-owner", $"""
             SELECT format('Only their owner %I can publish %s.', rolname,
@@ -51,7 +52,8 @@ internal static class DatabaseChecks
             """),
         (Severity.Blocker, "large-object-right", $"""
             SELECT format('User %s cannot read %s of the large objects of %I, such as %s.', {Me}, count(*), rolname, min(l.oid)),
-              CASE WHEN rolsuper THEN 'Connect as a superuser, or grant SELECT on each of them.' ELSE format('Run: GRANT %I TO %s;', rolname, {Me}) END
+              CASE WHEN rolsuper THEN 'Connect as a superuser, or grant SELECT on each of them.'
+                ELSE format('Run: GRANT %I TO %s;', rolname, {Me}) END
             FROM pg_largeobject_metadata l JOIN pg_roles r ON r.oid = lomowner
             WHERE NOT current_setting('is_superuser')::bool AND NOT current_setting('lo_compat_privileges')::bool AND NOT EXISTS (
               SELECT FROM aclexplode(coalesce(lomacl, acldefault('L', lomowner)))
@@ -101,7 +103,8 @@ internal static class DatabaseChecks
             FROM pg_user_mappings WHERE umoptions IS NULL AND NOT current_setting('is_superuser')::bool ORDER BY 1
             """),
         (Severity.Warning, "library", $"""
-            SELECT DISTINCT format('Functions outside any extension need the library %s.', probin), 'Install it on the target before the start.'
+            SELECT DISTINCT format('Functions outside any extension need the library %s.', probin),
+              'Install it on the target before the start.'
             FROM pg_proc p WHERE p.oid >= 16384 AND probin IS NOT NULL AND NOT EXISTS (
               SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e') ORDER BY 1
             """),

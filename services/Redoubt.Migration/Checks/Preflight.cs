@@ -71,14 +71,17 @@ public static class Preflight
             foreach (var needs in requirements)
             {
                 found.AddRange(
-                    await request.Target!.InSessionAsync(null, session => needs.UnmetAsync(session, source, target, cancellation), cancellation));
+                    await request.Target!.InSessionAsync(
+                        null, session => needs.UnmetAsync(session, source, target, cancellation), cancellation));
             }
         }
 
         return new CheckResult(version.ToString(), databases, tables, bytes, [.. found.OfType<Obstacle>().OrderBy(one => one.Severity)]);
     }
 
-    /// <summary>Both directions. Redoubt's own side of the way back is set up with the import, so it is judged only after the start.</summary>
+    /// <summary>
+    /// Both directions. Redoubt's own side of the way back is set up with the import, so it is judged only after the start.
+    /// </summary>
     private static IEnumerable<Obstacle> Replication(CheckRequest request, ServerFacts source, ServerFacts? target, int databases)
     {
         int more = request.Started ? 0 : databases;
@@ -87,7 +90,8 @@ public static class Preflight
             .. ServerChecks.Publisher(source, more, Severity.Blocker),
             .. ServerChecks.Subscriber(source, databases, Severity.ReverseBlocker),
             .. target is null ? [] : ServerChecks.Subscriber(target, more, Severity.Blocker),
-            .. target is not null && (request.Export || request.Started) ? ServerChecks.Publisher(target, databases, Severity.ReverseBlocker) : [],
+            .. target is not null && (request.Export || request.Started)
+                ? ServerChecks.Publisher(target, databases, Severity.ReverseBlocker) : [],
         ];
     }
 

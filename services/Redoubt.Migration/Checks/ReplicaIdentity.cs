@@ -10,19 +10,21 @@ namespace Redoubt.Migration.Checks;
 /// <param name="Table">With its schema, quoted.</param>
 /// <param name="Kind"><c>relreplident</c>: d, n, f or i.</param>
 /// <param name="Deferrable">Its primary key is, and so identifies nothing.</param>
-/// <param name="KeyIsGenerated">Of the index that the subscriber would search: whether it has a generated column. Null: there is none.</param>
+/// <param name="KeyIsGenerated">The index that the subscriber would search has a generated column. Null: there is none.</param>
 /// <param name="Generated">One of the table's generated columns.</param>
 /// <param name="Incomparable">One of the columns whose type has no equality, such as json.</param>
 /// <param name="Candidate">The best index that could be the identity.</param>
 /// <param name="Scanned">The table is large, has no index, and has seen updates or deletes.</param>
 internal sealed record ReplicaIdentity(
-    string Table, string Kind, bool Deferrable, bool? KeyIsGenerated, string? Generated, string? Incomparable, string? Candidate, bool Scanned)
+    string Table, string Kind, bool Deferrable, bool? KeyIsGenerated, string? Generated, string? Incomparable,
+    string? Candidate, bool Scanned)
 {
     /// <summary>A type has equality through a default B-tree or hash operator class; a container, if all its parts have.</summary>
     private const string Query = $"""
         WITH RECURSIVE incomparable (type) AS (
           SELECT oid FROM pg_type t WHERE typtype = 'b' AND typsubscript <> 'array_subscript_handler'::regproc AND NOT EXISTS (
-            SELECT FROM pg_opclass k JOIN pg_am m ON m.oid = opcmethod WHERE opcdefault AND amname IN ('btree', 'hash') AND (opcintype = t.oid
+            SELECT FROM pg_opclass k JOIN pg_am m ON m.oid = opcmethod
+            WHERE opcdefault AND amname IN ('btree', 'hash') AND (opcintype = t.oid
               OR opcintype IN (SELECT casttarget FROM pg_cast WHERE castsource = t.oid AND castmethod = 'b' AND castcontext = 'i')))
           UNION SELECT whole FROM incomparable JOIN (
             SELECT oid, typbasetype FROM pg_type UNION ALL SELECT typarray, oid FROM pg_type
@@ -40,20 +42,24 @@ internal sealed record ReplicaIdentity(
           (SELECT min(quote_ident(attname)) FROM columns WHERE attrelid = c.oid AND attgenerated <> ''),
           (SELECT min(format('%I (%s)', attname, atttypid::regtype)) FROM columns
             WHERE attrelid = c.oid AND attgenerated = '' AND atttypid = ANY (ARRAY(TABLE incomparable))),
-          (SELECT name FROM keys WHERE indrelid = c.oid AND required AND NOT generated ORDER BY indisprimary DESC, indnkeyatts, name LIMIT 1),
+          (SELECT name FROM keys WHERE indrelid = c.oid AND required AND NOT generated
+            ORDER BY indisprimary DESC, indnkeyatts, name LIMIT 1),
           reltuples > 100000 AND NOT relhasindex AND pg_stat_get_tuples_updated(c.oid) + pg_stat_get_tuples_deleted(c.oid) > 0
         FROM {Scope.Relations} WHERE {Scope.ReplicatedTable} ORDER BY 1
         """;
 
-    /// <summary>From this version on, a publisher refuses to update a table whose identity has a generated column that it does not send.</summary>
+    /// <summary>
+    /// From this version on, a publisher refuses to update a table whose identity has a generated column that it does not send.
+    /// </summary>
     private const int RefusesGenerated = 18;
 
-    public static Task<List<ReplicaIdentity>> ReadAsync(NpgsqlConnection connection, CancellationToken cancellation) => connection.RowsAsync(
-        Query,
-        row => new ReplicaIdentity(
-            row.GetString(0), row.GetString(1), row.GetBoolean(2), row.GetFieldValue<bool?>(3), row.GetValue(4) as string,
-            row.GetValue(5) as string, row.GetValue(6) as string, row.GetBoolean(7)),
-        cancellation);
+    public static Task<List<ReplicaIdentity>> ReadAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        connection.RowsAsync(
+            Query,
+            row => new ReplicaIdentity(
+                row.GetString(0), row.GetString(1), row.GetBoolean(2), row.GetFieldValue<bool?>(3), row.GetValue(4) as string,
+                row.GetValue(5) as string, row.GetValue(6) as string, row.GetBoolean(7)),
+            cancellation);
 
     /// <summary>What is wrong with the identity, if anything.</summary>
     public Obstacle? Judge(string database, int sourceMajor, int targetMajor)
@@ -62,7 +68,8 @@ internal sealed record ReplicaIdentity(
         bool full = Kind == "f", generatedFails = Generated is not null && Math.Max(sourceMajor, targetMajor) >= RefusesGenerated;
         var (severity, problem) = this switch
         {
-            { Kind: "d", Deferrable: true } => (Severity.Blocker, $"has a deferrable primary key, which is no replica identity, {Fails} source"),
+            { Kind: "d", Deferrable: true } =>
+                (Severity.Blocker, $"has a deferrable primary key, which is no replica identity, {Fails} source"),
             { Kind: "n" } or { Kind: not "f", KeyIsGenerated: null } => (Severity.Blocker, $"has no replica identity, {Fails} source"),
             { KeyIsGenerated: true } => (Severity.Blocker, "has a generated column in its key, which replication does not send"),
             _ when full && generatedFails && sourceMajor >= RefusesGenerated =>

@@ -13,7 +13,8 @@ internal static partial class ServerChecks
     private const string Prepared = "SELECT format('%L in database %I', gid, database) FROM pg_prepared_xacts ORDER BY prepared";
 
     private const string OldTransactions = """
-        SELECT pid::text FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND xact_start < now() - interval '1 minute' ORDER BY xact_start
+        SELECT pid::text FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND xact_start < now() - interval '1 minute'
+        ORDER BY xact_start
         """;
 
     private const string Superusers = $"""
@@ -31,7 +32,9 @@ internal static partial class ServerChecks
         "version", $"The {role} runs PostgreSQL {major}, and {OldestMajor} or later is needed.",
         $"Upgrade the {role}, or move the data with pg_dump and pg_restore.");
 
-    /// <summary>The cluster's <c>pg_dump</c> reads no newer server. An older server loads what it wrote, unless that is new to it.</summary>
+    /// <summary>
+    /// The cluster's <c>pg_dump</c> reads no newer server. An older server loads what it wrote, unless that is new to it.
+    /// </summary>
     public static Obstacle? Downgrade(int source, int target, bool export) =>
         source <= target ? null
         : export ? Warning("version", $"The target runs PostgreSQL {target}, so a schema with features of a later version fails to load.",
@@ -84,7 +87,8 @@ internal static partial class ServerChecks
     {
         if (!server.Is("subscribes"))
         {
-            yield return new(severity, "subscription-right", null, $"User {server.User} may not create a subscription on the {server.Role}.",
+            yield return new(severity, "subscription-right", null,
+                $"User {server.User} may not create a subscription on the {server.Role}.",
                 server.Major >= 16 ? $"Run as a superuser: GRANT pg_create_subscription TO {server.User};" : "Connect as a superuser.");
         }
 
@@ -148,7 +152,7 @@ internal static partial class ServerChecks
                     "The source keeps all WAL for the import's slots, so a long or stalled import can fill its disk.",
                     "Set max_slot_wal_keep_size on the source to what its disk can spare, or watch its free space.")
                 : Warning("wal-retention",
-                    $"The source keeps up to {source["max_slot_wal_keep_size"]} MB of WAL for the import's slots; beyond that the import fails.",
+                    $"The source keeps up to {source["max_slot_wal_keep_size"]} MB of WAL for the import, which fails beyond that.",
                     "Check that its disk has that space, and that it writes less during the copy.");
         }
 
@@ -172,7 +176,8 @@ internal static partial class ServerChecks
         }
     }
 
-    private static IEnumerable<Obstacle> Room(ServerFacts server, Severity severity, params (string Parameter, string Used, int More)[] needs) =>
+    private static IEnumerable<Obstacle> Room(
+        ServerFacts server, Severity severity, params (string Parameter, string Used, int More)[] needs) =>
         from need in needs
         let used = server.Number(need.Used)
         where need.More > 0 && server.Number(need.Parameter) < used + need.More

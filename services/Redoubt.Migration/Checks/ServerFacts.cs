@@ -34,7 +34,8 @@ internal sealed class ServerFacts
 
     private readonly Dictionary<string, string> _values;
 
-    private ServerFacts(string role, bool isRedoubt, Dictionary<string, string> values) => (Role, IsRedoubt, _values) = (role, isRedoubt, values);
+    private ServerFacts(string role, bool isRedoubt, Dictionary<string, string> values) =>
+        (Role, IsRedoubt, _values) = (role, isRedoubt, values);
 
     /// <summary><c>source</c> or <c>target</c>.</summary>
     public string Role { get; }
@@ -49,7 +50,8 @@ internal sealed class ServerFacts
     /// <summary>A parameter or a fact of the query above; empty when the server lacks it or hides it from the user.</summary>
     public string this[string name] => _values.GetValueOrDefault(name, "");
 
-    public static async Task<ServerFacts> ReadAsync(NpgsqlConnection connection, string role, bool isRedoubt, CancellationToken cancellation)
+    public static async Task<ServerFacts> ReadAsync(
+        NpgsqlConnection connection, string role, bool isRedoubt, CancellationToken cancellation)
     {
         var rows = await connection.RowsAsync(Query, row => (row.GetString(0), row.IsDBNull(1) ? "" : row.GetString(1)), cancellation);
         return new ServerFacts(role, isRedoubt, rows.ToDictionary());

@@ -20,7 +20,9 @@ internal sealed record ComparedTable(
         FROM {Scope.Relations} WHERE {Scope.ReplicatedTable} ORDER BY 2
         """;
 
-    /// <summary>The columns of the replica identity's index, or else of the primary key. A domain's checks must not run in a cast.</summary>
+    /// <summary>
+    /// The columns of the replica identity's index, or else of the primary key. A domain's checks must not run in a cast.
+    /// </summary>
     private const string Keys = """
         WITH RECURSIVE base (type, id) AS (
           SELECT oid, oid FROM pg_type WHERE typtype <> 'd'

@@ -18,7 +18,8 @@ internal static class DigestQuery
     private const string RelationParts = $"""
         SELECT c.oid, ROW(c.oid, relowner, relam, relkind, relpersistence, relrowsecurity, relforcerowsecurity, relreplident, relacl,
           reloptions, relpartbound)::text FROM pg_class c
-        UNION ALL SELECT attrelid, ROW(attnum, attname, atttypid, atttypmod, attnotnull, attacl, CASE relkind WHEN 'r' THEN a.xmin END)::text
+        UNION ALL SELECT attrelid, ROW(attnum, attname, atttypid, atttypmod, attnotnull, attacl,
+          CASE relkind WHEN 'r' THEN a.xmin END)::text
           FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid WHERE attnum > 0
         UNION ALL SELECT indrelid, ROW(relname, relam, reloptions, indisunique, indisprimary, indimmediate, indisreplident, indkey,
           indcollation, indclass, indoption, indexprs, indpred)::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indisvalid
@@ -44,7 +45,9 @@ internal static class DigestQuery
         UNION ALL SELECT 'pg_foreign_server'::regclass, srvid, x::text FROM pg_user_mappings x
         """;
 
-    /// <summary>A cutover locks writers out with the database's privileges and default_transaction_read_only, so these do not count.</summary>
+    /// <summary>
+    /// A cutover locks writers out with the database's privileges and default_transaction_read_only, so these do not count.
+    /// </summary>
     private const string NamedParts = $"""
         SELECT 'the comment on ' || pg_describe_object(classoid, objoid, objsubid), description
           FROM pg_description, pg_identify_object(classoid, objoid, 0) o
@@ -86,7 +89,8 @@ internal static class DigestQuery
           SELECT coalesce(pg_describe_object(class, id, 0), 'object ' || id), string_agg(body, ' ' ORDER BY body COLLATE "C")
             FROM parts GROUP BY class, id
           UNION ALL {NamedParts})
-        SELECT left(encode(sha256(textsend(string_agg(body, ' ' ORDER BY body COLLATE "C"))), 'hex'), 16) || ' ' || translate(name, E'\n', ' ')
+        SELECT left(encode(sha256(textsend(string_agg(body, ' ' ORDER BY body COLLATE "C"))), 'hex'), 16)
+          || ' ' || translate(name, E'\n', ' ')
           FROM objects WHERE name IS NOT NULL GROUP BY translate(name, E'\n', ' ')
         """;
 

@@ -16,10 +16,13 @@ internal sealed class TableComparison(
     /// <summary>A bucket takes 24 bytes, so these take 48 MiB.</summary>
     private const int MostBuckets = 1 << 21, RowsInBucket = 4;
 
-    /// <summary>A row that is deleted and inserted again leaves no trace between two reads, so one quiet round does not convict it.</summary>
+    /// <summary>
+    /// A row that is deleted and inserted again leaves no trace between two reads, so one quiet round does not convict it.
+    /// </summary>
     private const int QuietRounds = 3, MostRounds = 40, SamplesInRound = 16;
 
-    private readonly int _buckets = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(table.EstimatedRows / RowsInBucket, 64, MostBuckets));
+    private readonly int _buckets =
+        (int)BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(table.EstimatedRows / RowsInBucket, 64, MostBuckets));
 
     /// <summary>How many rows the source had.</summary>
     public long Rows { get; private set; }
@@ -113,7 +116,8 @@ internal sealed class TableComparison(
                 [_buckets - 1, buckets],
                 row =>
                 {
-                    byte[][] key = [.. (table.Key.Count == 0 ? [0] : Enumerable.Range(1, table.Key.Count)).Select(row.GetFieldValue<byte[]>)];
+                    byte[][] key =
+                        [.. (table.Key.Count == 0 ? [0] : Enumerable.Range(1, table.Key.Count)).Select(row.GetFieldValue<byte[]>)];
                     ref var sample = ref CollectionsMarshal.GetValueRefOrAddDefault(rows, key, out _);
                     sample = sample.With(Side.Hash(row, 0));
                 },
@@ -171,7 +175,8 @@ internal sealed class TableComparison(
     private async Task SampleAsync(Side side, List<Suspect> suspects)
     {
         var samples = new Suspect.Sample[suspects.Count];
-        var byHash = table.Key.Count > 0 ? null : suspects.Index().ToDictionary(one => BitConverter.ToInt64(one.Item.Key[0]), one => one.Index);
+        var byHash = table.Key.Count > 0 ? null
+            : suspects.Index().ToDictionary(one => BitConverter.ToInt64(one.Item.Key[0]), one => one.Index);
         await side.ReadAsync(
             table.Lookup,
             Columns(suspects),

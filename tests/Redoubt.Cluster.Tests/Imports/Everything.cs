@@ -54,7 +54,8 @@ internal static class Everything
         CREATE TABLE sales.orders_other (total price, placed date NOT NULL, customer bigint NOT NULL, id bigint NOT NULL);
         ALTER TABLE sales.orders ATTACH PARTITION sales.orders_other DEFAULT;
         CREATE INDEX ON sales.orders (customer);
-        INSERT INTO sales.orders (customer, placed, total) SELECT 1 + i % 200, date '2023-10-01' + i, i * 1.50 FROM generate_series(1, 900) i;
+        INSERT INTO sales.orders (customer, placed, total)
+          SELECT 1 + i % 200, date '2023-10-01' + i, i * 1.50 FROM generate_series(1, 900) i;
 
         CREATE TABLE events (at timestamptz, what text);
         ALTER TABLE events REPLICA IDENTITY FULL;
@@ -119,7 +120,8 @@ internal static class Everything
         """;
 
     private const string SpatialObjects = """
-        CREATE TABLE places (id serial PRIMARY KEY, spot geometry(Point, 4326), area geography, own geometry(Point, 990001), near vector(3));
+        CREATE TABLE places (id serial PRIMARY KEY, spot geometry(Point, 4326), area geography,
+          own geometry(Point, 990001), near vector(3));
         INSERT INTO places (spot, area, own, near)
           SELECT ST_Point(i / 7.0, i / 9.0, 4326), 'POLYGON((0 0, 1 0, 1 1, 0 0))', ST_Point(i, 1, 990001), ARRAY[i / 3.0, 0.1, -i]
           FROM generate_series(1, 100) i;
@@ -131,7 +133,8 @@ internal static class Everything
     public static async Task CreateAsync(SourceServer server)
     {
         const string Admin = SourceServer.Admin;
-        bool spatial = await server.QueryAsync<bool>("SELECT count(*) = 2 FROM pg_available_extensions WHERE name IN ('postgis', 'vector')");
+        bool spatial =
+            await server.QueryAsync<bool>("SELECT count(*) = 2 FROM pg_available_extensions WHERE name IN ('postgis', 'vector')");
         await server.ExecuteAsync($"CREATE DATABASE {Database} OWNER {Admin}");
         await server.ExecuteAsync($"""
             CREATE ROLE readers;
@@ -147,7 +150,9 @@ internal static class Everything
         await server.ExecuteAsync(Objects[split..] + (spatial ? SpatialObjects : ""), Database, Admin);
     }
 
-    /// <summary>The lines of a plain dump with the database's own properties. Each table's rows are sorted, and comments are left out.</summary>
+    /// <summary>
+    /// The lines of a plain dump with the database's own properties. Each table's rows are sorted, and comments are left out.
+    /// </summary>
     /// <param name="bin">The folder of a <c>pg_dump</c> that is at least as new as the server.</param>
     /// <param name="uri">Of the database.</param>
     public static async Task<List<string>> DumpAsync(string bin, string uri)

@@ -41,7 +41,8 @@ public sealed class PreflightTests
             REVOKE CONNECT ON DATABASE closed FROM PUBLIC;
             CREATE ROLE "Mover" LOGIN PASSWORD $${SourceServer.Password}$$;
             CREATE ROLE app; CREATE SCHEMA app AUTHORIZATION app; CREATE TABLE of_root (id int PRIMARY KEY);
-            CREATE TABLE forced (id int PRIMARY KEY); ALTER TABLE forced OWNER TO "Mover", ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+            CREATE TABLE forced (id int PRIMARY KEY);
+            ALTER TABLE forced OWNER TO "Mover", ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
             CREATE TABLE unforced (id int PRIMARY KEY); ALTER TABLE unforced OWNER TO "Mover", ENABLE ROW LEVEL SECURITY;
             SET ROLE app; CREATE TABLE app.t (id serial PRIMARY KEY); SELECT lo_create(5);
             """);
@@ -49,7 +50,8 @@ public sealed class PreflightTests
         Assert.Equal(
             ["connect-right", "database-owner", "large-object-right", "read-right", "replication-right", "row-security", "table-owner"],
             Codes(result, Severity.Blocker));
-        Assert.Contains("public.forced", Assert.Single(result.Obstacles, one => one.Code == "row-security").Problem, StringComparison.Ordinal);
+        Assert.Contains(
+            "public.forced", Assert.Single(result.Obstacles, one => one.Code == "row-security").Problem, StringComparison.Ordinal);
         Assert.Contains("signal-right", Codes(result, Severity.Warning));
 
         // The closed database shows its own obstacle only after the first round.
@@ -140,7 +142,8 @@ public sealed class PreflightTests
             Assert.True((await Preflight.RunAsync(pair.Request(), default)).CanStart);
             await pair.Target.ExecuteAsync(create, "other");
             var obstacle = (await Preflight.RunAsync(pair.Request(), default)).Obstacles[0];
-            Assert.Equal((Severity.Blocker, $"The cluster is not empty: database \"other\" has {name}."), (obstacle.Severity, obstacle.Problem));
+            Assert.Equal(
+                (Severity.Blocker, $"The cluster is not empty: database \"other\" has {name}."), (obstacle.Severity, obstacle.Problem));
             Assert.True((await Preflight.RunAsync(pair.Request() with { Export = true }, default)).CanStart);
             await pair.Target.ExecuteAsync(drop, "other");
         }

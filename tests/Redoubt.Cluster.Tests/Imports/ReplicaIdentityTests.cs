@@ -3,7 +3,9 @@ using Redoubt.Migration.Checks;
 
 namespace Redoubt.Cluster.Tests.Imports;
 
-/// <summary>PostgreSQL is the judge: what the check lets pass, or has had fixed, is updated and deleted through real subscriptions.</summary>
+/// <summary>
+/// PostgreSQL is the judge: what the check lets pass, or has had fixed, is updated and deleted through real subscriptions.
+/// </summary>
 public sealed class ReplicaIdentityTests
 {
     private const string Twice = "g int NOT NULL GENERATED ALWAYS AS (id * 2) STORED", Full = "ALTER TABLE @ REPLICA IDENTITY FULL";

@@ -94,7 +94,8 @@ public sealed class RowVerifierTests
                 }
 
                 await pair.Target.ExecuteAsync("ALTER SUBSCRIPTION redoubt_test DISABLE");
-                await Wait.UntilAsync("the worker's end", () => pair.Source.QueryAsync<bool>("SELECT NOT active FROM pg_replication_slots"));
+                await Wait.UntilAsync(
+                    "the worker's end", () => pair.Source.QueryAsync<bool>("SELECT NOT active FROM pg_replication_slots"));
                 await pair.Source.ExecuteAsync("TRUNCATE accounts; INSERT INTO accounts SELECT generate_series(3000, 9000)");
             },
             batchRows: 500);
@@ -145,7 +146,8 @@ public sealed class RowVerifierTests
 
         await pair.Target.ExecuteAsync(string.Concat(keys.Select((_, i) => $"UPDATE t{i:00} SET i = 0.1::float8 + 0.2;")));
         Assert.Equal(
-            keys.Select((key, i) => $"t{i:00} (\"K k\", t)=({key.Value}, 1) Changed"), Names(await pair.VerifyAsync(() => Task.CompletedTask)));
+            keys.Select((key, i) => $"t{i:00} (\"K k\", t)=({key.Value}, 1) Changed"),
+            Names(await pair.VerifyAsync(() => Task.CompletedTask)));
     }
 
     [Fact]

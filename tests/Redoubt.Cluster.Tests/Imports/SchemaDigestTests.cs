@@ -60,7 +60,8 @@ public sealed class SchemaDigestTests
         await using var source = await SourceServer.StartAsync(major);
         await Everything.CreateAsync(source);
         await using var user = await source.OpenAsync(Everything.Database);
-        await using var reader = await new Server("source", source.ConnectionString(SourceServer.Admin)).OpenAsync(Everything.Database, default);
+        await using var reader =
+            await new Server("source", source.ConnectionString(SourceServer.Admin)).OpenAsync(Everything.Database, default);
         var before = SchemaDigest.Parse((await SchemaDigest.ReadAsync(reader, default)).ToString());
         foreach (var (sql, change) in Harmless.Select(sql => (sql, "")).Concat(Changes))
         {

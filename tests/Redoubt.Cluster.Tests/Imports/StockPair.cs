@@ -7,7 +7,8 @@ namespace Redoubt.Cluster.Tests.Imports;
 /// <summary>Two stock servers, between which a test can set up logical replication by hand.</summary>
 internal sealed class StockPair(SourceServer source, SourceServer target) : IAsyncDisposable
 {
-    private const string Marker = $"CREATE SCHEMA IF NOT EXISTS {Scope.OwnSchema}; CREATE TABLE IF NOT EXISTS {Scope.OwnSchema}.marks (id uuid)";
+    private const string Marker =
+        $"CREATE SCHEMA IF NOT EXISTS {Scope.OwnSchema}; CREATE TABLE IF NOT EXISTS {Scope.OwnSchema}.marks (id uuid)";
 
     public SourceServer Source => source;
 
