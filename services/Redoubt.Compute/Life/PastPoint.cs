@@ -47,6 +47,11 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
                 $"too few copies have the WAL at {at} and shortly before; name a later point or a snapshot, or try again if some are down");
         }
 
+        if (control.ForeignTimeline is not null)
+        {
+            throw new NoSuchMomentException($"{at} is before the cutover of the physical import; name a later point");
+        }
+
         // Group 0 goes on behind its counters only inside a record, which is left out.
         ulong end = points[0].GroupEnd > control.Lsn.Value ? control.Lsn.Value : points.Max(p => p.GroupEnd);
         if (control.Lsn.Value < end)

@@ -2,6 +2,7 @@ using Redoubt.Compute.Branches;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
+using Redoubt.Compute.Physical;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
@@ -25,6 +26,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     private readonly ServerSettings _settings = new(options, account, status, logger);
     private readonly SubscriptionHold _hold = new(options, account);
     private readonly PendingScripts _scripts = new(options.BranchScriptsFile);
+    private readonly PhysicalOrders _physical = new(options, account, status, report => status.Import = report, logger);
     private readonly QuietLogger _quiet = new(logger, status.Sleep);
     private PrimaryLife? _life;
     private GatewayLinks? _links;
@@ -147,12 +149,18 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             mine = opener.HighestAsked;
             clock.End("open");
             status.Epoch = volume.Epoch;
+            if (_physical.IsDue(volume))
+            {
+                await ImportAsync(volume, segments, stop).ConfigureAwait(false);
+                continue;
+            }
+
             metrics.Lives.Inc();
 
             LifeEnd end;
             long livedMs;
             DroppedWal? lost;
-            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, _scripts, sleeper, clock, _quiet, serverLog))
+            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, _scripts, _physical, sleeper, clock, _quiet, serverLog))
             {
                 end = await life.RunAsync(stop).ConfigureAwait(false);
                 livedMs = life.ReadyAt == 0 ? 0 : Environment.TickCount64 - life.ReadyAt;
@@ -192,6 +200,45 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             await Task.Delay(TimeSpan.FromMilliseconds(pause), stop).ConfigureAwait(false);
             await (lost?.WaitForCopiesAsync(why => status.Set(ProcessStates.Recovering, why), stop) ?? Task.CompletedTask).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Writes the volume for a physical import, without PostgreSQL, until the volume must be opened again.</summary>
+    private async Task ImportAsync(OpenedVolume volume, GrpcSegment[] segments, CancellationToken stop)
+    {
+        var ended = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
+        long window = (long)options.LogWindowMb << 20;
+        await using var writer = new VolumeWriter(volume, options.Shape, segments, window, options.ShipmentsInFlight, metrics.Commit, logger)
+        {
+            LeaseMs = options.LeaseMs,
+            HorizonAgeMs = options.HorizonAgeMs,
+            Fenced = e => ended.TrySetResult(e),
+            Broken = e => ended.TrySetResult(e),
+        };
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        writer.Start();
+        status.Writer = writer;
+        var importing = Task.Run(() => new PhysicalRun(options, _physical, writer, logger).RunAsync(ending.Token), CancellationToken.None);
+        await Task.WhenAny(importing, ended.Task).ConfigureAwait(false);
+        await ending.CancelAsync().ConfigureAwait(false);
+        await importing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        status.Writer = null;
+        status.EarlierLogBytes += writer.Streams.Sum(g => g.Sum(s => s.BytesSent));
+        if (!ended.Task.IsCompleted)
+        {
+            await importing.ConfigureAwait(false);
+            return;
+        }
+
+        var reason = await ended.Task.ConfigureAwait(false);
+        if (reason is FencedException)
+        {
+            throw reason;
+        }
+
+        logger.LogBroken(reason.Message);
+        await Task.Delay(TimeSpan.FromSeconds(5), stop).ConfigureAwait(false);
+        await (writer.LostWal?.WaitForCopiesAsync(why => status.Set(ProcessStates.Recovering, why), stop) ?? Task.CompletedTask)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Ends a postgres that an earlier agent left on this data directory.</summary>

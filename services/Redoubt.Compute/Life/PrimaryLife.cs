@@ -7,6 +7,7 @@ using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Serving;
+using Redoubt.Compute.Physical;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
@@ -34,6 +35,7 @@ internal sealed class PrimaryLife(
     ServerSettings settings,
     SubscriptionHold hold,
     PendingScripts scripts,
+    PhysicalOrders physical,
     Sleeper sleeper,
     StageClock clock,
     ILogger logger,
@@ -135,7 +137,11 @@ internal sealed class PrimaryLife(
                 options.Creation.Record();
             }
 
-            var (router, control, begin) = await BootstrapAsync(bootstrap.Token).ConfigureAwait(false);
+            if (await BootstrapAsync(bootstrap.Token).ConfigureAwait(false) is not var (router, control, begin))
+            {
+                return LifeEnd.Held;
+            }
+
             PrepareServer(router, control, begin);
             if (hold.IsDue && await HoldAsync(stop).ConfigureAwait(false) is { } held)
             {
@@ -306,7 +312,8 @@ internal sealed class PrimaryLife(
         clock.End("import");
     }
 
-    private async Task<(RecordRouter Router, ControlState Control, LogBegin Begin)> BootstrapAsync(CancellationToken stop)
+    /// <returns>Null when the volume has an unfinished physical import.</returns>
+    private async Task<(RecordRouter Router, ControlState Control, LogBegin Begin)?> BootstrapAsync(CancellationToken stop)
     {
         status.Set(ProcessStates.Recovering, "building the data directory");
         // What they were writing stands in the shared memory, which is read now.
@@ -331,6 +338,11 @@ internal sealed class PrimaryLife(
 
         var data = await reading.ConfigureAwait(false);
         clock.End("read");
+        if (physical.IsUnfinished(data))
+        {
+            return null;
+        }
+
         var control = ControlState.Decode(data.Control.Span);
         var end = volume.End;
         if (!volume.IsNew)
@@ -610,6 +622,7 @@ internal sealed class PrimaryLife(
             var remaking = new UnloggedIndexes(_isResumed ? [] : _unlogged, login, logger).RemakeAsync(_serving.Token);
             var collationsAfter = options.Branch is not null || (_isResumed && status.CollationMismatches is not null) ? CollationsAfterWake : TimeSpan.Zero;
             _background = Task.WhenAll(
+                physical.AnswerAsync(status.Login, _serving.Token),
                 remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token), standbys.WatchAsync(_serving.Token),
                 new CollationWatch(status.Login, status, logger) { Delay = collationsAfter }.RunAsync(_serving.Token));
             _gateways.Begin();

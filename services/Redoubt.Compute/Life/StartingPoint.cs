@@ -102,6 +102,13 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
             ulong vdl = volume.Vdl;
             if (vdl >= Math.Max(VdlRecovery.FirstRecord, atLeast.Value) && await volume.ControlAsync(vdl, cancellationToken).ConfigureAwait(false) is { } control)
             {
+                if (control.ForeignTimeline is not null)
+                {
+                    status.Set(ProcessStates.Importing, "waiting for the cutover of the physical import");
+                    await Task.Delay(AskAgainMs, cancellationToken).ConfigureAwait(false);
+                    continue;
+                }
+
                 if (control.Lsn.Value < vdl)
                 {
                     control.MoveTo(new Lsn(vdl), control.Lsn); // the last records are other groups'

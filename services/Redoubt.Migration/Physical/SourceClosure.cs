@@ -55,20 +55,20 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
     /// <param name="source">Its WAL must be streaming.</param>
     /// <param name="paused">Called when the pause begins, before the unlogged tables are looked at for the last time.</param>
     /// <param name="prepare">
-    /// Gets the transaction and a position before its commit. It returns once the volume has that position and will stop at the commit, with
+    /// Gets the closure and a position before its commit. It returns once the volume has that position and will stop at the commit, with
     /// a reason to refuse or null.
     /// </param>
     /// <param name="cancellation">Gives up.</param>
-    /// <returns>The closure, or why the source stays open.</returns>
+    /// <returns>Why the source stays open; null when it is closed.</returns>
     /// <exception cref="NpgsqlException">It is unknown whether the source is closed.</exception>
-    public static async Task<(SourceClosure? Closure, string? Refusal)> CloseAsync(
-        PhysicalSource source, Action paused, Func<uint, Lsn, Task<string?>> prepare, CancellationToken cancellation)
+    public static async Task<string?> CloseAsync(
+        PhysicalSource source, Action paused, Func<SourceClosure, Lsn, Task<string?>> prepare, CancellationToken cancellation)
     {
         await using var unlogged = await UnloggedData.WatchAsync(source, cancellation);
         await using var session = await OpenOutsideAsync(source, cancellation);
         if ((await PreparedAsync(session, cancellation) ?? await unlogged.FindAsync(cancellation)) is { } early)
         {
-            return (null, early);
+            return early;
         }
 
         paused();
@@ -76,7 +76,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
             ?? await PreparedAsync(session, cancellation) ?? await unlogged.FindAsync(cancellation);
         if (refusal is not null)
         {
-            return (null, refusal);
+            return refusal;
         }
 
         const string Open = "SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname <> current_database()";
@@ -88,13 +88,13 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
             cancellation);
         string? flushed = await session.ScalarAsync<string>($"SELECT pg_logical_emit_message(false, '{Mark}', '', true)::text", cancellation);
         var closure = Of(xid, session.Database, closed);
-        if (await prepare(closure.Xid, Lsn.Parse(flushed)) is { } late)
+        if (await prepare(closure, Lsn.Parse(flushed)) is { } late)
         {
-            return (null, late);
+            return late;
         }
 
         await session.ExecuteAsync("COMMIT", cancellation);
-        return (closure, null);
+        return null;
     }
 
     private static SourceClosure Of(string xid, string database, List<string> closed) => new(

@@ -1,0 +1,170 @@
+using System.Diagnostics;
+using Redoubt.Compute.Cache;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Pages;
+using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Shipping;
+using Redoubt.Migration.Physical;
+using Redoubt.Protocol;
+using Redoubt.Wal;
+using static Redoubt.Orchestration.Imports.PhysicalImport;
+
+namespace Redoubt.Compute.Physical;
+
+/// <summary>The volume during one epoch of a physical import: a base backup as import items, then the source's records.</summary>
+internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer)
+{
+    private readonly GroupRouter _groups = new(options.Shape.Groups);
+    private RecordRouter? _router;
+    private volatile uint _closingXid;
+    private volatile int _unloggedCreated;
+
+    /// <summary>Null while the volume is empty.</summary>
+    public PhysicalRecord? Record { get; private set; }
+
+    /// <summary>The counters after the last record that was added; null while the volume is empty.</summary>
+    public ControlState? Control { get; private set; }
+
+    /// <summary>It has a part of a base backup, which only a new epoch removes.</summary>
+    public bool IsPartial { get; private set; }
+
+    /// <summary>The transaction that closes the source; the WAL ends before its commit. 0: there is none.</summary>
+    public uint ClosingXid { get => _closingXid; set => _closingXid = value; }
+
+    /// <summary>How many unlogged relations the records of this epoch have created.</summary>
+    public int UnloggedCreated => _unloggedCreated;
+
+    /// <summary>Reads how far earlier epochs have come.</summary>
+    public async Task LoadAsync(ILogger logger, CancellationToken cancellation)
+    {
+        if (writer.Volume.IsNew)
+        {
+            return;
+        }
+
+        writer.FixReadFloor();
+        var data = await new BootstrapReader(new ReadTargets(writer), options.Shape.Groups, fetcher: null, logger).ReadAsync(cancellation);
+        var (control, end) = (ControlState.Decode(data.Control.Span), writer.Volume.End);
+        if (options.Shape.Groups > 1 && control.Lsn.Value < end.Vdl && Counters.Cover(control, end.GroupEnds[0]))
+        {
+            control.MoveTo(new Lsn(end.Vdl), new Lsn(end.LastStart)); // the last records are other groups'
+        }
+
+        if (control.Lsn.Value != end.Vdl)
+        {
+            throw new InvalidOperationException($"storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}");
+        }
+
+        Begin(PhysicalRecord.Find(data.Files) ?? throw new InvalidOperationException("the volume has no physical import"), control);
+    }
+
+    /// <summary>Takes a base backup into the empty volume. Nothing is written to the local disk.</summary>
+    /// <param name="backup">Not begun.</param>
+    /// <param name="slot">Keeps the WAL meanwhile.</param>
+    /// <param name="goesOn">Gets the bytes copied and their total; false gives up.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async Task CopyAsync(BaseBackup backup, string slot, Func<long, long, bool> goesOn, CancellationToken cancellation)
+    {
+        var control = await backup.StartAsync(slot, cancellation);
+        var importer = new Importer(writer, options.PgVersion, _groups);
+        IsPartial = true;
+        backup.Tablespaces.ForEach(importer.AddTablespace);
+        backup.Databases.ForEach(importer.AddDatabase);
+        backup.SmallFiles.ForEach(file => importer.AddFile(file.Path, file.Contents));
+        long copied = 0, total = backup.PageFiles.Sum(file => (long)file.Blocks) * PageRedo.PageSize;
+        foreach (var file in backup.PageFiles)
+        {
+            importer.AddSize(file.First, file.First.Block + file.Blocks);
+            for (uint at = 0; at < file.Blocks && await backup.ReadAsync(file, at, cancellation) is { IsEmpty: false } pages;)
+            {
+                copied += pages.Length;
+                for (; !pages.IsEmpty; pages = pages[PageRedo.PageSize..], at++)
+                {
+                    // An SLRU's file is there only as long as storage has a page of it.
+                    var page = pages.Span[..PageRedo.PageSize];
+                    if (file.First.IsSlru || page.ContainsAnyExcept((byte)0))
+                    {
+                        importer.AddPage(file.First with { Block = file.First.Block + at }, page, cancellation);
+                    }
+                }
+
+                if (!goesOn(copied, total))
+                {
+                    return;
+                }
+            }
+        }
+
+        var end = await backup.StopAsync(cancellation);
+        var record = new PhysicalRecord(PhysicalRecord.CurrentFormat, options.Volume, Stage.Following, end.Value);
+        importer.AddFile(PhysicalRecord.Path, record.Encode());
+        await importer.FinishAsync(control, cancellation);
+        IsPartial = false;
+        Begin(record, control);
+    }
+
+    /// <summary>Adds the source's next record.</summary>
+    /// <returns>False for the commit that closes the source, which is not added.</returns>
+    /// <exception cref="ImportFailedException">The volume would be wrong with it, or without it.</exception>
+    public bool Add(WalRecord record)
+    {
+        if (record.IsCommit && record.Xid != 0 && record.Xid == _closingXid)
+        {
+            return false;
+        }
+
+        if (record.End.Value <= Record!.BackupEnd && ForeignWal.CopiesFiles(record))
+        {
+            throw new ImportFailedException(
+                "CREATE DATABASE with STRATEGY FILE_COPY or ALTER DATABASE SET TABLESPACE ran during the base backup, which cannot replay it");
+        }
+
+        if (Control!.WalLevel == 0)
+        {
+            throw new ImportFailedException("The source has run with wal_level = minimal, so its WAL lacks changes");
+        }
+
+        _unloggedCreated += ForeignWal.CreatesUnlogged(record) ? 1 : 0;
+        try
+        {
+            Append(ForeignWal.Adopt(Control, record));
+        }
+        catch (UnsupportedRecordException e)
+        {
+            throw new ImportFailedException($"The source's WAL cannot be stored ({e.Message.TrimEnd('.')}), so remove what writes that");
+        }
+
+        return true;
+    }
+
+    /// <summary>Sends what was added, and blocks while storage does not keep up.</summary>
+    public void Ship(CancellationToken cancellation)
+    {
+        writer.Ship();
+        writer.WaitForRoom(cancellation);
+    }
+
+    /// <summary>Records the next stage after the source's last record, and waits for a write quorum.</summary>
+    public async Task KeepAsync(PhysicalRecord record, CancellationToken cancellation)
+    {
+        Append(KeptFile.Here(Control!, PhysicalRecord.Path, record.Encode()).AsRead);
+        writer.Ship();
+        await writer.WhenDurableAsync(Control!.Lsn).WaitAsync(cancellation);
+        Record = record;
+    }
+
+    private void Begin(PhysicalRecord record, ControlState control) =>
+        (Record, Control, _router) = (record, control, new RecordRouter(options.PgVersion, _groups, control, new LogFacts(control, [])));
+
+    private void Append(WalRecord record)
+    {
+        ulong groups = _router!.GroupsOf(record);
+        if (options.Shape.Groups == 1)
+        {
+            Control!.Apply(options.PgVersion, record); // with several groups the router does
+        }
+
+        groups = record.Bytes.Length > LogFrame.MaxBodyLength ? _groups.All : groups;
+        writer.Add(LogEntryKind.WalRecord, record.Start, record.End, groups, record.Bytes, Stopwatch.GetTimestamp());
+    }
+}

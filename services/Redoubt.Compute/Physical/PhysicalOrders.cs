@@ -1,0 +1,273 @@
+using System.Diagnostics;
+using Npgsql;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Volume;
+using Redoubt.Control.Imports;
+using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
+using Redoubt.Migration.Checks;
+using Redoubt.Migration.Physical;
+using Redoubt.Migration.Servers;
+using Redoubt.Processes;
+using static Redoubt.Orchestration.Imports.PhysicalImport;
+
+namespace Redoubt.Compute.Physical;
+
+/// <summary>
+/// The order of a physical import and the answer to it, for as long as the agent runs. A <see cref="PhysicalRun"/> does the import before
+/// PostgreSQL starts. Once PostgreSQL runs, there is only a check to do, or an end to report.
+/// </summary>
+internal sealed class PhysicalOrders(
+    ComputeOptions options, OsAccount account, ServerStatus status, Action<ImportReport?> publish, ILogger logger)
+{
+    private const string NotVerified = "A physical import has no rows to compare, because it copies pages and WAL and verifies their "
+        + "checksums; after the cutover, pg_amcheck checks the cluster.";
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200), LoginInterval = TimeSpan.FromSeconds(10);
+    private readonly ScratchDatabase _scratch = new(options, account);
+    private PhysicalRecord? _record;
+    private ImportReport? _shown;
+    private long? _loginFailedAt;
+    private string? _refusal;
+
+    /// <summary>As last read; null when there is none, or one for another method.</summary>
+    public ImportOrder? Order { get; private set; }
+
+    /// <summary>The last check of this order's id.</summary>
+    public PhysicalCheck? Check { get; private set; }
+
+    /// <inheritdoc cref="View.IsChecked"/>
+    public bool IsChecked { get; set; }
+
+    /// <summary>Why the present request is refused.</summary>
+    public string? Refusal
+    {
+        get => _refusal ?? Order switch
+        {
+            { Databases: [_, ..] } => "A physical import copies all databases; name none.",
+            { Direction: ImportDirection.Export } => "An export is always logical; leave the method out.",
+            { Goal: ImportGoal.Rollback } or { Goal: ImportGoal.Cutover, Reverse: true } =>
+                "A physical import has no reverse replication; cut over without it, and use export to move the data back.",
+            _ => null,
+        };
+        set => (_refusal, _loginFailedAt) = (value, null);
+    }
+
+    /// <summary>A start is tried again after a failed login: an earlier agent may have begun it, and left a slot.</summary>
+    public bool IsRefused => Refusal is not null && !(_loginFailedAt is { } at && Stopwatch.GetElapsedTime(at) > LoginInterval);
+
+    /// <summary>Why the import cannot go on.</summary>
+    public string? Failure { get; set; }
+
+    /// <summary>The error that is being retried.</summary>
+    public string? Problem { get; set; }
+
+    /// <inheritdoc cref="View.IsSlotDropped"/>
+    public bool IsSlotDropped { get; set; }
+
+    /// <summary>Whether the source is known to have had the import's slot.</summary>
+    public bool HasBegun { get; set; }
+
+    /// <summary>Runs from when the source's writers are stopped until PostgreSQL is ready.</summary>
+    public Stopwatch? Pause { get; set; }
+
+    /// <summary>Whether an opened volume needs a <see cref="PhysicalRun"/> before PostgreSQL can start on it.</summary>
+    public bool IsDue(OpenedVolume volume) => !volume.IsNew ? IsOwnUnfinished
+        : Read() is { } order && !(order.Goal == ImportGoal.Cancel && IsSlotDropped);
+
+    /// <summary>Whether a bootstrap must make way for a <see cref="PhysicalRun"/>.</summary>
+    /// <exception cref="ConfigurationException">The volume is a copy of one that had not been cut over.</exception>
+    public bool IsUnfinished(BootstrapData data)
+    {
+        _record = PhysicalRecord.Find(data.Files);
+        return _record is { Stage: Stage.Following } && !IsOwnUnfinished
+            ? throw new ConfigurationException("This copy is of a point before the cutover of a physical import; choose a later point.")
+            : IsOwnUnfinished;
+    }
+
+    /// <summary>A run has ended, and the next bootstrap finds out whether another one is due.</summary>
+    public void RunEnded() => _record = null;
+
+    /// <summary>Reads the order again, and forgets the answers to an earlier one.</summary>
+    public ImportOrder? Read()
+    {
+        ImportOrder? order;
+        try
+        {
+            order = options.Import.ReadOrder() is { Method: ImportMethod.Physical } physical ? physical : null;
+        }
+        catch (FormatException)
+        {
+            return Order; // the last good one stays in force
+        }
+
+        if ((order?.Id, order?.Request, order?.Goal) != (Order?.Id, Order?.Request, Order?.Goal))
+        {
+            (IsChecked, Refusal, IsSlotDropped) = (false, null, false);
+        }
+
+        if (order?.Id != Order?.Id)
+        {
+            (Check, Failure, Problem) = (null, null, null);
+        }
+
+        return Order = order;
+    }
+
+    /// <summary>The source as the URI names it now.</summary>
+    /// <exception cref="MigrationException">There is no URI.</exception>
+    /// <exception cref="FormatException">The file holds something else.</exception>
+    public PhysicalSource Source() =>
+        new(options.Import.ReadUri() ?? throw new MigrationException("The source's URI is missing; provide it."), options.Volume);
+
+    /// <summary>Checks, and ends with <see cref="IsChecked"/> or a <see cref="Refusal"/>.</summary>
+    /// <param name="isStart">The copy comes next. Obstacles do not stop one that an earlier agent has begun; they refuse its cutover.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async Task CheckAsync(bool isStart, CancellationToken cancellation)
+    {
+        var target = new PhysicalTarget((int)options.PgVersion, _scratch.AskAsync)
+        {
+            Parameters = ParametersFile.Read(File.Exists(options.ParametersFile) ? File.ReadAllText(options.ParametersFile) : "").Parameters,
+            SetsSuperuserPassword = HasText(options.SuperuserPasswordFile),
+            AppRole = HasText(options.AppPasswordFile) ? options.AppUser : null,
+        };
+        try
+        {
+            Check = await PhysicalCheck.RunAsync(Source(), target, cancellation);
+            HasBegun |= Check.HasBegun;
+            Refusal = Check.Findings is [{ Blocks: true } first, ..] && !(isStart && Check.HasBegun) ? $"{first.Problem} {first.Fix}" : null;
+        }
+        catch (Exception e) when (e is MigrationException or FormatException or Postgres.PostgresException)
+        {
+            (Check, Refusal) = (null, e.Message);
+            _loginFailedAt = isStart ? Stopwatch.GetTimestamp() : null;
+        }
+
+        IsChecked = Refusal is null;
+
+        static bool HasText(string? file) => file is not null && new FileInfo(file) is { Exists: true, Length: > 0 };
+    }
+
+    /// <summary>The members of a report that do not depend on the phase.</summary>
+    public ImportReport Report(string phase, string? message = null) => new()
+    {
+        Id = Order?.Id ?? "",
+        Request = Order?.Request,
+        Phase = phase,
+        Server = ServerName(),
+        Message = message,
+        Refusal = Refusal,
+        Problem = Failure ?? Problem,
+        Findings = Check?.Findings,
+        Databases = Check?.Databases,
+        Verification = Order?.VerifyRequest is { } asked ? new ImportVerification { Request = asked, Problem = NotVerified } : null,
+    };
+
+    /// <summary>Shows the report of a <see cref="PhysicalRun"/>, also as the agent's state.</summary>
+    public void ShowRunning(ImportReport report)
+    {
+        status.Set(ProcessStates.Importing, (Order, report.Phase) switch
+        {
+            (null, _) => "the physical import has no order any more, and has left no usable database; restore the order, or delete the cluster",
+            (_, ImportPhases.Cancelled) => "the physical import is cancelled, and has left no usable database; delete the cluster",
+            _ => "PostgreSQL starts at the cutover of the physical import",
+        });
+        Show(Order is null ? null : report);
+    }
+
+    /// <summary>Answers the orders for a physical import while PostgreSQL runs.</summary>
+    public async Task AnswerAsync(AgentLogin login, CancellationToken cancellation)
+    {
+        Pause?.Stop();
+        ImportFinding[] occupied = [];
+        for (; options.Import.OrderFile is not null; await Task.Delay(PollInterval, cancellation))
+        {
+            if (Read() is { Goal: ImportGoal.Check } && !IsChecked && Refusal is null)
+            {
+                Show(Report(ImportPhases.Checking));
+                await CheckAsync(isStart: false, cancellation);
+                occupied = await OccupiedAsync(login, cancellation) is { } problem ? [new(true, problem, "Import into a new cluster.")] : [];
+                Refusal = occupied is [var one] ? $"{one.Problem} {one.Fix}" : Refusal;
+            }
+
+            Show(Order switch
+            {
+                null => null,
+                { Goal: ImportGoal.Check } => Report(Refusal is null ? ImportPhases.Checked : ImportPhases.Refused) with
+                {
+                    Findings = [.. occupied, .. Check?.Findings ?? []],
+                    BytesTotal = Check?.Bytes,
+                },
+                _ when _record is not null => Report(ImportPhases.Complete) with
+                {
+                    Findings = null,
+                    Problem = null,
+                    Warnings = _record.Warnings,
+                    PauseMs = Pause?.ElapsedMilliseconds,
+                },
+                { Goal: ImportGoal.Cancel } => Report(ImportPhases.Cancelled) with { Problem = null },
+                _ => Report(ImportPhases.Refused) with
+                {
+                    Refusal = "A physical import needs a cluster that has never had a database; create a new cluster for it.",
+                },
+            });
+        }
+    }
+
+    private bool IsOwnUnfinished => _record is { Stage: not Stage.Complete } && _record.Volume == options.Volume;
+
+    /// <summary>The import replaces the whole volume, so anything that a user has created would be lost.</summary>
+    private async Task<string?> OccupiedAsync(AgentLogin login, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var first = await login.OpenAsync(cancellation);
+            foreach (string database in await first.TextsAsync("SELECT datname::text FROM pg_database WHERE oid <> 4", cancellation))
+            {
+                await using var session = await login.OpenInAsync(database, cancellation);
+                if (await Emptiness.FirstObjectAsync(session, cancellation) is { } name)
+                {
+                    return $"The cluster is not empty: database \"{database}\" has {name}.";
+                }
+            }
+
+            return null;
+        }
+        catch (Exception e) when (e is NpgsqlException or LockedOutException)
+        {
+            return $"It is unknown whether the cluster is empty ({e.Message}).";
+        }
+    }
+
+    private void Show(ImportReport? report)
+    {
+        if (report is not null && report.Phase != _shown?.Phase)
+        {
+            logger.PhysicalPhase(report.Server, report.Phase);
+        }
+
+        if ((report?.Problem ?? report?.Refusal) is { } problem && problem != (_shown?.Problem ?? _shown?.Refusal))
+        {
+            logger.PhysicalProblem(problem);
+        }
+
+        // The report on a logical import is not ours to remove.
+        if (report is not null || _shown is not null)
+        {
+            publish(_shown = report);
+        }
+    }
+
+    private string? ServerName()
+    {
+        try
+        {
+            return options.Import.ReadUri()?.ToString();
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Redoubt.Wal;
+using static Redoubt.Orchestration.Imports.PhysicalImport;
+
+namespace Redoubt.Compute.Physical;
+
+/// <summary>What a volume records of the physical import that has filled it. It is a <see cref="KeptFile"/> with JSON.</summary>
+/// <param name="Format">1.</param>
+/// <param name="Volume">The one that imports. A branch or a restored copy has another id, and never goes on with the import.</param>
+/// <param name="Stage">How far it is.</param>
+/// <param name="BackupEnd">The pages are consistent from this LSN on.</param>
+internal sealed partial record PhysicalRecord(int Format, string Volume, Stage Stage, ulong BackupEnd)
+{
+    /// <summary>Among the statistics, because storage keeps only files in the folders that it knows.</summary>
+    public const string Path = KeptFile.Statistics + ".physical";
+
+    public const int CurrentFormat = 1;
+
+    /// <summary>What the user must know after the cutover.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>Reads it from the small files of a volume; null when there is none.</summary>
+    /// <exception cref="InvalidOperationException">It is damaged, or of a newer release.</exception>
+    public static PhysicalRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files)
+    {
+        const string Unknown = $"The volume's {Path} has a format that this release does not know; use the release that wrote it.";
+        try
+        {
+            return files.FirstOrDefault(file => file.Path == Path).Contents is not { IsEmpty: false } contents ? null
+                : JsonSerializer.Deserialize(contents.Span, Json.Default.PhysicalRecord) is { Format: CurrentFormat } record ? record
+                : throw new InvalidOperationException(Unknown);
+        }
+        catch (JsonException e)
+        {
+            throw new InvalidOperationException(Unknown, e);
+        }
+    }
+
+    /// <summary>The file's contents.</summary>
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json.Default.PhysicalRecord);
+
+    [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]
+    [JsonSerializable(typeof(PhysicalRecord))]
+    private sealed partial class Json : JsonSerializerContext;
+}

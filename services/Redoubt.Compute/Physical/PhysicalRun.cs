@@ -1,0 +1,323 @@
+using System.Diagnostics;
+using Npgsql;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Shipping;
+using Redoubt.Compute.Volume;
+using Redoubt.Control.Imports;
+using Redoubt.Migration.Physical;
+using Redoubt.Migration.Servers;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Imports;
+using Redoubt.Protocol.Recovery;
+using Redoubt.Wal;
+using static Redoubt.Orchestration.Imports.PhysicalImport;
+
+namespace Redoubt.Compute.Physical;
+
+/// <summary>Carries <see cref="PhysicalImport"/> out during one epoch of the volume.</summary>
+internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders, VolumeWriter writer, ILogger logger) : IPlatform<View, Step>
+{
+    /// <summary>Storage takes so much WAL in a small part of the cutover's pause.</summary>
+    private const long CaughtUpBytes = 4 << 20;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200), RetryInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5), DropTimeout = TimeSpan.FromSeconds(2);
+    private readonly ImportedVolume _volume = new(options, writer);
+    private Link? _link;
+    private SourceClosure? _closure;
+    private long? _copied, _total, _lag, _secondsLeft;
+
+    private Stage Reached => _volume.Record?.Stage ?? Stage.Empty;
+
+    private bool IsConsistent => writer.Vdl >= _volume.Record?.BackupEnd;
+
+    /// <summary>Returns when the volume must be opened again: for PostgreSQL, or to be rid of an unfinished copy.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await _volume.LoadAsync(logger, cancellation);
+            orders.HasBegun |= Reached != Stage.Empty;
+            await Workflow.RunAsync<View, Step>(view => _volume.IsPartial ? [] : Plan(view), this, cancellation);
+        }
+        finally
+        {
+            orders.RunEnded();
+            await DisconnectAsync();
+        }
+    }
+
+    public Task<View> ObserveAsync(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var goal = orders.Read()?.Goal;
+        Show();
+        return Task.FromResult(new View(Reached, goal)
+        {
+            IsChecked = orders.IsChecked,
+            IsRefused = orders.IsRefused,
+            IsConnected = _link is not null,
+            IsCaughtUp = _link?.Streaming is not null && IsConsistent && _lag <= CaughtUpBytes,
+            IsSourceClosed = _closure is not null,
+            HasAllWal = _link?.Streaming is { IsCompletedSuccessfully: true },
+            IsFailed = orders.Failure is not null,
+            IsSlotDropped = orders.IsSlotDropped,
+        });
+    }
+
+    public async Task DoAsync(Step step, CancellationToken cancellation)
+    {
+        try
+        {
+            await (step switch
+            {
+                Step.Check => orders.CheckAsync(isStart: Reached == Stage.Empty && orders.Order!.Goal != ImportGoal.Check, cancellation),
+                Step.Copy => CopyAsync(cancellation),
+                Step.Connect => ConnectAsync(cancellation),
+                Step.Follow => FollowAsync(_link!, cancellation),
+                Step.CloseSource => CloseSourceAsync(_link!, cancellation),
+                Step.RecordCutover => RecordCutoverAsync(cancellation),
+                Step.DropSlot => DropSlotAsync(cancellation),
+                Step.Complete => CompleteAsync(cancellation),
+                _ => Task.Delay(PollInterval, cancellation),
+            });
+        }
+        catch (Exception e) when (e is not FencedException && Reached < Stage.CutOver && step != Step.RecordCutover)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            await DisconnectAsync();
+            orders.IsChecked &= Reached == Stage.Empty;
+            if (e is ImportFailedException)
+            {
+                orders.Failure = e.Message;
+                return;
+            }
+
+            orders.Problem = e switch
+            {
+                Npgsql.PostgresException refused => $"The source says: {refused.MessageText}.",
+                NpgsqlException or IOException => "The connection to the source was lost; check the server and the network.",
+                _ => e.Message,
+            };
+            Show();
+            await Task.Delay(RetryInterval, cancellation);
+        }
+    }
+
+    private async Task CopyAsync(CancellationToken cancellation)
+    {
+        var source = orders.Source();
+        await using var session = await source.OpenAsync(cancellation);
+        await source.EndOtherSessionsAsync(session, cancellation);
+        orders.HasBegun = true;
+        await source.EnsureSlotAsync(session, cancellation);
+        orders.Problem = null;
+        Show();
+        Stopwatch? copying = null;
+        var shown = Stopwatch.StartNew();
+        await _volume.CopyAsync(new BaseBackup(session, options.PgVersion), source.Name, GoesOn, cancellation);
+        (orders.IsChecked, _copied, _secondsLeft) = (false, _total, null);
+
+        bool GoesOn(long copied, long total)
+        {
+            copying ??= Stopwatch.StartNew();
+            (_copied, _total) = (copied, total);
+            if (shown.Elapsed < PollInterval)
+            {
+                return true;
+            }
+
+            shown.Restart();
+            _secondsLeft = (long)(copying.Elapsed.TotalSeconds * (total - copied) / copied);
+            bool isCancelled = orders.Read()?.Goal == ImportGoal.Cancel;
+            Show();
+            return !isCancelled;
+        }
+    }
+
+    private async Task ConnectAsync(CancellationToken cancellation)
+    {
+        var source = orders.Source();
+        _link = new Link(source, await source.OpenAsync(cancellation), new WalStream(source, options.PgVersion));
+        await source.RequireSystemAsync(_link.Session, _volume.Control!.SystemIdentifier, cancellation);
+        await source.EndOtherSessionsAsync(_link.Session, cancellation);
+        _closure = await SourceClosure.FindAsync(source, _link.Session, cancellation);
+        _volume.ClosingXid = _closure?.Xid ?? 0;
+    }
+
+    private async Task FollowAsync(Link link, CancellationToken cancellation)
+    {
+        if (link.Streaming is null)
+        {
+            await link.Source.EnsureSlotAsync(link.Session, cancellation);
+            var end = link.End.Token;
+            link.Streaming = Task.Run(() => link.Stream.RunAsync(_volume.Control!, _volume.Add, () => _volume.Ship(end), end), end);
+        }
+
+        if (await Task.WhenAny(link.Streaming, Task.Delay(PollInterval, cancellation)) == link.Streaming)
+        {
+            await link.Streaming;
+            return;
+        }
+
+        var durable = new Lsn(writer.Vdl);
+        if (_closure is not null || writer.Vdl < VdlRecovery.FirstRecord)
+        {
+            return; // the cutover has ended the session, or no record is durable yet
+        }
+
+        options.Creation.Record();
+        link.Stream.Confirm(durable);
+        long lag = Math.Max(0, (long)(await PhysicalSource.FlushedAsync(link.Session, cancellation)).Value - (long)writer.Vdl);
+        var (firstLag, since) = link.FirstLag ??= (lag, Stopwatch.GetTimestamp());
+        _secondsLeft = lag <= CaughtUpBytes ? 0
+            : lag < firstLag ? (long)(Stopwatch.GetElapsedTime(since).TotalSeconds * lag / (firstLag - lag)) : null;
+        (_lag, orders.Problem) = (lag, null);
+    }
+
+    private async Task CloseSourceAsync(Link link, CancellationToken cancellation)
+    {
+        string? request = orders.Order!.Request;
+        int unlogged = _volume.UnloggedCreated;
+        SourceClosure? prepared = null;
+        var closing = SourceClosure.CloseAsync(link.Source, () => orders.Pause = Stopwatch.StartNew(), PrepareAsync, cancellation);
+
+        // The commit can wait for synchronous standbys after its record is flushed.
+        await Task.WhenAny(closing, link.Streaming!);
+        try
+        {
+            if (link.Streaming!.IsCompletedSuccessfully || await closing is not { } refusal)
+            {
+                _closure = prepared;
+            }
+            else
+            {
+                (orders.Refusal, orders.Pause) = (refusal, null);
+            }
+        }
+        catch (Exception e) when (e is NpgsqlException or MigrationException && prepared is null)
+        {
+            (orders.Refusal, orders.Pause) = ($"The source could not be closed ({e.Message.TrimEnd('.')}); cut over again.", null);
+        }
+
+        async Task<string?> PrepareAsync(SourceClosure closure, Lsn flushed)
+        {
+            try
+            {
+                // This also proves that no successor has the volume: one that comes later finds this session, and ends it.
+                await writer.WhenDurableAsync(flushed).WaitAsync(CatchUpTimeout, cancellation);
+            }
+            catch (TimeoutException)
+            {
+                return "The cluster's storage did not take the last WAL in time; check its health, and cut over again.";
+            }
+
+            if (_volume.UnloggedCreated != unlogged)
+            {
+                return "An unlogged table was created or truncated during the cutover; cut over again.";
+            }
+
+            if (options.Import.ReadOrder() is not { Goal: ImportGoal.Cutover } order || order.Request != request)
+            {
+                return "The cutover was withdrawn.";
+            }
+
+            _volume.ClosingXid = (prepared = closure).Xid;
+            return null;
+        }
+    }
+
+    private Task RecordCutoverAsync(CancellationToken cancellation)
+    {
+        string closed = "The source's databases refuse connections now. To reopen them, without what is written here, run this in its "
+            + $"database \"{_closure!.Database}\": {string.Join(' ', _closure.Reopen)}";
+        return _volume.KeepAsync(_volume.Record! with { Stage = Stage.CutOver, Warnings = [closed] }, cancellation);
+    }
+
+    /// <summary>Clients wait meanwhile, so the slot gets one short attempt. Afterwards no agent contacts the source.</summary>
+    private async Task CompleteAsync(CancellationToken cancellation)
+    {
+        await DisconnectAsync();
+        List<string> warnings = [.. _volume.Record!.Warnings ?? []];
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(DropTimeout);
+        try
+        {
+            await orders.Source().DropSlotAsync(timeout.Token);
+        }
+        catch (Exception e) when (e is MigrationException or NpgsqlException or FormatException or OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            warnings.Add($"The source may still have the import's slot, which fills its disk; run {PhysicalSource.DropSlotSql(options.Volume)}");
+        }
+
+        await _volume.KeepAsync(_volume.Record with { Stage = Stage.Complete, Warnings = warnings }, cancellation);
+    }
+
+    private async Task DropSlotAsync(CancellationToken cancellation)
+    {
+        await DisconnectAsync();
+        try
+        {
+            await orders.Source().DropSlotAsync(cancellation);
+        }
+        catch (Exception e) when (e is MigrationException or FormatException && !orders.HasBegun)
+        {
+            // A start that could never log in has left nothing.
+        }
+
+        (orders.IsSlotDropped, orders.Problem) = (true, null);
+    }
+
+    private async Task DisconnectAsync()
+    {
+        if (_link is { } link)
+        {
+            (_link, _lag, _secondsLeft) = (null, null, null);
+            await link.End.CancelAsync();
+            await (link.Streaming ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await link.Session.DisposeAsync();
+            link.End.Dispose();
+        }
+    }
+
+    private void Show()
+    {
+        var goal = orders.Order?.Goal;
+        bool isRefused = orders.Refusal is not null;
+        var (phase, message) = Reached switch
+        {
+            _ when Reached >= Stage.CutOver || _closure is not null => (ImportPhases.CuttingOver, "The source is closed."),
+            _ when goal == ImportGoal.Cancel => (orders.IsSlotDropped ? ImportPhases.Cancelled : ImportPhases.Cancelling, null),
+            _ when goal == ImportGoal.Check && _link is null =>
+                (isRefused ? ImportPhases.Refused : orders.IsChecked ? ImportPhases.Checked : ImportPhases.Checking, null),
+            _ when orders.Failure is not null => (ImportPhases.Failed, null),
+            Stage.Empty when !orders.HasBegun => (isRefused ? ImportPhases.Refused : ImportPhases.Checking, null),
+            Stage.Empty => (ImportPhases.Copying, "Copying a base backup."),
+            _ when !IsConsistent => (ImportPhases.Copying, "Copying the WAL that was written during the base backup."),
+            _ when goal == ImportGoal.Cutover && !isRefused => (ImportPhases.CuttingOver, "Catching up with the source."),
+            _ => (ImportPhases.Following, (string?)null),
+        };
+        var report = orders.Report(phase, message);
+        orders.ShowRunning(report with
+        {
+            Problem = phase == ImportPhases.Cancelled ? null : report.Problem,
+            BytesTotal = _total ?? orders.Check?.Bytes,
+            BytesCopied = _copied,
+            LagBytes = _lag,
+            SecondsLeft = _secondsLeft,
+            Leftovers = orders.HasBegun && !orders.IsSlotDropped ? [PhysicalSource.DropSlotSql(options.Volume)] : null,
+        });
+    }
+
+    /// <summary>The connections to the source. They are replaced together after any error.</summary>
+    private sealed record Link(PhysicalSource Source, NpgsqlConnection Session, WalStream Stream)
+    {
+        public CancellationTokenSource End { get; } = new();
+
+        /// <summary>Completes when the volume has all WAL before the closing commit; null before the stream has begun.</summary>
+        public Task? Streaming { get; set; }
+
+        public (long Bytes, long At)? FirstLag { get; set; }
+    }
+}
