@@ -240,7 +240,7 @@ internal static class InPlacePlan
     /// <summary>Why the cluster cannot be put back now; null: nothing is in the way.</summary>
     private static string? Hindrance(PlanDraft draft) =>
         draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
-        : InPlace.Against(draft.IsFollowing, draft.WasOpened, draft.Restore is { Copied: false }, BranchHostPlan.AgainstAnotherVolume(draft) is not null) switch
+        : InPlace.Against(draft.IsFollowing, draft.WasOpened, draft.Restore is { Copied: false }, BranchHostPlan.AgainstAnotherVolume(draft) is not null, false) switch
         {
             InPlace.Obstacle.Standby => "it is a standby cluster; promote it first",
             InPlace.Obstacle.NoDatabase => "it has no database yet",

@@ -101,7 +101,7 @@ public sealed class SchemaTests
         }
         else if (kind is "array")
         {
-            Compare(path + "[]", schema["items"]!.AsObject(), ElementOf(type, typeof(IList<>), 0, path), differences);
+            Compare(path + "[]", schema["items"]!.AsObject(), ElementOf(type, typeof(IEnumerable<>), 0, path), differences);
         }
         else if (schema["additionalProperties"] is JsonObject values)
         {

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Imports;
 using Redoubt.Local.Requests;
 using Spectre.Console;
 
@@ -89,6 +91,7 @@ internal static class StatusCommand
         {
             Name = spec.Name, Phase = ClusterPhases.Stopped, Postgres = spec.Postgres, Copies = spec.Copies, WriteQuorum = spec.WriteQuorum, ReadQuorum = spec.ReadQuorum, Groups = spec.Groups,
             Streams = new StreamFolder(paths).DescribeAll(spec.Name) is [_, ..] streams ? streams : null,
+            Import = await ImportClient.ReadAsync(paths, cancellation),
         };
     }
 
@@ -102,6 +105,11 @@ internal static class StatusCommand
 
         AnsiConsole.Write(Table(status));
         ClusterStart.PrintWarnings(status, Console.Out);
+        if (status.Import is { } import && (!import.IsSettled || import.Warnings is not null))
+        {
+            Console.WriteLine(string.Join('\n', [$"The {import.Title()} is in the phase {import.Progress()}", .. import.WarningLines()]));
+        }
+
         if (status.Streams is { } streams)
         {
             Streams.StreamText.PrintTable(streams);

@@ -3,8 +3,10 @@ using System.CommandLine.Parsing;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
+using Redoubt.Cli.Commands.Imports;
 using Redoubt.Cli.Commands.Streams;
 using Redoubt.Cli.Inspect;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Values;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
@@ -54,6 +56,8 @@ internal static class CommandTree
             FailoverCommand.Create("switchover", "Shut the primary down cleanly and promote a replica on the same port."),
             BranchCommand.Create(),
             StreamCommand.Create(),
+            ImportCommand.Create(),
+            ImportStart.Export(),
             SnapshotCommand.Create(),
             ArchiveCommand.Create(),
             RestoreCommand.Create(),
@@ -89,6 +93,7 @@ internal static class CommandTree
             return parsed;
         }
 
+        error = UriArgument.Redact(error);
         string[] words = [.. error.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries), "See", "./redoubt"];
         throw new CliException(string.Join(' ', [.. words, .. WordsOf(parsed.CommandResult.Command), "--help"]), CliException.WrongUsage);
     }

@@ -1,7 +1,12 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.Imports;
 
 /// <summary>One result of a check.</summary>
 /// <param name="Blocks">True for an obstacle, false for a warning.</param>
 /// <param name="Problem">What is wrong and where, as a sentence.</param>
 /// <param name="Fix">What to do about it.</param>
-public sealed record ImportFinding(bool Blocks, string Problem, string Fix);
+public sealed record ImportFinding(
+    [property: JsonPropertyName("blocks")] bool Blocks,
+    [property: JsonPropertyName("problem")] string Problem,
+    [property: JsonPropertyName("fix")] string Fix);

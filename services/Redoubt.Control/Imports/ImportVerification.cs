@@ -1,20 +1,22 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.Imports;
 
 /// <summary>The result of comparing every row. Source and target are equal when there is no problem and no difference.</summary>
 public sealed record ImportVerification
 {
     /// <summary>The <see cref="ImportOrder.VerifyRequest"/> that it answers; null for the one that a cutover runs.</summary>
-    public string? Request { get; init; }
+    [JsonPropertyName("request")] public string? Request { get; init; }
 
     /// <summary>Why nothing could be compared, as before the copy has ended; otherwise null.</summary>
-    public string? Problem { get; init; }
+    [JsonPropertyName("problem")] public string? Problem { get; init; }
 
     /// <summary>Tables compared.</summary>
-    public long Tables { get; init; }
+    [JsonPropertyName("tables")] public long Tables { get; init; }
 
     /// <summary>Rows compared.</summary>
-    public long Rows { get; init; }
+    [JsonPropertyName("rows")] public long Rows { get; init; }
 
     /// <summary>A sentence for each of the first differences, with database, table and key.</summary>
-    public IReadOnlyList<string> Differences { get; init; } = [];
+    [JsonPropertyName("differences")] public IReadOnlyList<string> Differences { get; init; } = [];
 }

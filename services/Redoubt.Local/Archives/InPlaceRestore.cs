@@ -1,7 +1,9 @@
 using System.Globalization;
 using Redoubt.Archive;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Restores;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Imports;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Supervision;
@@ -21,8 +23,14 @@ internal sealed class InPlaceRestore(ClusterSpec before, ClusterPaths paths, Clu
     public static async Task<ClusterSpec> RequireAsync(string name, ClusterPaths paths, CancellationToken cancellation)
     {
         var spec = ClusterSpec.Load(paths.Spec);
-        switch (InPlace.Against(spec?.Follows is not null, spec is not null, spec?.RestoredFrom is not null, new BranchFolder(paths).Exists))
+        var import = await ImportClient.ReadAsync(paths, cancellation);
+        switch (InPlace.Against(
+            spec?.Follows is not null, spec is not null, spec?.RestoredFrom is not null, new BranchFolder(paths).Exists,
+            import is { IsSettled: false }))
         {
+            case InPlace.Obstacle.Import:
+                throw new CliException($"{name} has an unfinished {import!.Title()}, and cannot be restored in place; "
+                    + $"name a new cluster with --as, or run ./redoubt import cancel {paths.Options(name)} first.");
             case InPlace.Obstacle.NoDatabase:
                 throw new CliException($"There is no cluster in {paths.Folder} to restore in place; leave --in-place out and name a new one with --as.", CliException.WrongUsage);
             case InPlace.Obstacle.Standby:
@@ -99,6 +107,7 @@ internal sealed class InPlaceRestore(ClusterSpec before, ClusterPaths paths, Clu
             case InPlace.Step.KeepPresent:
                 string name = Path.GetFileName(kept.Folder);
                 StreamCompatibility.Copy(paths, made);
+                new ImportFolder(paths).Save(null, null, null);
                 Console.WriteLine($"The previous state of {before.Name} is kept as a stopped cluster. To undo: ./redoubt down {paths.Options(before.Name)}, then ./redoubt up --name {name} --dir {kept.Folder}");
                 Console.WriteLine($"The snapshots stay with {name}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL" + (before.ArchiveKey is null ? "." : " --archive-key FILE."))}");
                 Directory.Move(paths.Folder, kept.Folder);

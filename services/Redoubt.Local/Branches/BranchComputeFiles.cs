@@ -42,6 +42,8 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
             [Variables.FollowVolume] = "",
             [Variables.FollowKeyFile] = "",
             [Variables.AsOf] = "",
+            [Variables.ImportFile] = "",
+            [Variables.ImportUriFile] = "",
             [Variables.CopyId] = branch.Volume,
             [Variables.Branch] = branch.Name,
             [Variables.BranchScriptsFile] = In("scripts.json"),

@@ -131,6 +131,8 @@ internal static class ClusterDefinition
         VolumeMarkerFile = paths.VolumeMarker,
         LeaseMs = spec.LeaseMs,
         GatewayFile = paths.Gateway,
+        ImportFile = new ImportFolder(paths).OrderFile,
+        ImportUriFile = new ImportFolder(paths).UriFile,
         CacheSizeMb = spec.PrefetchMb,
         InitDb = spec.InitDb,
     };

@@ -26,20 +26,20 @@ internal static class ClusterFiles
 
     /// <summary>Writes the files that agents follow while they run, each whole or not at all.</summary>
     /// <returns>The SHA-256 of the parameters file, by which an agent's status says that it has judged parameters and rules.</returns>
-    public static string WriteConfiguration(ClusterSpec spec, ClusterPaths paths)
+    public static string WriteConfiguration(ClusterSpec spec, ClusterPaths paths, bool isLogical = false)
     {
         Replace(paths.Declared, spec.Declared ?? "{}");
         Replace(paths.CacheSize, $"{spec.CacheSizeMb}");
         Replace(paths.Hba, spec.Hba + LocalTrust);
-        string parameters = ParametersFile.Write(ParametersOf(spec, paths))
+        string parameters = ParametersFile.Write(ParametersOf(spec, paths, isLogical))
             + (spec.Hba is null ? "" : $"# with pg_hba.conf {Hash(spec.Hba)}\n");
         Replace(paths.Parameters, parameters);
         return Hash(parameters);
     }
 
-    /// <summary>The user's parameters, with the level that the cluster's streams need.</summary>
-    public static IReadOnlyDictionary<string, string> ParametersOf(ClusterSpec spec, ClusterPaths paths) =>
-        new StreamFolder(paths).Names().Count == 0 ? spec.Parameters
+    /// <summary>The user's parameters, with the level that the cluster's streams, import or export need.</summary>
+    public static IReadOnlyDictionary<string, string> ParametersOf(ClusterSpec spec, ClusterPaths paths, bool isLogical = false) =>
+        !isLogical && new StreamFolder(paths).Names().Count == 0 && !new ImportFolder(paths).NeedsLogical ? spec.Parameters
         : new Dictionary<string, string>(spec.Parameters.Where(given => !given.Key.Equals("wal_level", StringComparison.OrdinalIgnoreCase)))
         {
             ["wal_level"] = "logical",

@@ -117,6 +117,7 @@ internal static partial class ClusterFolder
     private static partial Regex TlsEntry();
 
     [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
+        + @"|import-(uri|(order|status)\.json)(\.new)?"
         + @"|supervisor\.lock|control\.sock|volume-created|" + SecretFolder.Name + @")\z")]
     private static partial Regex ClusterFile();
 }

@@ -55,6 +55,9 @@ public sealed record ClusterStatus
     /// <summary>Null while there is no change stream.</summary>
     public IReadOnlyList<StreamListing>? Streams { get; init; }
 
+    /// <summary>Null while there has been no import or export.</summary>
+    public Control.Imports.ImportStatus? Import { get; init; }
+
     /// <summary>Bytes between compute and storage since compute started.</summary>
     public Traffic? Network { get; init; }
 

@@ -8,6 +8,7 @@ namespace Redoubt.Local.Clusters;
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(BranchRecord))]
 [JsonSerializable(typeof(StreamRecord))]
+[JsonSerializable(typeof(Control.Imports.ImportStatus))]
 internal sealed partial class FileJson : JsonSerializerContext
 {
     public static FileJson Indented { get; } = new(new JsonSerializerOptions(Clusters.ClusterSpec.Json));

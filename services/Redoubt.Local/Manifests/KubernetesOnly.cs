@@ -19,6 +19,8 @@ internal static class KubernetesOnly
     private static readonly Dictionary<string, string> Alternatives = new()
     {
         ["spec.restoreTo"] = "./redoubt restore --in-place",
+        ["spec.bootstrap.import"] = "./redoubt import start",
+        ["spec.export"] = "./redoubt export",
         ["spec.promote"] = "./redoubt promote",
         ["spec.storage.autoGrow"] = "grow the file system, which needs no restart",
         ["spec.objectStore.verify"] = "./redoubt archive check --restore",

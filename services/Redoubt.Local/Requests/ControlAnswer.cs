@@ -9,5 +9,7 @@ namespace Redoubt.Local.Requests;
 /// <param name="Done">What was done, in words.</param>
 /// <param name="Branches">Of "branch".</param>
 /// <param name="Streams">Of "stream".</param>
+/// <param name="Import">Of "import".</param>
 internal sealed record ControlAnswer(
-    string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null);
+    string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null,
+    ImportAnswer? Import = null);

@@ -5,7 +5,7 @@ namespace Redoubt.Local.Requests;
 /// <summary>What the command line asks the supervisor.</summary>
 /// <param name="Command">
 /// status, starting (status as far as a waiting up needs it), down, reload, replace, replica add, replica remove, failover, switchover,
-/// promote, gateway, layout, sleep, wake, branch, stream, or a drill.
+/// promote, gateway, layout, sleep, wake, branch, stream, import, or a drill.
 /// </param>
 /// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add.</param>
 /// <param name="Amount">Of a drill.</param>
@@ -15,6 +15,7 @@ namespace Redoubt.Local.Requests;
 /// <param name="Replica">Of replica declare, which adds a point-in-time replica under a given name.</param>
 /// <param name="PageCopies">Of layout; null: all.</param>
 /// <param name="PageShards">Of layout.</param>
+/// <param name="Import">Of import.</param>
 internal sealed record ControlRequest(
     string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null,
-    StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null);
+    StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null, ImportRequest? Import = null);

@@ -5,7 +5,7 @@ using Redoubt.Local.Children;
 
 namespace Redoubt.Local.Streams;
 
-/// <summary><c>wal_level = logical</c>, which a cluster has as long as it has a stream.</summary>
+/// <summary><c>wal_level = logical</c>, which a cluster has as long as it has a stream, an import or an export.</summary>
 internal static class WalLevel
 {
     private const string Parameter = "wal_level", Logical = "logical";
@@ -45,7 +45,7 @@ internal static class WalLevel
         {
             foreach (var compute in await BelowAsync(host, database, cancellation))
             {
-                compute.Note("restarting for wal_level = logical, which a change stream needs");
+                compute.Note("restarting for wal_level = logical, which logical decoding needs");
                 await compute.StopAsync(StopTimeout);
                 cancellation.ThrowIfCancellationRequested();
                 await compute.StartAsync();

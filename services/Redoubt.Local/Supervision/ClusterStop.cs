@@ -25,7 +25,9 @@ internal static class ClusterStop
                 + $"or destroy {other} first; --force destroys {spec.Name} anyway.");
         }
 
+        bool isClean = !destroy || await ImportAtStop.CancelAsync(paths, spec, cancellation);
         var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
+        await ImportAtStop.WarnAsync(destroy ? null : status);
         if (status?.SupervisorPid is { } pid)
         {
             await ControlClient.TryAskAsync(paths, new ControlRequest("down"), cancellation);
@@ -79,7 +81,7 @@ internal static class ClusterStop
             : destroy ? $"{known} is {(status is null ? "" : "stopped and ")}deleted."
             : status is null ? $"{known} is stopped already."
             : $"{known} is stopped; its data is kept.");
-        return 0;
+        return isClean || force ? 0 : CliException.Failed;
     }
 
     private static bool IsHeld(string file)

@@ -5,6 +5,7 @@ using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Gateway;
+using Redoubt.Local.Imports;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Toolchain;
@@ -61,8 +62,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _storage = LocalStorage.Open(() => StorageProcesses().Copies.Where(p => p.Pid is not null).Select(p => (p.Is.Name, p.Is.Endpoint!)), paths.Identity(spec));
         Branches = new LocalBranches(
             new BranchHost(spec, paths, _spawner, _status, _storage, () => _processes, () => _gateway.Process, SetGatewayAsync, _stop.Token));
-        Streams = new LocalStreams(new StreamHost(
-            paths, _spawner, _status, () => _spec, () => _processes[^1], () => Replicas, () => _gateway.Process, WakeAsync, _changing));
+        var host = new StreamHost(
+            paths, _spawner, _status, () => _spec, () => _processes[^1], () => Replicas, () => _gateway.Process, WakeAsync, _changing);
+        (Streams, Import) = (new LocalStreams(host), new LocalImport(host, _stop.Token));
         _log = new LogFile(paths.LogOf("certificates"));
         _logs.Add(_log);
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
@@ -88,6 +90,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     /// <summary>The cluster's change streams.</summary>
     public LocalStreams Streams { get; }
+
+    /// <summary>The cluster's import or export.</summary>
+    public LocalImport Import { get; }
 
     /// <summary>Starts the processes of a cluster; a taken port is said and replaced by the next free one.</summary>
     public static async Task<Supervisor> StartAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
@@ -147,7 +152,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         var branches = Branches.StatusAsync();
         var (processes, replicas) = Places();
         var status = await WithPortsAsync(await _status.ReadAsync(_spec, processes, replicas, _port));
-        return await Streams.AddToAsync(status with { Branches = await branches });
+        return await Streams.AddToAsync(status with { Branches = await branches, Import = (await Import.ObserveAsync()).Status });
     }
 
     /// <summary>The cluster as far as one who waits for its start needs it: answers when it is ready or failed, or after a while.</summary>
@@ -301,6 +306,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>Stops everything, compute first: what it has acknowledged is on the quorum, and it may still write a shutdown checkpoint.</summary>
     public async ValueTask DisposeAsync()
     {
+        await Import.ObserveAsync(); // records its phase for the time that the cluster is stopped
         await Streams.DisposeAsync();
         await _reads.DisposeAsync();
         var branches = Branches.DisposeAsync().AsTask();

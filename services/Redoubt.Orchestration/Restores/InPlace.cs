@@ -6,14 +6,17 @@ namespace Redoubt.Orchestration.Restores;
 /// </summary>
 internal static class InPlace
 {
-    public enum Obstacle { Standby, NoDatabase, StillCopying, Branches }
+    public enum Obstacle { Standby, NoDatabase, StillCopying, Branches, Import }
 
     public enum Step { Record, StopComputes, KeepPresent, Switch }
 
-    /// <summary>Why a cluster cannot get another volume now; null: it can. Branches would stay with the old one.</summary>
-    public static Obstacle? Against(bool isStandby, bool hasDatabase, bool isCopying, bool hasBranches) =>
+    /// <summary>
+    /// Why a cluster cannot get another volume now; null: it can. Branches would stay with the old one, and the other server of an
+    /// unfinished import or export would not go back with it.
+    /// </summary>
+    public static Obstacle? Against(bool isStandby, bool hasDatabase, bool isCopying, bool hasBranches, bool hasImport) =>
         isStandby ? Obstacle.Standby : !hasDatabase ? Obstacle.NoDatabase : isCopying ? Obstacle.StillCopying
-        : hasBranches ? Obstacle.Branches : null;
+        : hasBranches ? Obstacle.Branches : hasImport ? Obstacle.Import : null;
 
     public static Step[] Plan(View view) => view switch
     {

@@ -1,0 +1,99 @@
+using System.CommandLine;
+using System.Text.Json;
+using Redoubt.Control.Imports;
+using Redoubt.Control.Resources;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Imports;
+
+namespace Redoubt.Cli.Commands.Imports;
+
+/// <summary>The options of one command about an import or export. Each command adds those that it takes.</summary>
+internal sealed class ImportOptions
+{
+    public ImportOptions() => Address.Validators.Add(result =>
+    {
+        if (result.Tokens is [var token] && !ImportSpec.IsAddress(token.Value))
+        {
+            result.AddError("--address takes HOST:PORT, such as db.example.com:5432.");
+        }
+    });
+
+    public Option<string> Name { get; } = ClusterOptions.Name();
+
+    public Option<string?> Dir { get; } = ClusterOptions.Dir();
+
+    public Option<string> Output { get; } = ClusterOptions.Output();
+
+    public Option<string> From { get; } = new("--from") { Description = $"The source, {UriArgument.Help}", Required = true };
+
+    public Option<string> To { get; } = new("--to") { Description = $"The target, {UriArgument.Help}", Required = true };
+
+    public Option<string[]> Database { get; } = new("--database")
+    {
+        Description = "Copy only this database, or several if repeated (default: all).",
+    };
+
+    public Option<bool> Physical { get; } = new("--physical")
+    {
+        Description = "Copy a base backup and follow the WAL. The source needs the cluster's major version.",
+    };
+
+    public Option<int?> Postgres { get; } = new("--postgres")
+    {
+        Description = "PostgreSQL major version of a new cluster: 17 or 18 (default: 17, or 18 for a source of 18).",
+    };
+
+    public Option<string?> Address { get; } = new("--address")
+    {
+        Description = "HOST:PORT at which the other server reaches this cluster. Only a server on another machine needs it.",
+    };
+
+    public static void PrintJson<T>(T value) => Console.WriteLine(JsonSerializer.Serialize(value, ClusterSpec.Json));
+
+    /// <summary>The URI with its password. No process that is started from here on inherits that.</summary>
+    public static string Uri(ParseResult parsed, Option<string> option)
+    {
+        try
+        {
+            string uri = UriArgument.Read(parsed.GetValue(option)!);
+            Environment.SetEnvironmentVariable("PGPASSWORD", null);
+            return uri;
+        }
+        catch (FormatException e)
+        {
+            throw new CliException(e.Message, CliException.WrongUsage);
+        }
+    }
+
+    public Command Make(string name, string does, string example, Option[] own, Func<ParseResult, CancellationToken, Task<int>> run)
+    {
+        var command = new Command(name, $"{does}\n\nExample: ./redoubt {example}");
+        foreach (var option in own.Append(Name).Append(Dir))
+        {
+            command.Add(option);
+        }
+
+        command.SetAction(run);
+        return command;
+    }
+
+    public ClusterPaths Paths(ParseResult parsed, bool destructive = true) => ClusterOptions.Paths(parsed, Name, Dir, destructive);
+
+    public bool IsJson(ParseResult parsed) => parsed.GetValue(Output) == "json";
+
+    /// <summary>A new order, as the options describe it.</summary>
+    public ImportOrder Order(ParseResult parsed, ImportGoal goal)
+    {
+        string[]? databases = parsed.IsGiven(Database) ? [.. parsed.GetValue(Database)!.Distinct()] : null;
+        bool isPhysical = parsed.IsGiven(Physical) && parsed.GetValue(Physical);
+        return isPhysical && databases is not null
+            ? throw new CliException("--physical copies all databases; leave --database out.", CliException.WrongUsage)
+            : ImportClient.NewOrder(goal) with
+            {
+                Method = isPhysical ? ImportMethod.Physical : ImportMethod.Logical,
+                Databases = databases,
+                ClusterAddress = parsed.IsGiven(Address) ? parsed.GetValue(Address) : null,
+            };
+    }
+}

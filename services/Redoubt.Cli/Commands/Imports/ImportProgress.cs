@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using Redoubt.Control.Imports;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Imports;
+
+namespace Redoubt.Cli.Commands.Imports;
+
+/// <summary>Shows what a command waits for: one changing line on a terminal, and now and then a line elsewhere.</summary>
+/// <param name="lines">Gets those lines.</param>
+internal sealed class ImportProgress(TextWriter lines) : IDisposable
+{
+    private const string ClearLine = "\r\e[K";
+    private static readonly TimeSpan QuietStart = TimeSpan.FromSeconds(2), LineEvery = TimeSpan.FromSeconds(5);
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private TimeSpan _next = QuietStart;
+    private string? _last;
+
+    /// <summary>Runs the work with a client whose waiting is shown. With JSON, standard output stays free.</summary>
+    public static async Task<T> ShowAsync<T>(ClusterPaths paths, bool isJson, Func<ImportClient, Task<T>> work)
+    {
+        using var progress = new ImportProgress(isJson ? Console.Error : Console.Out);
+        return await work(new ImportClient(paths, progress.Show));
+    }
+
+    private void Show(ImportStatus status)
+    {
+        string line = status.Progress().ReplaceLineEndings(" ");
+        if (line == _last || _clock.Elapsed < _next)
+        {
+            return;
+        }
+
+        _last = line;
+        if (Console.IsErrorRedirected)
+        {
+            _next = _clock.Elapsed + LineEvery;
+            lines.WriteLine(line);
+        }
+        else
+        {
+            Console.Error.Write($"{ClearLine}{line[..Math.Min(line.Length, Math.Max(40, Console.WindowWidth - 1))]}\r");
+        }
+    }
+
+    public void Dispose() => Console.Error.Write(_last is null || Console.IsErrorRedirected ? "" : ClearLine);
+}

@@ -1,0 +1,44 @@
+using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary><c>spec.bootstrap.import</c> and <c>spec.export</c>: the other server, and how far the move shall go.</summary>
+public sealed partial record ImportSpec
+{
+    /// <summary>The key of <see cref="SecretName"/> with the URI.</summary>
+    public const string UriKey = "uri";
+
+    [JsonPropertyName("secretName")] public string SecretName { get; init; } = "";
+
+    /// <summary>An <see cref="Imports.ImportMethod"/>; null: logical.</summary>
+    [JsonPropertyName("method")] public string? Method { get; init; }
+
+    /// <summary>Null: all.</summary>
+    [JsonPropertyName("databases")] public IList<string>? Databases { get; init; }
+
+    /// <summary>An <see cref="Imports.ImportGoal"/>; null: follow.</summary>
+    [JsonPropertyName("goal")] public string? Goal { get; init; }
+
+    /// <summary>Whether the old server follows the new one after the cutover.</summary>
+    [JsonPropertyName("reverse")] public bool? Reverse { get; init; }
+
+    /// <summary><c>host:port</c> at which the other server reaches the primary; null: its Service.</summary>
+    [JsonPropertyName("address")] public string? Address { get; init; }
+
+    /// <summary>Another one cancels what is unfinished, and begins anew.</summary>
+    [JsonPropertyName("id")] public string? Id { get; init; }
+
+    /// <summary>Another one repeats a check, or a cutover that was refused.</summary>
+    [JsonPropertyName("request")] public string? Request { get; init; }
+
+    /// <summary>Each new one asks for a verification.</summary>
+    [JsonPropertyName("verifyRequest")] public string? VerifyRequest { get; init; }
+
+    /// <summary>Whether a text is a value for <see cref="Address"/>.</summary>
+    public static bool IsAddress(string text) =>
+        AddressPattern().Match(text) is { Success: true } match && ushort.TryParse(match.Groups[2].ValueSpan, out _);
+
+    [GeneratedRegex(@"^([-A-Za-z0-9_.]+|\[[0-9A-Fa-f:.]+\]):([1-9][0-9]{0,4})\z")]
+    private static partial Regex AddressPattern();
+}

@@ -1,0 +1,70 @@
+using System.Text.Json;
+using Redoubt.Control.Imports;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>
+/// The files of a cluster's import or export. They are not in <c>cluster.json</c>, so no branch, restore or other copy inherits them.
+/// </summary>
+internal sealed class ImportFolder(ClusterPaths paths)
+{
+    public string OrderFile => Path.Combine(paths.Folder, "import-order.json");
+
+    /// <summary>Holds the password. Only the owner can read it.</summary>
+    public string UriFile => Path.Combine(paths.Folder, "import-uri");
+
+    /// <summary>An export and reverse replication decode this cluster's WAL, and a cutover has no time for a restart.</summary>
+    public bool NeedsLogical => Order is { Goal: not ImportGoal.Check, Method: ImportMethod.Logical };
+
+    /// <summary>Null: none is in force.</summary>
+    public ImportOrder? Order => Read(OrderFile, ImportOrder.Parse);
+
+    public string? Uri => SecretFolder.Read(UriFile);
+
+    /// <summary>As of its last change of phase. It stays when the order is gone; null: there never was one.</summary>
+    public ImportStatus? Status => Read(StatusFile, text => JsonSerializer.Deserialize(text, FileJson.Indented.ImportStatus));
+
+    private string StatusFile => Path.Combine(paths.Folder, "import-status.json");
+
+    /// <summary>Replaces all three. The order is there only beside its URI and its status, whenever this is killed.</summary>
+    public void Save(ImportOrder? order, string? uri, ImportStatus? status)
+    {
+        if (order is null || order.Id != Order?.Id)
+        {
+            File.Delete(OrderFile);
+        }
+
+        Write(UriFile, order is null ? null : uri);
+        Write(StatusFile, status is null ? null : JsonSerializer.Serialize(status, FileJson.Indented.ImportStatus));
+        Write(OrderFile, order?.ToJson());
+        Processes.NativeIo.SyncDirectory(paths.Folder);
+    }
+
+    private static T? Read<T>(string file, Func<string, T?> parse)
+    {
+        try
+        {
+            return File.Exists(file) ? parse(File.ReadAllText(file)) : default;
+        }
+        catch (FileNotFoundException)
+        {
+            return default;
+        }
+        catch (JsonException e)
+        {
+            throw new CliException($"{file} is damaged ({e.Message.TrimEnd('.')}); fix or delete it.");
+        }
+    }
+
+    private static void Write(string file, string? text)
+    {
+        if (text is null)
+        {
+            File.Delete(file);
+        }
+        else if (text != SecretFolder.Read(file))
+        {
+            BranchFolder.WritePrivate(file, text, isDurable: true);
+        }
+    }
+}

@@ -1,0 +1,185 @@
+using System.Net;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Imports;
+using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Streams;
+
+namespace Redoubt.Local.Imports;
+
+/// <summary>
+/// The supervisor's side of an import or export. The primary's agent does the work: this keeps its order in the
+/// <see cref="ImportFolder"/>, prepares the computes for it, and records what the agent reports.
+/// </summary>
+internal sealed class LocalImport(StreamHost host, CancellationToken stop)
+{
+    private readonly ImportFolder _folder = new(host.Paths);
+    private readonly Lock _files = new();
+
+    /// <summary>What the last Begin has replaced, until its copy is under way.</summary>
+    private (ImportOrder? Order, string? Uri, ImportStatus? Status) _previous;
+
+    /// <exception cref="CliException">The request does not fit the cluster or the present phase.</exception>
+    public async Task<ImportAnswer> HandleAsync(ImportRequest request)
+    {
+        var now = await ObserveAsync(wakes: true);
+        switch (request.Verb)
+        {
+            case ImportVerb.Show:
+                return now;
+            case ImportVerb.Begin:
+                await BeginAsync(request.Order!, request.Uri!);
+                break;
+            case ImportVerb.Steer:
+                Steer(request.Order!, request.IfRequest);
+                break;
+            case ImportVerb.Verify:
+                Change(order => order with { VerifyRequest = order.VerifyRequest ?? ImportClient.NewId() });
+                break;
+            case ImportVerb.Forget:
+                Forget(request.Order!.Id);
+                break;
+        }
+
+        return await ObserveAsync(wakes: true);
+    }
+
+    /// <param name="wakes">Whether a sleeping primary is woken when it owes an answer.</param>
+    public async Task<ImportAnswer> ObserveAsync(bool wakes = false)
+    {
+        var primary = File.Exists(_folder.OrderFile) ? await host.Status.ProbeAsync(host.Primary()) : null;
+        var answer = Record(primary?.Import);
+        bool isOwed = answer is { Order.VerifyRequest: not null } or { Status.IsAnswered: false };
+        if (wakes && isOwed && primary?.State == ProcessStates.Sleeping)
+        {
+            await host.Wake();
+        }
+
+        return answer;
+    }
+
+    private static bool IsLocal(ServerUri uri) =>
+        uri.Host is "localhost" or ['/', ..] || (IPAddress.TryParse(uri.Host, out var address) && IPAddress.IsLoopback(address));
+
+    private static bool IsSame(ImportOrder order, ImportOrder wanted) =>
+        (order.Direction, order.Method, ImportGoal.Follow) == (wanted.Direction, wanted.Method, wanted.Goal)
+        && order.Goal != ImportGoal.Cancel && (wanted.Databases is null || wanted.Databases.ToHashSet().SetEquals(order.Databases ?? []));
+
+    private ImportAnswer Record(ImportReport? report)
+    {
+        lock (_files)
+        {
+            var (order, saved) = (_folder.Order, _folder.Status);
+            if (order is null)
+            {
+                return new(saved is { IsSettled: true } ? saved : null, null, IsReported: false);
+            }
+
+            var known = saved?.Id == order.Id ? saved with { Request = order.Request } : ImportStatus.Of(order);
+            var status = known.With(report);
+            var next = order.Goal == ImportGoal.Cancel && status is { IsAnswered: true, IsSettled: true } ? null
+                : order.VerifyRequest is { } asked && status.Verification?.Request == asked ? order with { VerifyRequest = null }
+                : order;
+            if (!ReferenceEquals(next, order) || Essence(status) != Essence(known))
+            {
+                _folder.Save(next, _folder.Uri, status);
+            }
+
+            _previous = status.Phase is ImportPhases.Checking or ImportPhases.Checked or ImportPhases.Refused ? _previous : default;
+            return new(status, next, IsReported: report?.Id == order.Id);
+        }
+
+        static string Essence(ImportStatus s) => $"{s.Phase} {s.AnsweredRequest} {s.Warnings?.Count} {string.Concat(s.Leftovers ?? [])}";
+    }
+
+    private async Task BeginAsync(ImportOrder wanted, string uri)
+    {
+        if (host.Spec() is { Follows: not null } standby)
+        {
+            throw new CliException($"{standby.Name} is a standby cluster; run ./redoubt promote {host.Options} first.");
+        }
+
+        var server = ServerUri.Parse(uri);
+        lock (_files)
+        {
+            var (order, status) = (_folder.Order, _folder.Status);
+            if (order is { Goal: not ImportGoal.Check } && status is { IsSettled: false })
+            {
+                var present = _folder.Uri is { } text ? ServerUri.Parse(text) : server;
+                if (!IsSame(order, wanted) || (present.Host, present.Port) != (server.Host, server.Port))
+                {
+                    throw new CliException($"{host.Spec().Name} has an unfinished {status.Title()}; "
+                        + $"finish it, or run ./redoubt import cancel {host.Options}");
+                }
+
+                _folder.Save(order with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress }, uri, status);
+                return;
+            }
+
+            wanted = wanted.Direction == ImportDirection.Export ? wanted with { ClusterAddress = Address(wanted, server) } : wanted;
+        }
+
+        // The agent checks as soon as it sees the order, so the level comes first.
+        if (wanted is { Goal: not ImportGoal.Check, Method: ImportMethod.Logical })
+        {
+            _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths, isLogical: true);
+            await WalLevel.RaiseAsync(host, "postgres", stop);
+        }
+
+        lock (_files)
+        {
+            if (_folder is { Order.Goal: not ImportGoal.Check, Status.IsSettled: false })
+            {
+                throw new CliException($"Another command has begun meanwhile; see ./redoubt import status {host.Options}");
+            }
+
+            _previous = _folder.Order?.Goal == ImportGoal.Check ? _previous : (_folder.Order, _folder.Uri, _folder.Status);
+            _folder.Save(wanted, uri, ImportStatus.Of(wanted) with { Server = server.ToString() });
+        }
+    }
+
+    private void Steer(ImportOrder wanted, string? ifRequest) => Change(order =>
+        ifRequest is not null && ifRequest != order.Request ? order
+        : _folder.Status?.Against(wanted.Goal, wanted.Reverse) is { } why ? throw new CliException(why)
+        : order with
+        {
+            Goal = wanted.Goal,
+            Request = wanted.Request,
+            Reverse = wanted.Goal == ImportGoal.Cutover && _folder.Status?.IsCutOver != true ? wanted.Reverse : order.Reverse,
+            ClusterAddress = !wanted.Reverse ? order.ClusterAddress
+                : Address(wanted with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress }, ServerUri.Parse(_folder.Uri!)),
+        });
+
+    private void Change(Func<ImportOrder, ImportOrder> change)
+    {
+        lock (_files)
+        {
+            var order = change(_folder.Order ?? throw ImportClient.None(host.Spec().Name, host.Paths));
+            _folder.Save(order, _folder.Uri, (_folder.Status ?? ImportStatus.Of(order)) with { Request = order.Request });
+        }
+    }
+
+    private void Forget(string id)
+    {
+        lock (_files)
+        {
+            if (_folder.Order?.Id == id)
+            {
+                _folder.Save(_previous.Order, _previous.Uri, _previous.Status);
+                _previous = default;
+                _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths);
+            }
+        }
+    }
+
+    /// <summary>The cluster listens on the loopback interface only, so another machine needs a tunnel.</summary>
+    private string Address(ImportOrder wanted, ServerUri server)
+    {
+        string own = $"127.0.0.1:{host.Primary().Is.Environment[Variables.Port]}";
+        return wanted.ClusterAddress ?? (IsLocal(server) ? own : throw new CliException(
+            $"{server.Host} must connect to {host.Spec().Name}, which listens only on {own}; "
+            + "forward a port to it, and name that with --address HOST:PORT.",
+            CliException.WrongUsage));
+    }
+}

@@ -1,0 +1,25 @@
+using Redoubt.Control.Imports;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Local.Imports;
+
+/// <summary>The source of an import or the target of an export, before any cluster hears of it.</summary>
+internal static class OtherServer
+{
+    /// <summary>Its major version.</summary>
+    /// <exception cref="CliException">It cannot be reached, or refuses the login.</exception>
+    public static async Task<int> MajorAsync(string uri, ImportDirection direction, CancellationToken cancellation)
+    {
+        var other = ServerUri.Parse(uri);
+        try
+        {
+            var server = new Server(direction == ImportDirection.Import ? "source" : "target", other.ToConnectionString());
+            await using var connection = await server.OpenAsync(other.Database, cancellation);
+            return connection.PostgreSqlVersion.Major;
+        }
+        catch (MigrationException e)
+        {
+            throw new CliException(e.Message);
+        }
+    }
+}

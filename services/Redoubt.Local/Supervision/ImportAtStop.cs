@@ -1,0 +1,58 @@
+using Redoubt.Control.Imports;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Imports;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Supervision;
+
+/// <summary>What <c>down</c> does about an unfinished import or export, whose slot holds WAL on a server that goes on running.</summary>
+internal static class ImportAtStop
+{
+    /// <summary>Says that the slot stays.</summary>
+    public static async Task WarnAsync(ClusterStatus? status)
+    {
+        if (status?.Import is { IsSettled: false, IsExport: false, IsCutOver: false } import)
+        {
+            await Console.Error.WriteLineAsync($"Warning: {import.Server} keeps its WAL for the import while {status.Name} is stopped, "
+                + $"which fills its disk; start {status.Name} again soon, and finish or cancel the import.");
+        }
+    }
+
+    /// <summary>Cancels it before the cluster is destroyed. A stopped cluster is started for that.</summary>
+    /// <param name="paths">The cluster.</param>
+    /// <param name="spec">Null: it cannot be read.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <returns>False when something may be left on the other server, which has been said.</returns>
+    public static async Task<bool> CancelAsync(ClusterPaths paths, ClusterSpec? spec, CancellationToken cancellation)
+    {
+        var folder = new ImportFolder(paths);
+        ImportStatus? status = null;
+        try
+        {
+            status = await ImportClient.ReadAsync(paths, cancellation);
+            if (status is not { IsSettled: false } || folder.Order is not { Goal: not ImportGoal.Check } order)
+            {
+                return true;
+            }
+
+            Console.WriteLine($"Cancelling the {status.Title()}");
+            var client = new ImportClient(paths, seen => status = seen);
+            if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is not null)
+            {
+                _ = await client.CancelAsync(cancellation);
+                return true;
+            }
+
+            // Before the start, or a cutover that was asked for would go on.
+            folder.Save(order with { Goal = ImportGoal.Cancel, Request = ImportClient.NewId() }, folder.Uri, status);
+            spec = spec ?? throw new CliException($"{paths.Spec} cannot be read.");
+            _ = await BriefRun.RunAsync(spec, paths, () => client.CancelAsync(cancellation), cancellation);
+            return true;
+        }
+        catch (CliException e)
+        {
+            await Console.Error.WriteLineAsync($"{e.Message.Split("; see ")[0].TrimEnd('.')}. {(status ?? new()).LeftBehind()}");
+            return false;
+        }
+    }
+}
