@@ -112,6 +112,7 @@ internal static class ClusterStart
 
             // All processes; after a while, or when the others cannot start, those that there are.
             if (status is { Phase: ClusterPhases.Ready or ClusterPhases.Sleeping }
+                || status is { Processes: [{ State: ProcessStates.AwaitingCutover }, ..] }
                 || (status is { Phase: ClusterPhases.Degraded } && (clock.Elapsed > DegradedTimeout || IsSettled(status))))
             {
                 return status;

@@ -104,7 +104,7 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
             {
                 if (control.ForeignTimeline is not null)
                 {
-                    status.Set(ProcessStates.Importing, "waiting for the cutover of the physical import");
+                    status.Set(ProcessStates.AwaitingCutover, "waiting for the cutover of the physical import");
                     await Task.Delay(AskAgainMs, cancellationToken).ConfigureAwait(false);
                     continue;
                 }

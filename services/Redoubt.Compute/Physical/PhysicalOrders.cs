@@ -49,6 +49,8 @@ internal sealed class PhysicalOrders(
             { Direction: ImportDirection.Export } => "An export is always logical; leave the method out.",
             { Goal: ImportGoal.Rollback } or { Goal: ImportGoal.Cutover, Reverse: true } =>
                 "A physical import has no reverse replication; cut over without it, and use export to move the data back.",
+            { Goal: ImportGoal.Cutover, RefusedRequest: { } refused } when refused == Order.Request =>
+                "The cutover was refused before the primary restarted; cut over again.",
             _ => null,
         };
         set => (_refusal, _loginFailedAt) = (value, null);
@@ -74,7 +76,7 @@ internal sealed class PhysicalOrders(
 
     /// <summary>Whether an opened volume needs a <see cref="PhysicalRun"/> before PostgreSQL can start on it.</summary>
     public bool IsDue(OpenedVolume volume) => !volume.IsNew ? IsOwnUnfinished
-        : Read() is { } order && !(order.Goal == ImportGoal.Cancel && IsSlotDropped);
+        : Read() is { Goal: not ImportGoal.Check } order && !(order.Goal == ImportGoal.Cancel && IsSlotDropped);
 
     /// <summary>Whether a bootstrap must make way for a <see cref="PhysicalRun"/>.</summary>
     /// <exception cref="ConfigurationException">The volume is a copy of one that had not been cut over.</exception>
@@ -167,12 +169,11 @@ internal sealed class PhysicalOrders(
     /// <summary>Shows the report of a <see cref="PhysicalRun"/>, also as the agent's state.</summary>
     public void ShowRunning(ImportReport report)
     {
-        status.Set(ProcessStates.Importing, (Order, report.Phase) switch
-        {
-            (null, _) => "the physical import has no order any more, and has left no usable database; restore the order, or delete the cluster",
-            (_, ImportPhases.Cancelled) => "the physical import is cancelled, and has left no usable database; delete the cluster",
-            _ => "PostgreSQL starts at the cutover of the physical import",
-        });
+        status.Set(
+            ProcessStates.AwaitingCutover,
+            Order is null || report.Phase == ImportPhases.Cancelled
+                ? "the physical import has ended before its cutover, and has left no usable database; delete the cluster"
+                : "PostgreSQL starts at the cutover of the physical import");
         Show(Order is null ? null : report);
     }
 
@@ -199,11 +200,11 @@ internal sealed class PhysicalOrders(
                     Findings = [.. occupied, .. Check?.Findings ?? []],
                     BytesTotal = Check?.Bytes,
                 },
-                _ when _record is not null => Report(ImportPhases.Complete) with
+                _ when _record?.OrderId == Order.Id => Report(ImportPhases.Complete) with
                 {
                     Findings = null,
                     Problem = null,
-                    Warnings = _record.Warnings,
+                    Warnings = _record!.Warnings,
                     PauseMs = Pause?.ElapsedMilliseconds,
                 },
                 { Goal: ImportGoal.Cancel } => Report(ImportPhases.Cancelled) with { Problem = null },

@@ -17,6 +17,9 @@ internal sealed partial record PhysicalRecord(int Format, string Volume, Stage S
 
     public const int CurrentFormat = 1;
 
+    /// <summary>Of the order that was cut over; null before.</summary>
+    public string? OrderId { get; init; }
+
     /// <summary>What the user must know after the cutover.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 

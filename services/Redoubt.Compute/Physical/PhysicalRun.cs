@@ -25,6 +25,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     private readonly ImportedVolume _volume = new(options, writer);
     private Link? _link;
     private SourceClosure? _closure;
+    private string? _orderId;
     private long? _copied, _total, _lag, _secondsLeft;
 
     private Stage Reached => _volume.Record?.Stage ?? Stage.Empty;
@@ -51,6 +52,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     {
         cancellation.ThrowIfCancellationRequested();
         var goal = orders.Read()?.Goal;
+        _orderId = orders.Order?.Id ?? _orderId;
         Show();
         return Task.FromResult(new View(Reached, goal)
         {
@@ -229,9 +231,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
 
     private Task RecordCutoverAsync(CancellationToken cancellation)
     {
-        string closed = "The source's databases refuse connections now. To reopen them, without what is written here, run this in its "
-            + $"database \"{_closure!.Database}\": {string.Join(' ', _closure.Reopen)}";
-        return _volume.KeepAsync(_volume.Record! with { Stage = Stage.CutOver, Warnings = [closed] }, cancellation);
+        var record = _volume.Record! with { Stage = Stage.CutOver, OrderId = _orderId, Warnings = [_closure!.Notice] };
+        return _volume.KeepAsync(record, cancellation);
     }
 
     /// <summary>Clients wait meanwhile, so the slot gets one short attempt. Afterwards no agent contacts the source.</summary>
@@ -287,7 +288,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         bool isRefused = orders.Refusal is not null;
         var (phase, message) = Reached switch
         {
-            _ when Reached >= Stage.CutOver || _closure is not null => (ImportPhases.CuttingOver, "The source is closed."),
+            _ when Reached >= Stage.CutOver || (_closure is not null && orders.Failure is null) => (ImportPhases.CuttingOver, "The source is closed."),
             _ when goal == ImportGoal.Cancel => (orders.IsSlotDropped ? ImportPhases.Cancelled : ImportPhases.Cancelling, null),
             _ when goal == ImportGoal.Check && _link is null =>
                 (isRefused ? ImportPhases.Refused : orders.IsChecked ? ImportPhases.Checked : ImportPhases.Checking, null),
@@ -302,6 +303,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         orders.ShowRunning(report with
         {
             Problem = phase == ImportPhases.Cancelled ? null : report.Problem,
+            Warnings = _closure is null || orders.Failure is null ? null : [_closure.Notice],
             BytesTotal = _total ?? orders.Check?.Bytes,
             BytesCopied = _copied,
             LagBytes = _lag,

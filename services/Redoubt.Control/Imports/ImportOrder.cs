@@ -35,6 +35,12 @@ public sealed record ImportOrder
     /// </summary>
     public string? Request { get; init; }
 
+    /// <summary>
+    /// The <see cref="Request"/> of a physical cutover that was refused. Its agent can add no record to the source's WAL, so a successor
+    /// learns here that it must not cut over unasked.
+    /// </summary>
+    public string? RefusedRequest { get; init; }
+
     /// <summary>Any text; a new one asks for a verification, and <see cref="ImportVerification.Request"/> echoes it.</summary>
     public string? VerifyRequest { get; init; }
 

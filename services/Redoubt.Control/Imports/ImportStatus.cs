@@ -96,6 +96,13 @@ public sealed record ImportStatus
     [JsonIgnore]
     public bool IsExport => Direction == nameof(ImportDirection.Export);
 
+    [JsonIgnore]
+    public bool IsPhysical => Method == nameof(ImportMethod.Physical);
+
+    /// <summary>For <see cref="ImportOrder.RefusedRequest"/>.</summary>
+    [JsonIgnore]
+    public string? RefusedRequest => IsPhysical && IsAnswered && Phase == ImportPhases.Following && Refusal is not null ? Request : null;
+
     /// <summary>The status of an order that no agent has seen yet.</summary>
     public static ImportStatus Of(ImportOrder order) => new()
     {

@@ -15,6 +15,9 @@ public static class ProcessStates
     /// <summary>The compute runs initdb for a new volume.</summary>
     public const string Importing = "importing";
 
+    /// <summary>The compute runs no PostgreSQL, because a physical import of its volume has not been cut over.</summary>
+    public const string AwaitingCutover = "awaiting-cutover";
+
     /// <summary>Storage applies the WAL of an archive, or reads a snapshot, before it serves.</summary>
     public const string Restoring = "restoring";
 

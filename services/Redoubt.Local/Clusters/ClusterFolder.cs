@@ -68,6 +68,20 @@ internal static partial class ClusterFolder
         return (mounts, [.. foreign.Where(name => name != LostAndFound).Order(StringComparer.Ordinal)]);
     }
 
+    /// <summary>Deletes a stopped cluster's volume, and what names it. Its settings, passwords, CA and logs stay.</summary>
+    /// <exception cref="IOException">Something cannot be deleted.</exception>
+    public static void DeleteVolume(ClusterPaths paths)
+    {
+        File.Delete(paths.VolumeMarker);
+        File.Delete(paths.Membership);
+        _ = DeleteEntries(paths.Folder, ProcessFolder());
+        string[] roles = [ClusterPaths.StorageRole, ClusterPaths.ComputeRole, ClusterPaths.GatewayRole];
+        foreach (string folder in roles.Select(paths.TlsOf).Where(Directory.Exists))
+        {
+            _ = Folders.Delete(folder);
+        }
+    }
+
     private static bool IsEmptyFolder(string path) =>
         Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).All(entry => Path.GetFileName(entry) == LostAndFound);
 

@@ -80,6 +80,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
             var status = known.With(report);
             var next = order.Goal == ImportGoal.Cancel && status is { IsAnswered: true, IsSettled: true } ? null
                 : order.VerifyRequest is { } asked && status.Verification?.Request == asked ? order with { VerifyRequest = null }
+                : status.RefusedRequest is { } refused && refused != order.RefusedRequest ? order with { RefusedRequest = refused }
                 : order;
             if (!ReferenceEquals(next, order) || Essence(status) != Essence(known))
             {

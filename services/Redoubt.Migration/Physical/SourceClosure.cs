@@ -39,6 +39,10 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         SELECT pg_replication_origin_advance(external_id, remote_lsn) FROM pg_replication_origin_status WHERE remote_lsn <> '0/0'
         """;
 
+    /// <summary>Tells the user how to undo it.</summary>
+    public string Notice => "The source's databases refuse connections now. To reopen them, without what is written to the cluster, "
+        + $"run this in its database \"{Database}\": {string.Join(' ', Reopen)}";
+
     /// <summary>The closure that this import has committed; null when the source is open.</summary>
     public static async Task<SourceClosure?> FindAsync(PhysicalSource source, NpgsqlConnection session, CancellationToken cancellation)
     {

@@ -19,7 +19,7 @@ internal static class PhysicalImport
         { Stage: Stage.Complete } => [],
         { Stage: Stage.CutOver } => [Step.Complete],
         { HasAllWal: true } => [Step.RecordCutover],
-        { Goal: null } => [Step.Wait],
+        { Goal: null } => view.Stage == Stage.Empty ? [] : [Step.Wait],
         { Stage: Stage.Empty, Goal: ImportGoal.Cancel } => view.IsSlotDropped ? [] : [Step.DropSlot],
         { Goal: ImportGoal.Check, IsRefused: false, IsChecked: false } => [Step.Check],
         { Goal: ImportGoal.Check, IsConnected: false } => [Step.Wait],

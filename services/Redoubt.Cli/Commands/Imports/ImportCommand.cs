@@ -94,10 +94,12 @@ internal static class ImportCommand
 
                 await new ImportClient(paths, _ => { }).ForgetAsync(left.Id!);
                 await Console.Error.WriteLineAsync(left.LeftBehind());
+                await PhysicalStart.DiscardAsync(left, paths, cancel);
                 Print(left, isJson, [$"The {left.Noun()} is given up."]);
                 return 0;
             }
 
+            await PhysicalStart.DiscardAsync(status, paths, cancel);
             Print(status, isJson, [status.Outcome(NameOf(paths))]);
             return 0;
         });

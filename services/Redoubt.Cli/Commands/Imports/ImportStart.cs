@@ -58,6 +58,7 @@ internal static class ImportStart
             var spec = await SpecAsync(existing, request, uri, cancel);
             parsed.WarnNoEffect("on a cluster that exists", existing is null || existing.Port == spec.Port ? [] : [port]);
             var status = existing is null ? await CreateAsync(spec, paths, order, uri, cancel)
+                : await PhysicalStart.IsDueAsync(order, paths, cancel) ? await PhysicalStart.RunAsync(paths, order, uri, cancel)
                 : await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(order, uri, cancel));
             return Started(status, spec.Name, paths);
         });

@@ -1,0 +1,89 @@
+using Redoubt.Control.Imports;
+using Redoubt.Control.Status;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Imports;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Snapshots;
+using Redoubt.Local.Supervision;
+
+namespace Redoubt.Cli.Commands.Imports;
+
+/// <summary>A physical import fills a new volume. So a cluster that exists gets one before the import, and another after a cancel.</summary>
+internal static class PhysicalStart
+{
+    /// <summary>False for a logical import, and while any import is unfinished: the supervisor answers those.</summary>
+    public static async Task<bool> IsDueAsync(ImportOrder order, ClusterPaths paths, CancellationToken cancellation) =>
+        order.Method == ImportMethod.Physical && await ImportClient.ReadAsync(paths, cancellation) is not { IsSettled: false };
+
+    /// <summary>Checks the source and that the cluster is empty, replaces the volume, and returns when the copy is under way.</summary>
+    public static async Task<ImportStatus> RunAsync(ClusterPaths paths, ImportOrder order, string uri, CancellationToken cancellation)
+    {
+        var check = order with { Id = ImportClient.NewId(), Goal = ImportGoal.Check };
+        var status = await ImportProgress.ShowAsync(paths, isJson: false, client => client.CheckAsync(check, uri, cancellation));
+        if (status.HasReached(ImportGoal.Check) != true)
+        {
+            return status;
+        }
+
+        await RequireUnusedAsync(paths, cancellation);
+        await ReplaceVolumeAsync(
+            paths, folder => folder.Save(order, uri, ImportStatus.Of(order) with { Server = status.Server }), cancellation);
+        return await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(null, uri, cancellation));
+    }
+
+    /// <summary>After a cancel, makes a cluster empty again that has only a part of a physical import. Any other stays as it is.</summary>
+    public static async Task DiscardAsync(ImportStatus ended, ClusterPaths paths, CancellationToken cancellation)
+    {
+        if (ended is { IsPhysical: true, IsCutOver: false }
+            && await ControlClient.TryAskAsync(paths, new("status"), cancellation) is
+            { Status.Processes: [{ State: ProcessStates.AwaitingCutover }, ..] })
+        {
+            await ReplaceVolumeAsync(paths, _ => { }, cancellation);
+        }
+    }
+
+    private static async Task RequireUnusedAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        var spec = ClusterSpec.Load(paths.Spec)!;
+        await BranchCalls.RequireNoneAsync(paths, spec.Name, "take a physical import", cancellation);
+        using var snapshots = await SnapshotClient.OpenAsync(paths, cancellation);
+        string? obstacle = spec.RestoredFrom is not null ? "still copies pages from its restore source"
+            : new StreamFolder(paths).Names() is [_, ..] ? "has change streams"
+            : await snapshots.ListAsync(cancellation) is [_, ..] ? "has snapshots"
+            : null;
+        if (obstacle is not null)
+        {
+            throw new CliException($"{spec.Name} {obstacle}, and a physical import replaces its volume; import into a new cluster.");
+        }
+    }
+
+    /// <summary>Restarts the cluster. What that prints is about the steps, and must not mix with the command's result.</summary>
+    private static async Task ReplaceVolumeAsync(ClusterPaths paths, Action<ImportFolder> prepare, CancellationToken cancellation)
+    {
+        var output = Console.Out;
+        Console.SetOut(Console.Error);
+        try
+        {
+            _ = await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation, isQuiet: true);
+            var old = ClusterSpec.Load(paths.Spec)!;
+            var spec = old with
+            {
+                Volume = Guid.NewGuid(),
+                Replicas = [.. old.Replicas.Where(replica => replica.AsOf is null)],
+                Folders = null,
+                Replacing = null,
+                Fork = null,
+                CopyId = null,
+            };
+            ClusterFolder.DeleteVolume(paths);
+            spec.Save(paths.Spec);
+            prepare(new ImportFolder(paths));
+            _ = await ClusterStart.StartAsync(spec, paths, detach: true, cancellation);
+        }
+        finally
+        {
+            Console.SetOut(output);
+        }
+    }
+}
