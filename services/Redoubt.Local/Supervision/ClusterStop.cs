@@ -12,8 +12,7 @@ internal static class ClusterStop
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(100);
 
     /// <summary>Stops a cluster, and deletes it when that is asked for.</summary>
-    public static async Task<int> RunAsync(
-        ClusterPaths paths, bool destroy, bool force, CancellationToken cancellation, bool isQuiet = false)
+    public static async Task<int> RunAsync(ClusterPaths paths, bool destroy, bool force, CancellationToken cancellation)
     {
         var spec = !destroy ? null : force ? paths.TryLoad() : ClusterSpec.Load(paths.Spec);
         string? name = paths.TryLoad()?.Name ?? (File.Exists(paths.Spec) ? $"The cluster in {paths.Folder}" : null);
@@ -78,8 +77,7 @@ internal static class ClusterStop
             }
         }
 
-        var output = isQuiet ? TextWriter.Null : Console.Out;
-        output.WriteLine((name ?? status?.Name) is not { } known ? $"There is no cluster in {paths.Folder}; ./redoubt list lists them."
+        Console.WriteLine((name ?? status?.Name) is not { } known ? $"There is no cluster in {paths.Folder}; ./redoubt list lists them."
             : destroy ? $"{known} is {(status is null ? "" : "stopped and ")}deleted."
             : status is null ? $"{known} is stopped already."
             : $"{known} is stopped; its data is kept.");

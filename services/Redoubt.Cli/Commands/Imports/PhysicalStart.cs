@@ -62,10 +62,10 @@ internal static class PhysicalStart
     private static async Task ReplaceVolumeAsync(ClusterPaths paths, Action<ImportFolder> prepare, CancellationToken cancellation)
     {
         var output = Console.Out;
-        Console.SetOut(Console.Error);
+        Console.SetOut(TextWriter.Null);
         try
         {
-            _ = await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation, isQuiet: true);
+            _ = await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation);
             var old = ClusterSpec.Load(paths.Spec)!;
             var spec = old with
             {
