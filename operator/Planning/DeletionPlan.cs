@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Imports;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Retention;
 using Redoubt.Operator.Runtime;
@@ -7,8 +8,8 @@ using Redoubt.Processes;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// Takes a cluster down in order: compute, storage, then (policy <c>Delete</c>) the volumes; the finalizer last. What has an
-/// owner reference goes by garbage collection after that.
+/// Takes a cluster down in order: an unfinished import, compute, storage, then (policy <c>Delete</c>) the volumes; the finalizer last.
+/// What has an owner reference goes by garbage collection after that.
 /// </summary>
 internal static class DeletionPlan
 {
@@ -27,6 +28,13 @@ internal static class DeletionPlan
         draft.ChosenComputeImages = draft.OldComputeImages;
         var storagePods = draft.Snapshot.Pods.Where(p => p.Role() == Names.Storage).ToList();
         List<V1Pod> computePods = [.. draft.ComputePods, .. draft.Replicas, .. PointInTimePlan.Pods(draft)];
+        if (draft.Import.Order is not null)
+        {
+            // Only the agent can drop the slot on the other server.
+            ParametersPlan.Plan(draft);
+            draft.Activities.Add($"Deleting: cancelling the {draft.Import.Status!.Title()}");
+            return StatusPlan.Finish(draft);
+        }
 
         // Nothing waits for them: they hold no data, and garbage collection finds what a lost node keeps.
         foreach (var pod in draft.Gateways)

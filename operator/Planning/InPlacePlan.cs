@@ -240,8 +240,11 @@ internal static class InPlacePlan
     /// <summary>Why the cluster cannot be put back now; null: nothing is in the way.</summary>
     private static string? Hindrance(PlanDraft draft) =>
         draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
-        : InPlace.Against(draft.IsFollowing, draft.WasOpened, draft.Restore is { Copied: false }, BranchHostPlan.AgainstAnotherVolume(draft) is not null, false) switch
+        : InPlace.Against(
+            draft.IsFollowing, draft.WasOpened, draft.Restore is { Copied: false }, BranchHostPlan.AgainstAnotherVolume(draft) is not null,
+            draft.Import.IsUnfinished) switch
         {
+            InPlace.Obstacle.Import => "it has an unfinished import or export; finish or cancel that first",
             InPlace.Obstacle.Standby => "it is a standby cluster; promote it first",
             InPlace.Obstacle.NoDatabase => "it has no database yet",
             InPlace.Obstacle.StillCopying => "it is still copying pages from its restore source; wait until status.restore.copied is true",

@@ -17,11 +17,11 @@ internal static class ParametersPlan
     public static void Plan(PlanDraft draft)
     {
         bool isLogical = StreamHostPlan.NeedsLogical(draft);
-        var config = PostgresConfigBuilder.Build(draft.Cluster, isLogical);
+        var config = PostgresConfigBuilder.Build(draft.Cluster, isLogical || draft.Import.NeedsLogical);
         config.Metadata.Annotations = isLogical ? new Dictionary<string, string> { [StreamNames.LogicalAnnotation] = "yes" } : null;
         draft.ConfigHash = PostgresConfigBuilder.HashOf(config);
         draft.ParametersFileHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(config.Data[PostgresConfigBuilder.ParametersKey])));
-        draft.Apply(config);
+        draft.Import.Hand(draft, config);
         if (PostgresConfigBuilder.CacheMb(draft.Spec) < PostgresConfigBuilder.LeastCacheMb)
         {
             draft.Problems.Add(new Problem(
@@ -32,7 +32,7 @@ internal static class ParametersPlan
     /// <summary>The parameters that wait for a restart which will bring them into force; null when there are none.</summary>
     public static IReadOnlyList<string>? NeedsRestart(PlanDraft draft, V1Pod pod, ComputeReport report) =>
         report.PendingRestart is { Count: > 0 } pending && report.ParametersRejected is not { Count: > 0 } && IsAboutThese(draft, report)
-        && pod.Metadata.Annotation(Names.StartConfigAnnotation) != draft.ConfigHash && !StreamHostPlan.IsOnlyLeftOver(draft, pending)
+        && pod.Metadata.Annotation(Names.StartConfigAnnotation) != draft.ConfigHash && !StreamHostPlan.IsOnlyLeftOver(draft, pod, pending)
             ? pending : null;
 
     /// <summary>Parameters that are not in force for good, ours and PostgreSQL's; null when nobody has judged them yet.</summary>

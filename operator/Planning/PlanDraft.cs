@@ -148,6 +148,8 @@ public sealed class PlanDraft
     public RestoreStatus? Restoring { get; set; }
     public string? RestoredTo { get; set; }
 
+    internal Imports.ImportPlan Import => field ??= Imports.ImportPlan.Of(this);
+
     /// <summary>Identifies a cluster that is a copy of another one; null: it is none.</summary>
     public string? CopyId { get; set; }
 
@@ -324,6 +326,7 @@ public sealed class PlanDraft
 
     /// <summary>The same for a compute pod. One that an operator without gateways has made would never find them.</summary>
     public bool IsCurrentCompute(V1Pod pod, V1Pod wanted) => (IsCurrent(pod, wanted) || Resized.Contains(pod.Metadata.Name))
+        && Import.Fits(pod)
         && (Spec.GatewayInForce() is null || pod.Spec.Containers.Any(c => c.Env?.Any(e => e.Name == Variables.GatewayFile) == true));
 
     /// <summary>Whether a pod is what the builder would make today.</summary>

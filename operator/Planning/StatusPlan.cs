@@ -5,6 +5,7 @@ using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Operator.Planning.Imports;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Processes;
 
@@ -31,6 +32,7 @@ internal static class StatusPlan
             AddProblems(draft, rejected, report);
         }
 
+        var cutOver = ImportHealth.Tell(draft);
         var gateway = GatewayPlan.Tell(draft);
         var archive = ArchivePlan.Status(draft);
         var replicas = ReplicaPlan.Status(draft);
@@ -42,7 +44,7 @@ internal static class StatusPlan
         var conditions = new Conditions(draft);
         var sentence = Sentence(draft, ready, complete, segments.Count);
         conditions.Set(ConditionTypes.Ready, ready, ready ? SleepPhase(draft) ?? "AcceptingConnections" : ReasonNotReady(draft, deleting), ready
-            ? SleepSentence(draft) ?? $"PostgreSQL {draft.Spec.Postgres.Version} in {draft.Primary} accepts connections{(draft.IsFollowing ? ", and is read-only" : " and commits")}"
+            ? SleepSentence(draft) ?? $"PostgreSQL {draft.Spec.Postgres.Version} in {draft.Primary} accepts connections{(draft.IsFollowing || ImportHealth.IsImporting(draft) ? ", and is read-only" : " and commits")}"
             : sentence);
         conditions.SetParameters(rejected, report?.ParameterWarnings ?? []);
 
@@ -89,6 +91,7 @@ internal static class StatusPlan
             conditions.All.Add(growth);
         }
 
+        conditions.All.AddRange(cutOver);
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
         conditions.SetRollbacks();
@@ -124,6 +127,7 @@ internal static class StatusPlan
             Restore = draft.Restore ?? draft.OldStatus.Restore,
             Restoring = draft.Restoring,
             CopyId = draft.CopyId,
+            Import = draft.Import.Status,
             Follow = FollowPlan.Status(draft),
             RestoredTo = draft.RestoredTo ?? draft.OldStatus.RestoredTo,
             StorageGeneration = draft.OldStatus.StorageGeneration,
@@ -269,6 +273,7 @@ internal static class StatusPlan
                 : incomplete ? Phases.Of(ClusterPhases.Degraded, "SegmentsIncomplete")
                 : draft.Problems.Count > 0 ? Phases.Of(ClusterPhases.Degraded, draft.Problems[0].Reason)
                 : draft.IsFollowing ? ClusterPhases.Following
+                : ImportHealth.IsImporting(draft) ? ClusterPhases.Importing
                 : SleepPhase(draft) ?? ClusterPhases.Ready;
         }
 
@@ -310,6 +315,7 @@ internal static class StatusPlan
                 : complete < all ? $"Ready, {complete} of {Plural.Of(all, "segment")} complete{(RestorePlan.Seeding(draft) is { } seeding ? $"; {seeding}" : "")}"
                 : RestorePlan.Progress(draft) is { } copying ? $"Ready; {copying}"
                 : draft.IsFollowing ? $"Standby cluster of {RestorePlan.SourceOf(draft)}; read-only until it is promoted"
+                : ImportHealth.IsImporting(draft) ? $"Importing ({draft.Import.Status!.Phase}); read-only until the cutover"
                 : SleepSentence(draft) ?? "Ready";
         }
 

@@ -142,6 +142,12 @@ public sealed class ClusterReconciler(
 
         foreach (var planned in done.Concat(plan.Events))
         {
+            if (planned.Reason == Planning.Imports.ImportPlan.LeftBehind)
+            {
+                // A namespace that is being deleted takes no event.
+                Log.ImportLeftBehind(log, key.ToString(), planned.Message);
+            }
+
             await events.RecordAsync(cluster, planned, cancel);
         }
 

@@ -82,6 +82,11 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
         copy.Remove("vdl");
         copy.Remove("archive");
         copy["follow"]?.AsObject().Remove("lagSeconds");
+        foreach (string moving in (string[])["message", "bytesCopied", "lagBytes", "secondsLeft"])
+        {
+            copy["import"]?.AsObject().Remove(moving);
+        }
+
         foreach (var replica in copy["replicaPods"]?.AsArray() ?? [])
         {
             replica!.AsObject().Remove("replayLsn");

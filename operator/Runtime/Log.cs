@@ -85,4 +85,7 @@ internal static partial class Log
 
     [LoggerMessage(61, LogLevel.Warning, "Cluster {Cluster}: Pod {Pod} has not accepted the request to {Action}: {Error} (times: {Times})")]
     public static partial void OrderFailed(ILogger log, ObjectKey cluster, string pod, string action, string error, int times);
+
+    [LoggerMessage(75, LogLevel.Warning, "Cluster {Cluster}: {Leftovers}")]
+    public static partial void ImportLeftBehind(ILogger log, string cluster, string leftovers);
 }

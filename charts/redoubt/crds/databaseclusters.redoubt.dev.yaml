@@ -73,8 +73,17 @@ spec:
               message: spec.retention says how long an archive is kept, and there is none; write spec.objectStore, or remove retention
             - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || !has(self.spec.sleepAfter)'
               message: a standby cluster (spec.bootstrap.restore.follow) replays its archive all the time and cannot sleep; remove spec.sleepAfter until spec.promote is set
-            - rule: self.spec.bootstrap == oldSelf.spec.bootstrap || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
+            - rule: (self.spec.bootstrap.initdb == oldSelf.spec.bootstrap.initdb && has(self.spec.bootstrap.restore) == has(oldSelf.spec.bootstrap.restore) && (!has(self.spec.bootstrap.restore) || self.spec.bootstrap.restore == oldSelf.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot) == has(oldSelf.spec.bootstrap.snapshot) && (!has(self.spec.bootstrap.snapshot) || self.spec.bootstrap.snapshot == oldSelf.spec.bootstrap.snapshot) && has(self.spec.bootstrap.branch) == has(oldSelf.spec.bootstrap.branch) && (!has(self.spec.bootstrap.branch) || self.spec.bootstrap.branch == oldSelf.spec.bootstrap.branch)) || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
               message: spec.bootstrap cannot change once the database was created; make a new cluster and move the data with pg_dump
+            # import is a reserved word of CEL, so rules write __import__.
+            - rule: '!has(self.spec.bootstrap.__import__) || !(has(self.spec.bootstrap.restore) || has(self.spec.bootstrap.snapshot) || has(self.spec.bootstrap.branch))'
+              message: spec.bootstrap.import needs an empty cluster; remove restore, snapshot and branch, or import
+            - rule: '!has(self.spec.bootstrap.__import__) || !has(self.spec.export)'
+              message: a cluster has one import or export at a time; remove spec.bootstrap.import when it is complete, before you write spec.export
+            - rule: "!has(self.spec.bootstrap.__import__) || !has(self.spec.promote) || self.spec.promote == 'Complete'"
+              message: the cutover of an import always waits for every row; write Complete in spec.promote
+            - rule: "!has(self.spec.bootstrap.__import__) || (has(self.spec.bootstrap.__import__) && has(self.spec.bootstrap.__import__.method) && self.spec.bootstrap.__import__.method == 'Physical') == (has(oldSelf.spec.bootstrap.__import__) && has(oldSelf.spec.bootstrap.__import__.method) && oldSelf.spec.bootstrap.__import__.method == 'Physical')"
+              message: a physical import must be there when the cluster is created, and cannot become a logical one; make a new cluster
             # The first rule is for a new cluster and the second for a change, so that an existing cluster keeps its value.
             - rule: "(has(self.status) && has(self.status.volumeId)) || !has(self.spec.postgres.parameters) || !has(self.spec.postgres.parameters.synchronous_standby_names) || self.spec.postgres.parameters.synchronous_standby_names.matches('(?i)^ *((any|first)? *[0-9]+ *[(] *)?(external[a-z0-9_]*( *, *external[a-z0-9_]*)*)? *[)]? *$')"
               message: synchronous_standby_names would make every commit hang, because Redoubt's replicas never confirm one; remove it, since commits are on a storage quorum anyway, or name only standbys of your own as external_NAME
@@ -906,7 +915,7 @@ spec:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
                       message: spec.storage.storageClassName cannot be added or removed later; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                 bootstrap:
-                  description: Initial contents of the cluster. Immutable once the database exists.
+                  description: Initial contents of the cluster. Immutable once the database exists, except for import.
                   type: object
                   default: {}
                   properties:
@@ -938,6 +947,65 @@ spec:
                       x-kubernetes-validations:
                         - rule: has(self.providerLocale) == (has(self.localeProvider) && self.localeProvider != 'libc')
                           message: spec.bootstrap.initdb.providerLocale goes with localeProvider icu or builtin; write both or remove both
+                    import:
+                      description: Copy a running PostgreSQL server into the empty cluster, and follow it until the cutover. Adding it to a running cluster replaces the compute pods. Removing it cancels an unfinished import.
+                      type: object
+                      required: [secretName]
+                      properties:
+                        secretName:
+                          description: Secret whose entry "uri" is the source, as postgresql://user:password@host:5432/database. Its entries are files in /etc/redoubt/import, for sslrootcert. Another name replaces the compute pods.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                        method:
+                          description: Logical (the default) copies a dump and follows by logical replication. Physical copies a base backup and follows the WAL. It needs the same major version, and must be set when the cluster is created.
+                          type: string
+                          enum: [Logical, Physical]
+                        databases:
+                          description: Databases to copy. They keep their names. Defaults to all.
+                          type: array
+                          minItems: 1
+                          maxItems: 100
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                        goal:
+                          description: How far to go. Check only reports obstacles. Follow (the default) copies and follows. Cutover moves the writers to the target. Rollback moves them back after a cutover with reverse. Cancel removes slots and publications, and before the cutover also the copied databases.
+                          type: string
+                          enum: [Check, Follow, Cutover, Rollback, Cancel]
+                        reverse:
+                          description: Keep the old server current after the cutover, so that a rollback is possible.
+                          type: boolean
+                        address:
+                          description: host:port at which the other server reaches the primary, for reverse. Defaults to the Service <name>-rw.
+                          type: string
+                          maxLength: 260
+                          pattern: ^([-A-Za-z0-9_.]+|\[[0-9A-Fa-f:.]+\]):[1-9][0-9]{0,4}$
+                        id:
+                          description: A new id cancels what is unfinished, and begins anew.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          pattern: ^[-A-Za-z0-9_.:]+$
+                        request:
+                          description: A new value repeats a check, or a cutover that was refused.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          pattern: ^[-A-Za-z0-9_.:]+$
+                        verifyRequest:
+                          description: A new value compares every row once the copy has ended. The result is status.import.verification.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          pattern: ^[-A-Za-z0-9_.:]+$
+                      x-kubernetes-validations:
+                        - rule: "(has(self.id) ? self.id : '') != (has(oldSelf.id) ? oldSelf.id : '') || (has(self.databases) == has(oldSelf.databases) && (!has(self.databases) || self.databases == oldSelf.databases))"
+                          message: spec.bootstrap.import.databases cannot change under the same id; write another id too, which begins anew
+                        - rule: "!has(self.method) || self.method != 'Physical' || !(has(self.databases) || (has(self.reverse) && self.reverse))"
+                          message: a physical import copies all databases and has no reverse replication; remove databases and reverse, or method
                     branch:
                       description: Detach a DatabaseBranch into this cluster. The branch stops and refuses clients while this cluster exists. Delete the branch when its phase is Detached.
                       type: object
@@ -1026,9 +1094,66 @@ spec:
                         - rule: '!has(self.follow) || !self.follow || !(has(self.lsn) || has(self.time))'
                           message: a standby cluster (follow) applies the whole archive and takes no recovery target; remove lsn and time, or follow
                 promote:
-                  description: Promotes a standby cluster (spec.bootstrap.restore.follow). This cannot be undone. Complete first replays everything that is archived. Now does not wait.
+                  description: Promotes a standby cluster (spec.bootstrap.restore.follow). This cannot be undone. Complete first replays everything that is archived. Now does not wait. With spec.bootstrap.import, Complete asks for the cutover.
                   type: string
                   enum: [Complete, Now]
+                export:
+                  description: Copy the cluster into another PostgreSQL server, which follows it until the cutover. Adding it replaces the compute pods. Removing it cancels an unfinished export.
+                  type: object
+                  required: [secretName]
+                  properties:
+                    secretName:
+                      description: Secret whose entry "uri" is the target, as postgresql://user:password@host:5432/database. Its entries are files in /etc/redoubt/import, for sslrootcert. Another name replaces the compute pods.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                    method:
+                      description: An export is always Logical.
+                      type: string
+                      enum: [Logical]
+                    databases:
+                      description: Databases to copy. They keep their names. Defaults to all.
+                      type: array
+                      minItems: 1
+                      maxItems: 100
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                    goal:
+                      description: How far to go. Check only reports obstacles. Follow (the default) copies and follows. Cutover moves the writers to the target. Rollback moves them back after a cutover with reverse. Cancel removes slots and publications, and before the cutover also the copied databases.
+                      type: string
+                      enum: [Check, Follow, Cutover, Rollback, Cancel]
+                    reverse:
+                      description: Keep the old server current after the cutover, so that a rollback is possible.
+                      type: boolean
+                    address:
+                      description: host:port at which the other server reaches the primary. Defaults to the Service <name>-rw.
+                      type: string
+                      maxLength: 260
+                      pattern: ^([-A-Za-z0-9_.]+|\[[0-9A-Fa-f:.]+\]):[1-9][0-9]{0,4}$
+                    id:
+                      description: A new id cancels what is unfinished, and begins anew.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      pattern: ^[-A-Za-z0-9_.:]+$
+                    request:
+                      description: A new value repeats a check, or a cutover that was refused.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      pattern: ^[-A-Za-z0-9_.:]+$
+                    verifyRequest:
+                      description: A new value compares every row once the copy has ended. The result is status.import.verification.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      pattern: ^[-A-Za-z0-9_.:]+$
+                  x-kubernetes-validations:
+                    - rule: "(has(self.id) ? self.id : '') != (has(oldSelf.id) ? oldSelf.id : '') || (has(self.databases) == has(oldSelf.databases) && (!has(self.databases) || self.databases == oldSelf.databases))"
+                      message: spec.export.databases cannot change under the same id; write another id too, which begins anew
                 restoreTo:
                   description: Restores the cluster in place to a snapshot or a point in time, once for each id. The previous state is kept as a DatabaseSnapshot (status.restore.before), so the restore can be undone. It has no effect when a cluster is created.
                   type: object
@@ -1795,6 +1920,123 @@ spec:
                     message:
                       description: Why replay is stalled.
                       type: string
+                import:
+                  description: Progress of spec.bootstrap.import or spec.export.
+                  type: object
+                  properties:
+                    id:
+                      description: Identifies the import or export.
+                      type: string
+                    direction:
+                      description: Import or Export.
+                      type: string
+                    method:
+                      description: Logical or Physical.
+                      type: string
+                    phase:
+                      description: Checking, Checked, Refused, Copying, Indexing, Following, CuttingOver, Reversing, Complete, RolledBack, Failed, Cancelling or Cancelled.
+                      type: string
+                    server:
+                      description: The other server, without its password.
+                      type: string
+                    message:
+                      description: What it does or waits for.
+                      type: string
+                    refusal:
+                      description: Why the start, cutover or rollback was refused.
+                      type: string
+                    problem:
+                      description: The error that is being retried, or that has failed it.
+                      type: string
+                    findings:
+                      description: Results of the last check.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          blocks:
+                            description: True for an obstacle, false for a warning.
+                            type: boolean
+                          problem:
+                            description: What is wrong.
+                            type: string
+                          fix:
+                            description: What to do.
+                            type: string
+                    warnings:
+                      description: What you must know, such as a role without a password.
+                      type: array
+                      items:
+                        type: string
+                    databases:
+                      description: The databases that are copied.
+                      type: array
+                      items:
+                        type: string
+                    bytesTotal:
+                      description: Estimated size of the tables.
+                      type: integer
+                      format: int64
+                    bytesCopied:
+                      description: How much of that is copied.
+                      type: integer
+                      format: int64
+                    lagBytes:
+                      description: WAL of the source that the target has not confirmed.
+                      type: integer
+                      format: int64
+                    secondsLeft:
+                      description: Estimated time until the copy ends, or until the lag is gone.
+                      type: integer
+                      format: int64
+                    pauseMs:
+                      description: How long neither server took writes at the cutover.
+                      type: integer
+                      format: int64
+                    verification:
+                      description: The last comparison of all rows.
+                      type: object
+                      properties:
+                        request:
+                          description: The last verifyRequest that was answered.
+                          type: string
+                        problem:
+                          description: Why nothing was compared.
+                          type: string
+                        tables:
+                          description: Tables compared.
+                          type: integer
+                          format: int64
+                        rows:
+                          description: Rows compared.
+                          type: integer
+                          format: int64
+                        differences:
+                          description: The first rows that differ.
+                          type: array
+                          items:
+                            type: string
+                    leftovers:
+                      description: Statements that clean the other server up by hand.
+                      type: array
+                      items:
+                        type: string
+                    request:
+                      description: What was last asked of the primary.
+                      type: string
+                    answeredRequest:
+                      description: The request that the other fields answer.
+                      type: string
+                    secretName:
+                      description: The Secret in use.
+                      type: string
+                    volumeId:
+                      description: The volume that it belongs to.
+                      type: string
+                    since:
+                      description: When request was made.
+                      type: string
+                      format: date-time
                 restoring:
                   description: Target of an in-place restore that is being prepared. The cluster's data is unchanged while this field is set.
                   type: object

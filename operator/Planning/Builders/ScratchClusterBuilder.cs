@@ -34,7 +34,7 @@ public static class ScratchClusterBuilder
             Restore = new RestoreSpec { ObjectStore = spec.ObjectStore!, VolumeId = source.Status!.VolumeId },
         };
         spec.Postgres.Parameters = spec.Postgres.Parameters is { } parameters ? SynchronousStandbys.Without(parameters) : null;
-        (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote) = (null, null, null, null);
+        (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Export) = (null, null, null, null, null);
         (spec.Storage.Copies, spec.Replicas, spec.Paused, spec.DeletionPolicy) = (1, 0, false, "Delete");
         spec.Storage.StartAt(source.Status.StorageSize);
 

@@ -26,6 +26,7 @@ internal static class ReleasePlan
         return draft.Restoring is not null ? null
             : draft.Snapshot.Gateways.Values.Contains(GatewayAnswer.Wanted) || old.WakingSince is not null ? "a client needs it"
             : SleepPlan.IsAskedToWake(draft) ? "that was requested"
+            : draft.Import.AwaitsAnswer ? "an import or export needs it"
             : old.ReleasedWith != Fingerprint(draft) ? "the spec or a password has changed"
             : SilentGateway(draft) is { } silent ? $"{silent} does not answer the operator, and a client may wait there"
             : null;

@@ -130,6 +130,7 @@ internal static class SleepPlan
 
     /// <summary>The agent notices changed files by itself. A replica that does not start in time wakes nothing more.</summary>
     private static bool IsNeeded(PlanDraft draft) => draft.Spec.GatewayInForce() is null || IsAskedToWake(draft)
+        || draft.Import.AwaitsAnswer
         || draft.Replicas.Any(p => p.IsLiving() && p.Status?.Phase == "Running" && !draft.IsUp(p)
             && draft.Snapshot.Now - p.Metadata.CreationTimestamp < LongWake);
 

@@ -23,8 +23,9 @@ internal static class StreamHostPlan
     public static bool NeedsLogical(PlanDraft draft) => draft.Snapshot.WasLogicalForUnlistedStreams
         || (!IsStandby(draft.Cluster) && draft.Snapshot.Streams.Any(s => s.HasBegun() || !IsReplicaLevel(draft.Spec)));
 
-    /// <summary>Whether all that waits for a restart is the level that the last stream has left. The next restart is soon enough.</summary>
-    public static bool IsOnlyLeftOver(PlanDraft draft, IReadOnlyList<string> pending) => pending is [WalLevel] && draft.Snapshot.HadStreams
+    /// <summary>Whether all that waits for a restart is the level that a stream or an import has left. It can wait.</summary>
+    public static bool IsOnlyLeftOver(PlanDraft draft, V1Pod pod, IReadOnlyList<string> pending) => pending is [WalLevel]
+        && (draft.Snapshot.HadStreams || Imports.ImportParts.IsMounted(pod)) && !draft.Import.NeedsLogical
         && !NeedsLogical(draft) && !ParameterText.Of(draft.Spec.Postgres).Good.ContainsKey(WalLevel);
 
     /// <summary>The ways of the streams' pods to storage, and to them. PostgreSQL and the gateways admit everybody.</summary>

@@ -27,7 +27,7 @@ internal static class BenchCommand
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
-        Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(),
+        Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(), BenchImportCommand.Create(),
     };
 
     private static Command Traffic()

@@ -56,7 +56,7 @@ public sealed record ImportStatus
     /// <inheritdoc cref="ImportReport.PauseMs"/>
     [JsonPropertyName("pauseMs")] public long? PauseMs { get; init; }
 
-    /// <summary>The last verification that has ended.</summary>
+    /// <summary>The last verification that has ended. That of a cutover keeps the request before it, which stays answered.</summary>
     [JsonPropertyName("verification")] public ImportVerification? Verification { get; init; }
 
     /// <inheritdoc cref="ImportReport.Leftovers"/>
@@ -123,7 +123,7 @@ public sealed record ImportStatus
         LagBytes = report.LagBytes,
         SecondsLeft = report.SecondsLeft,
         PauseMs = report.PauseMs,
-        Verification = report.Verification ?? Verification,
+        Verification = report.Verification is { } ended ? ended with { Request = ended.Request ?? Verification?.Request } : Verification,
         Leftovers = report.IsSettled ? null : report.Leftovers ?? Leftovers,
     };
 

@@ -15,4 +15,7 @@ public sealed class BootstrapSpec
 
     /// <summary>A branch of another cluster, which this one takes the place of.</summary>
     [JsonPropertyName("branch")] public BranchSourceSpec? Branch { get; set; }
+
+    /// <summary>A running PostgreSQL server, which is copied into the empty cluster. Unlike the others, it can change.</summary>
+    [JsonPropertyName("import")] public ImportSpec? Import { get; set; }
 }

@@ -36,6 +36,9 @@ public static class ConditionTypes
     /// <summary>The volumes would grow if they ran short of space. Only of a cluster with <c>spec.storage.autoGrow</c>.</summary>
     public const string VolumesCanGrow = "VolumesCanGrow";
 
+    /// <summary>The target of the import or export takes the writes. Only of a cluster that has one.</summary>
+    public const string CutOver = "CutOver";
+
     /// <summary>A gateway accepts connections. Only of a cluster that has gateways.</summary>
     public const string GatewayReady = "GatewayReady";
 

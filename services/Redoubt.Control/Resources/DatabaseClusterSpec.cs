@@ -31,9 +31,12 @@ public sealed class DatabaseClusterSpec
 
     /// <summary>
     /// Ends following, for good: <c>Complete</c> with all that is archived, <c>Now</c> with what is here; null: a cluster that follows
-    /// goes on with it.
+    /// goes on with it. <c>Complete</c> also cuts an import over.
     /// </summary>
     [JsonPropertyName("promote")] public string? Promote { get; set; }
+
+    /// <summary>A PostgreSQL server into which the cluster is copied; null: none.</summary>
+    [JsonPropertyName("export")] public ImportSpec? Export { get; set; }
 
     /// <summary>An earlier moment that the cluster goes back to, once; null: it stays.</summary>
     [JsonPropertyName("restoreTo")] public RestoreToSpec? RestoreTo { get; set; }

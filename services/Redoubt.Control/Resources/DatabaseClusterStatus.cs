@@ -63,6 +63,9 @@ public sealed class DatabaseClusterStatus
     /// <summary>How far the cluster is behind the archive that it follows; null: it has a primary.</summary>
     [JsonPropertyName("follow")] public FollowStatus? Follow { get; set; }
 
+    /// <summary>Null while the spec has no import or export, and none is being cancelled.</summary>
+    [JsonPropertyName("import")] public Imports.ImportStatus? Import { get; set; }
+
     /// <summary>To where the cluster goes back: decided, and not done yet.</summary>
     [JsonPropertyName("restoring")] public RestoreStatus? Restoring { get; set; }
 

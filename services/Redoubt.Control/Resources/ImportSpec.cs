@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
+using Redoubt.Control.Imports;
 
 namespace Redoubt.Control.Resources;
 
@@ -11,13 +12,13 @@ public sealed partial record ImportSpec
 
     [JsonPropertyName("secretName")] public string SecretName { get; init; } = "";
 
-    /// <summary>An <see cref="Imports.ImportMethod"/>; null: logical.</summary>
+    /// <summary>An <see cref="ImportMethod"/>; null: logical.</summary>
     [JsonPropertyName("method")] public string? Method { get; init; }
 
     /// <summary>Null: all.</summary>
     [JsonPropertyName("databases")] public IList<string>? Databases { get; init; }
 
-    /// <summary>An <see cref="Imports.ImportGoal"/>; null: follow.</summary>
+    /// <summary>An <see cref="ImportGoal"/>; null: follow.</summary>
     [JsonPropertyName("goal")] public string? Goal { get; init; }
 
     /// <summary>Whether the old server follows the new one after the cutover.</summary>
@@ -34,6 +35,12 @@ public sealed partial record ImportSpec
 
     /// <summary>Each new one asks for a verification.</summary>
     [JsonPropertyName("verifyRequest")] public string? VerifyRequest { get; init; }
+
+    /// <summary>Whether a status is about this <see cref="Id"/>.</summary>
+    public bool IsSubjectOf(ImportStatus? status, bool isExport) => status?.VolumeId is { } of && status.Id == OrderId(isExport, of);
+
+    /// <summary>The volume's id makes it differ from that of any other cluster on the same server.</summary>
+    public string OrderId(bool isExport, string volume) => $"{(isExport ? "export" : "import")}/{Id}/{volume}";
 
     /// <summary>Whether a text is a value for <see cref="Address"/>.</summary>
     public static bool IsAddress(string text) =>

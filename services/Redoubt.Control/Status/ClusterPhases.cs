@@ -39,6 +39,9 @@ public static class ClusterPhases
     /// <summary>Kubernetes only: a standby cluster serves reads.</summary>
     public const string Following = "Following";
 
+    /// <summary>Kubernetes only: an import has not been cut over, and the cluster serves reads.</summary>
+    public const string Importing = "Importing";
+
     /// <summary>Kubernetes only: the resource is being deleted.</summary>
     public const string Deleting = "Deleting";
 

@@ -107,6 +107,13 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     public Task<V1Secret> SecretAsync(string name) =>
         SendAsync(t => client.CoreV1.ReadNamespacedSecretAsync(name, ns, cancellationToken: t));
 
+    /// <summary>Creates the Secret, or gives it these values.</summary>
+    public Task ApplySecretAsync(V1Secret secret) => SendAsync(t => client.CoreV1.PatchNamespacedSecretAsync(
+        new V1Patch(KubernetesJson.Serialize(secret), V1Patch.PatchType.ApplyPatch), secret.Name(), ns, fieldManager: FieldManager,
+        cancellationToken: t));
+
+    public Task DeleteSecretAsync(string name) => SendAsync(t => client.CoreV1.DeleteNamespacedSecretAsync(name, ns, cancellationToken: t));
+
     public async Task<IList<V1Pod>> PodsAsync(string cluster) =>
         (await SendAsync(t => client.CoreV1.ListNamespacedPodAsync(ns, labelSelector: Selector(cluster), cancellationToken: t))).Items;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.Tools;
 
@@ -63,7 +64,7 @@ internal sealed class Grammar
 
         if (Mistake(own, parsed, verb, words) is { } mistake)
         {
-            throw PluginException.Usage($"{mistake}; see kubectl redoubt {verb.Name} --help");
+            throw PluginException.Usage($"{UriArgument.Redact(mistake)}; see kubectl redoubt {verb.Name} --help");
         }
 
         using var invocation = new Invocation(parsed, Timeout(parsed, verb), signals)
@@ -100,7 +101,7 @@ internal sealed class Grammar
         List<string> unused = [.. Options.Tolerated.Except(verb.OwnOptions).Where(invocation.Has).Select(o => o.Name)];
         if (verb.SecondWord is null && invocation.SecondWord is { } word)
         {
-            unused.Add($"'{word}'");
+            unused.Add(UriArgument.Redact($"'{word}'"));
         }
 
         if (!verb.PassesArguments && invocation.Passed.Count > 0)

@@ -74,7 +74,7 @@ internal static class NewClusterRestore
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Paused) = (null, null, null, null, false);
         (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
         spec.Storage.StartAt(source.Status?.StorageSize);
-        (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas) = (null, null, null);
+        (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas, spec.Export) = (null, null, null, null);
         return spec;
     }
 

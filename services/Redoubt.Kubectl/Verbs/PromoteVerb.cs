@@ -32,6 +32,11 @@ internal sealed class PromoteVerb : Verb
         var api = await invocation.ApiAsync();
         string name = cluster.Name();
         bool force = invocation.Has(Options.Force);
+        if (cluster.Status?.Import is { IsExport: false, IsCutOver: false, IsSettled: false })
+        {
+            throw new PluginException($"{name} is importing; run kubectl redoubt import cutover {name}, or switchover for a new primary.");
+        }
+
         if (!cluster.IsStandby())
         {
             Console.WriteLine($"{name} follows no archive, so this is a switchover: the same as kubectl redoubt switchover {name}");

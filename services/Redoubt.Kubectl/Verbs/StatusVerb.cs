@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using k8s.Models;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
@@ -71,6 +72,11 @@ internal sealed class StatusVerb : Verb
         if (await api.VisibleStreamsAsync(name) is [_, ..] streams)
         {
             Section(StreamVerb.Format(streams));
+        }
+
+        if (status.Import is { } import)
+        {
+            Section(string.Join('\n', import.Page()));
         }
 
         if (status.Archive?.Time is { } archived)

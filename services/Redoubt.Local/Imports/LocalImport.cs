@@ -100,6 +100,11 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
             throw new CliException($"{standby.Name} is a standby cluster; run ./redoubt promote {host.Options} first.");
         }
 
+        if (host.Spec() is { CopyId: not null } copy && wanted.Direction == ImportDirection.Import)
+        {
+            throw new CliException($"{copy.Name} is a restored copy, which connects to no other server; import into a new cluster.");
+        }
+
         var server = ServerUri.Parse(uri);
         lock (_files)
         {

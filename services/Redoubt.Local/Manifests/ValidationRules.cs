@@ -9,6 +9,9 @@ namespace Redoubt.Local.Manifests;
 /// <summary>Evaluates a schema's <c>x-kubernetes-validations</c> as the API server does when an object is created.</summary>
 internal sealed partial class ValidationRules
 {
+    /// <summary>How a rule names the field <c>import</c>, which is a reserved word of CEL.</summary>
+    private const string EscapedImport = "__import__";
+
     private readonly CelEnvironment _cel = new([], "");
     private readonly Dictionary<string, CelProgramDelegate> _compiled = [];
 
@@ -38,7 +41,7 @@ internal sealed partial class ValidationRules
                 && !rule.Contains("self.status", StringComparison.Ordinal)
                 && !Holds(rule, variables ??= new() { ["self"] = ToCel(value) }))
             {
-                var named = FieldPattern().Matches(rule).Select(field => written.At(field.Groups[1].Value))
+                var named = FieldPattern().Matches(rule.Replace(EscapedImport, "import")).Select(field => written.At(field.Groups[1].Value))
                     .LastOrDefault(f => f is not null);
                 if (value is JsonObject map && rule.StartsWith("self.all(", StringComparison.Ordinal))
                 {
@@ -66,7 +69,8 @@ internal sealed partial class ValidationRules
 
     private static object? ToCel(JsonNode? value) => value switch
     {
-        JsonObject fields => fields.ToDictionary(field => field.Key, field => ToCel(field.Value)),
+        JsonObject fields =>
+            fields.ToDictionary(field => field.Key == "import" ? EscapedImport : field.Key, field => ToCel(field.Value)),
         JsonArray items => items.Select(ToCel).ToArray(),
         JsonValue scalar when scalar.GetValueKind() == JsonValueKind.Number && !scalar.TryGetValue(out long _) => scalar.GetValue<double>(),
         _ => value?.GetValue<object>(),

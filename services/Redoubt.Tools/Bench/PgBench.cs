@@ -82,6 +82,10 @@ internal sealed partial class PgBench
         _program, [.. Transactions(clients, seconds), "-P", "1", .. script is null ? Array.Empty<string>() : ["-f", "-"]],
         _environment, script ?? "");
 
+    /// <summary>Starts its TPC-B-like transactions at a fixed rate a second, to be watched.</summary>
+    public PgBenchRun StartAtRate(int clients, int seconds, int rate) =>
+        new(_program, [.. Transactions(clients, seconds), "-P", "1", "-R", $"{rate}"], _environment);
+
     /// <summary>Starts reading single rows by their key, at random among those of the first units of the scale, to be watched.</summary>
     public PgBenchRun StartReading(int clients, int seconds, int scale) =>
         new(_program, [.. Transactions(clients, seconds), "-S", "-D", $"scale={scale}", "-P", "1"], _environment);

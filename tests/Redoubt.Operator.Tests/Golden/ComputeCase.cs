@@ -44,6 +44,9 @@ internal sealed class ComputeCase : PodCase
 
     /// <summary>Indexes whose collation has changed; null: the primary has not checked.</summary>
     [JsonPropertyName("reindex")] public List<string>? Reindex { get; init; }
+
+    /// <summary>Its report on an import; a pod with one has the Secret.</summary>
+    [JsonPropertyName("import")] public System.Text.Json.Nodes.JsonObject? Import { get; init; }
     [JsonPropertyName("lastWords")] public string? LastWords { get; init; }
     [JsonPropertyName("silences")] public int Silences { get; init; }
     [JsonPropertyName("pendingRestart")] public List<string>? PendingRestart { get; init; }

@@ -139,7 +139,7 @@ internal sealed class GoldenCase
 
         foreach (var description in Compute)
         {
-            var config = description.OldConfig ? "old" : PostgresConfigBuilder.HashOf(PostgresConfigBuilder.Build(cluster));
+            var config = description.OldConfig ? "old" : PostgresConfigBuilder.HashOf(PostgresConfigBuilder.Build(cluster, description.Import is not null));
             var pod = ComputePodBuilder.Build(
                 cluster, options.RunAsUser, description.Generation, volume,
                 description.Image is { } image ? new ComputeImages(image, description.AgentImage) : ComputeImages.Wanted(cluster.Spec, options), description.Replica);
@@ -165,6 +165,11 @@ internal sealed class GoldenCase
             if (Secrets)
             {
                 pod.Metadata.Annotations[Names.SecretsHashAnnotation] = PodParts.Hash("kept\0kept");
+            }
+
+            if (description.Import is not null)
+            {
+                pod.Spec.Volumes.Add(PodParts.SecretFiles("redoubt-import", cluster.Status!.Import!.SecretName!, "uri"));
             }
 
             description.Describe(pod, "127.0.9.9", "w1");
@@ -194,6 +199,7 @@ internal sealed class GoldenCase
                             [$"REINDEX INDEX {index};", "ALTER DATABASE app REFRESH COLLATION VERSION;"])),
                         ParameterWarnings = description.Warnings,
                         ParametersRejected = description.Rejected?.Select(r => new RejectedParameter { Name = r.Key, Value = "x", Reason = r.Value }).ToList(),
+                        Import = description.Import.Deserialize(Control.Imports.ImportJson.Default.ImportReport),
                         LastWords = description.LastWords,
                         Segments = [.. Enumerable.Range(0, copies).Select(i => new StreamReport
                         {

@@ -1,0 +1,160 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Imports;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Imports;
+
+/// <summary>
+/// Turns <c>spec.bootstrap.import</c> or <c>spec.export</c> into the order of the primary's agent, and its report into
+/// <c>status.import</c>. What the status has and the spec no longer asks for is cancelled before anything else begins.
+/// </summary>
+/// <param name="Status">Null: there is no import or export.</param>
+/// <param name="Order">Null: the agent gets none.</param>
+internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
+{
+    /// <summary>Key of the order in the computes' ConfigMap.</summary>
+    public const string OrderKey = "import.json";
+
+    /// <summary>Reason of the event that says what stays on the other server.</summary>
+    public const string LeftBehind = "ImportLeftBehind";
+
+    /// <summary>A start that is refused has changed nothing, so it is repeated: the user may have fixed the source or the Secret.</summary>
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long a cancel that nobody can withdraw may hold up a deletion, or the next import.</summary>
+    private static readonly TimeSpan CancelLimit = TimeSpan.FromMinutes(2);
+
+    /// <summary>Whether the primary owes an answer, for which it must be awake.</summary>
+    public bool AwaitsAnswer => Order is not null && (!Status!.IsAnswered || Order.VerifyRequest is not null);
+
+    /// <summary>Whether the other server may have a slot or a subscription, or is about to.</summary>
+    public bool IsUnfinished => Order is { Goal: not ImportGoal.Check } && !Status!.IsSettled;
+
+    /// <summary>As long as there is an order, so that no later goal needs a restart.</summary>
+    public bool NeedsLogical => Order is { Method: ImportMethod.Logical };
+
+    private string Hash => PodParts.Hash(Order?.ToJson() ?? "");
+
+    /// <summary>Call it once for a plan: it may add an event.</summary>
+    public static ImportPlan Of(PlanDraft draft)
+    {
+        var (spec, isExport) = (draft.Spec.Export ?? draft.Spec.Bootstrap.Import, draft.Spec.Export is not null);
+        bool isDeleted = draft.Cluster.Metadata.DeletionTimestamp is not null;
+        var primary = draft.Snapshot.Reports.GetValueOrDefault(draft.OldStatus.Primary ?? "")?.Compute;
+        var old = draft.OldStatus.Import is { } known ? Observe(known, primary?.Import) : null;
+        if (draft.Spec.Paused && !isDeleted)
+        {
+            return new(old, null);
+        }
+
+        if (old is not null && spec?.IsSubjectOf(old, isExport) == true && !isDeleted)
+        {
+            // After an in-place restore the volume may be empty again, and must not be filled again unasked.
+            return old.VolumeId == draft.VolumeId ? Steer(draft, spec, old) : new(old, null);
+        }
+
+        if (old is { IsSettled: false } && old.VolumeId == draft.VolumeId && draft.OldStatus.ComputeGeneration is not null)
+        {
+            var cancel = Ordered(old, ImportGoal.Cancel, "", draft.Snapshot.Now);
+            bool hasAgent = !isDeleted || draft.ComputePods.Any(p => p.IsLiving());
+            if (hasAgent && draft.Waits(cancel.Status!.Since + CancelLimit - draft.Snapshot.Now))
+            {
+                return cancel;
+            }
+
+            draft.Event(LeftBehind, old.LeftBehind().ReplaceLineEndings(" "), warning: true);
+        }
+
+        if (spec is null || isDeleted || draft.OldStatus.Restoring is not null || draft.IsFollowing)
+        {
+            return new(null, null);
+        }
+
+        var first = new ImportOrder
+        {
+            Id = spec.OrderId(isExport, draft.VolumeId),
+            Direction = isExport ? ImportDirection.Export : ImportDirection.Import,
+            Method = Enum.Parse<ImportMethod>(spec.Method ?? nameof(ImportMethod.Logical)),
+        };
+        return Steer(draft, spec, ImportStatus.Of(first) with { VolumeId = draft.VolumeId });
+    }
+
+    /// <summary>Adds the order to the cluster's ConfigMap, and makes the kubelets renew the mounts of the pods that have another.</summary>
+    public void Hand(PlanDraft draft, V1ConfigMap config)
+    {
+        if (Order is not null)
+        {
+            config.Data[OrderKey] = Order.ToJson();
+        }
+
+        draft.Apply(config);
+        foreach (var pod in draft.ComputePods.Concat(draft.Replicas).Where(p => p.IsLiving() && ImportParts.IsMounted(p)))
+        {
+            if (pod.Metadata.Annotation(ImportParts.OrderAnnotation) != Hash)
+            {
+                draft.Steps.Add(new PlanStep.AnnotatePod(
+                    ObjectKey.Of(pod), new Dictionary<string, string> { [ImportParts.OrderAnnotation] = Hash }, "its order has changed"));
+            }
+        }
+    }
+
+    /// <summary>Gives a new primary or replica the Secret and the order.</summary>
+    public void AddTo(V1Pod pod)
+    {
+        if (Order is not null)
+        {
+            ImportParts.Mount(pod, Status!.SecretName!, OrderKey, Hash);
+        }
+    }
+
+    /// <summary>Whether a pod can carry the order out. None is replaced for having a Secret that is needed no more.</summary>
+    public bool Fits(V1Pod pod) => Order is null || ImportParts.IsMounted(pod, Status!.SecretName);
+
+    /// <summary>A refusal stays while its check is repeated, so that the conditions do not flap.</summary>
+    private static ImportStatus Observe(ImportStatus old, ImportReport? report) =>
+        old.Phase == ImportPhases.Refused && report?.Phase == ImportPhases.Checking ? old : old.With(report);
+
+    private static ImportPlan Steer(PlanDraft draft, ImportSpec spec, ImportStatus old)
+    {
+        var goal = Enum.Parse<ImportGoal>(spec.Goal ?? nameof(ImportGoal.Follow));
+        goal = goal == ImportGoal.Follow && !old.IsExport && draft.Spec.Promote is not null ? ImportGoal.Cutover : goal;
+        bool isRepeated = old is { Phase: ImportPhases.Refused, IsAnswered: true } && goal is ImportGoal.Follow or ImportGoal.Cutover
+            && draft.OldStatus.Restoring is null && !draft.Waits(old.Since + RetryAfter - draft.Snapshot.Now);
+        string asked = $"{spec.Request}/{(spec.Reverse == true ? "reverse" : "")}";
+        var plan = Ordered(old with { SecretName = spec.SecretName }, goal, asked, draft.Snapshot.Now, isRepeated);
+        string own = $"{Names.ReadWriteService(draft.Name)}.{draft.Cluster.Metadata.NamespaceProperty}.svc:{Ports.Postgres}";
+        return plan with
+        {
+            Order = plan.Order! with
+            {
+                Databases = spec.Databases?.ToList(),
+                Reverse = spec.Reverse == true,
+                ClusterAddress = spec.Address ?? own,
+                VerifyRequest = old.Verification?.Request == spec.VerifyRequest || old.IsCopying ? null : spec.VerifyRequest,
+            },
+        };
+    }
+
+    /// <summary>The request is what is asked, the goal and a serial number: going back to an earlier goal is a new request too.</summary>
+    private static ImportPlan Ordered(ImportStatus status, ImportGoal goal, string asked, DateTime now, bool isRepeated = false)
+    {
+        string prefix = $"{asked}/{goal}/";
+        if (isRepeated || status.Request?.StartsWith(prefix, StringComparison.Ordinal) != true)
+        {
+            _ = int.TryParse(status.Request?.Split('/')[^1], CultureInfo.InvariantCulture, out int serial);
+            status = status with { Request = string.Create(CultureInfo.InvariantCulture, $"{prefix}{serial + 1}"), Since = now };
+        }
+
+        return new(status, new ImportOrder
+        {
+            Id = status.Id!,
+            Direction = Enum.Parse<ImportDirection>(status.Direction!),
+            Method = Enum.Parse<ImportMethod>(status.Method!),
+            Goal = goal,
+            Request = status.Request,
+        });
+    }
+}

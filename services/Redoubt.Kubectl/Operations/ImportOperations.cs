@@ -1,0 +1,275 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Imports;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>Writes <c>spec.bootstrap.import</c> or <c>spec.export</c>, and waits for the answer in <c>status.import</c>.</summary>
+/// <param name="api">The API.</param>
+/// <param name="cluster">As it was read. One without a UID is still to be created.</param>
+/// <param name="deadline">When to give up.</param>
+/// <param name="isExport">Which of the two fields.</param>
+internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, Deadline deadline, bool isExport)
+{
+    private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
+    private readonly string _name = cluster.Name(), _request = Guid.NewGuid().ToString("N")[..12];
+
+    /// <exception cref="PluginException">There is none.</exception>
+    public ImportStatus Status => cluster.Status?.Import ?? throw new PluginException(
+        $"{_name} has no import or export under way; begin one with kubectl redoubt import start {_name} --from URI");
+
+    private string SeeStatus => $"see kubectl redoubt import status {_name}";
+
+    public async Task CheckAsync(ImportSpec spec, string? uri)
+    {
+        spec = await BeginAsync(spec with { Goal = nameof(ImportGoal.Check) }, uri);
+        ImportStatus status;
+        try
+        {
+            status = await AwaitAsync(ImportGoal.Check, "the check", () => Task.FromResult("It is withdrawn."));
+        }
+        finally
+        {
+            await RemoveAsync(spec);
+        }
+
+        Print(status.FindingLines());
+        Console.WriteLine(status.HasReached(ImportGoal.Check) == true ? status.Passed() : throw new PluginException(status.CheckFailure()));
+    }
+
+    public async Task StartAsync(ImportSpec spec, string? uri)
+    {
+        spec = await BeginAsync(spec, uri);
+        var status = await AwaitAsync(ImportGoal.Follow, "the copy to begin", Continues);
+        if (status.Phase == ImportPhases.Refused)
+        {
+            // Or the operator would try again, and begin when nobody expects it.
+            await RemoveAsync(spec);
+            bool isList = status.Findings?.Count(f => f.Blocks) > 1;
+            Print(isList ? status.FindingLines() : []);
+            throw new PluginException(isList ? status.CheckFailure() : status.Failure());
+        }
+
+        Print([.. Reached(status, ImportGoal.Follow).FindingLines(), .. status.WarningLines()]);
+        Console.WriteLine($"The {status.Title()} is under way; {SeeStatus}");
+    }
+
+    public async Task VerifyAsync()
+    {
+        _ = Present();
+        await PatchAsync(api, new JsonObject { ["verifyRequest"] = _request });
+        var found = await new Wait(deadline, "the verification", Continues).ForAsync(
+            () => api.ClusterAsync(_name),
+            c => c.Status?.Import?.Verification?.Request == _request || SpecOf(c)?.VerifyRequest != _request,
+            Progress);
+        var result = found.Status?.Import?.Verification is { } done && done.Request == _request ? done : throw TakenOver();
+        Print(result.Differences);
+        Console.WriteLine(result.IsEqual() ? result.Summary() : throw new PluginException(result.Failure()));
+    }
+
+    public async Task CutOverAsync(ImportGoal goal, bool reverse, string? address)
+    {
+        var spec = Present();
+        if (Status.Against(goal, reverse) is { } why)
+        {
+            throw new PluginException(why);
+        }
+
+        // The manifest's reverse counts too.
+        await PatchAsync(api, new JsonObject
+        {
+            ["goal"] = goal.ToString(),
+            ["request"] = _request,
+            ["reverse"] = reverse ? true : spec.Reverse,
+            ["address"] = address ?? spec.Address,
+        });
+        var status = await AwaitAsync(goal, $"the {goal.ToString().ToLowerInvariant()}", () => WithdrawAsync(spec));
+        if (status.HasReached(goal) != true)
+        {
+            _ = await WithdrawAsync(spec);
+        }
+
+        Print([Reached(status, goal).Outcome(_name), .. status.WarningLines()]);
+    }
+
+    public async Task CancelAsync()
+    {
+        var spec = Present();
+        await PatchAsync(api, new JsonObject { ["goal"] = nameof(ImportGoal.Cancel), ["request"] = _request });
+        string field = isExport ? "spec.export" : "spec.bootstrap.import";
+        var status = await AwaitAsync(ImportGoal.Cancel, "the cancel", () => Task.FromResult(
+            $"The cancel is retried; removing {field} gives it up. {Status.LeftBehind()}"));
+        await RemoveAsync(spec);
+        Console.WriteLine(status.Outcome(_name));
+    }
+
+    private static void Print(IEnumerable<string> lines) => lines.ToList().ForEach(Console.WriteLine);
+
+    private static ImportStatus Reached(ImportStatus status, ImportGoal goal) =>
+        status.HasReached(goal) == true ? status : throw new PluginException(status.Failure());
+
+    private static string Progress(DatabaseCluster seen) =>
+        seen.Status?.Import is { AnsweredRequest: not null } status ? status.Progress() : seen.Progress();
+
+    private ImportSpec? SpecOf(DatabaseCluster seen) => isExport ? seen.Spec.Export : seen.Spec.Bootstrap.Import;
+
+    private Task<string> Continues() => Task.FromResult($"The operator continues; {SeeStatus}");
+
+    private PluginException TakenOver() => new($"Somebody else has changed the request; {SeeStatus}");
+
+    private ImportSpec Present()
+    {
+        cluster.RequireNotPaused();
+        return Status.VolumeId == cluster.Status!.VolumeId && SpecOf(cluster) is { } spec && spec.IsSubjectOf(Status, isExport) ? spec
+            : throw new PluginException($"The {Status.Title()} has ended or is being cancelled; {SeeStatus}");
+    }
+
+    /// <summary>Named after the server, so that no agent sees an order beside the URI of another one.</summary>
+    private string SecretFor(string server) =>
+        $"{_name}-import-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(server)))[..8]}";
+
+    private async Task<ImportSpec> BeginAsync(ImportSpec spec, string? uri)
+    {
+        cluster.RequireNotPaused();
+        spec = spec with
+        {
+            Id = _request,
+            Request = _request,
+            SecretName = uri is null ? await CheckedAsync(spec.SecretName) : SecretFor(ServerUri.Parse(uri).ToString()),
+        };
+        if (cluster.IsStandby())
+        {
+            throw new PluginException($"{_name} is a standby cluster; promote it first.");
+        }
+
+        if (cluster.Status?.Import is { IsSettled: false } open)
+        {
+            // The same start again gives the Secret a new password.
+            spec = SpecOf(cluster) is { Goal: null or nameof(ImportGoal.Follow) } same && same.SecretName == spec.SecretName
+                && (spec.Goal, spec.Databases) is (null, null) ? same with { Request = _request }
+                : throw new PluginException($"{_name} has an unfinished {open.Title()}; finish or cancel it first.");
+        }
+        else if (!isExport && cluster is { Status.Import.IsCutOver: true } or not { Spec.Bootstrap: { Restore: null, Snapshot: null } })
+        {
+            throw new PluginException($"{_name} is not empty; import into a new cluster.");
+        }
+
+        var owner = await WriteAsync(spec);
+        if (uri is not null)
+        {
+            await api.ApplySecretAsync(new V1Secret
+            {
+                ApiVersion = "v1",
+                Kind = V1Secret.KubeKind,
+                Metadata = new V1ObjectMeta
+                {
+                    Name = spec.SecretName,
+                    OwnerReferences = [new() { ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = _name, Uid = owner.Uid() }],
+                },
+                Data = new Dictionary<string, byte[]> { [ImportSpec.UriKey] = Encoding.UTF8.GetBytes(uri) },
+            });
+        }
+
+        return spec;
+    }
+
+    private async Task<DatabaseCluster> WriteAsync(ImportSpec spec)
+    {
+        DatabaseCluster written;
+        if (cluster.Uid() is null)
+        {
+            cluster.Spec.Bootstrap.Import = spec;
+            await api.CreateAsync(DatabaseCluster.Plural, cluster);
+            Console.WriteLine($"Created DatabaseCluster {_name} with the default settings");
+            written = await api.ClusterAsync(_name);
+        }
+        else
+        {
+            // A merge patch keeps what it does not name. An earlier promote would cut an import over at once.
+            var fields = JsonNode.Parse(KubernetesJson.Serialize(spec))!.AsObject();
+            var earlier = JsonNode.Parse(KubernetesJson.Serialize(SpecOf(cluster) ?? spec))!.AsObject();
+            earlier.Where(field => !fields.ContainsKey(field.Key)).ToList().ForEach(field => fields[field.Key] = null);
+            var patch = new JsonObject
+            {
+                ["export"] = isExport ? fields : null,
+                ["bootstrap"] = new JsonObject { ["import"] = isExport ? null : fields },
+                ["promote"] = isExport ? cluster.Spec.Promote : null,
+            };
+            written = await api.PatchAsync(_name, new JsonObject { ["spec"] = patch });
+        }
+
+        return SpecOf(written) is not null ? written
+            : throw new PluginException("The CRD of DatabaseCluster has no import or export; upgrade the operator first.");
+    }
+
+    /// <summary>A user who may not read the Secret can still name it.</summary>
+    private async Task<string> CheckedAsync(string secret)
+    {
+        try
+        {
+            return (await api.SecretAsync(secret)).Data?.ContainsKey(ImportSpec.UriKey) == true ? secret
+                : throw new PluginException($"Secret {secret} has no key {ImportSpec.UriKey}; add the server's URI under it.");
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
+        {
+            return secret;
+        }
+    }
+
+    private Task<DatabaseCluster> PatchAsync(ClusterApi through, JsonObject? fields) => through.PatchAsync(_name, new JsonObject
+    {
+        ["spec"] = isExport ? new JsonObject { ["export"] = fields }
+            : new JsonObject { ["bootstrap"] = new JsonObject { ["import"] = fields } },
+    });
+
+    private async Task<ImportStatus> AwaitAsync(ImportGoal goal, string awaited, Func<Task<string>> aftermath)
+    {
+        bool IsMine(DatabaseCluster seen) => seen.Status?.Import?.Request?.StartsWith($"{_request}/", StringComparison.Ordinal) == true;
+        var found = await new Wait(deadline, awaited, aftermath).ForAsync(
+            () => api.ClusterAsync(_name),
+            c => IsMine(c) ? c.Status!.Import!.HasReached(goal) is not null : SpecOf(c)?.Request != _request,
+            Progress);
+        return IsMine(found) ? found.Status!.Import! : throw TakenOver();
+    }
+
+    private async Task<string> WithdrawAsync(ImportSpec before)
+    {
+        using var limit = new Deadline(CleanupLimit, CancellationToken.None);
+        try
+        {
+            _ = await PatchAsync(api.Until(limit), new JsonObject { ["goal"] = null, ["reverse"] = before.Reverse });
+            return cluster.Spec.Promote is not null && !isExport ? $"spec.promote still asks for the cutover; {SeeStatus}"
+                : $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}";
+        }
+        catch (PluginException)
+        {
+            return $"The request could not be withdrawn and may still take effect; {SeeStatus}";
+        }
+    }
+
+    /// <summary>Removes the field, and the Secret if this plugin has made it.</summary>
+    private async Task RemoveAsync(ImportSpec spec)
+    {
+        using var limit = new Deadline(CleanupLimit, CancellationToken.None);
+        var through = api.Until(limit);
+        _ = await PatchAsync(through, null);
+        try
+        {
+            if (spec.SecretName.StartsWith($"{_name}-import-", StringComparison.Ordinal)
+                && (await through.SecretAsync(spec.SecretName)).Metadata.OwnerReferences?.Any(owner => owner.Name == _name) == true)
+            {
+                await through.DeleteSecretAsync(spec.SecretName);
+            }
+        }
+        catch (ApiException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
+        {
+            // It goes with the cluster at the latest.
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using System.CommandLine;
+using Redoubt.Control.Imports;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Values;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary>The options of <c>import</c> and <c>export</c>.</summary>
+internal static class ImportOptions
+{
+    public static readonly Option<string> From = Options.Value("--from", "URI", $"check, start: the source, {UriArgument.Help}");
+    public static readonly Option<string> To = Options.Value("--to", "URI", $"The target, {UriArgument.Help}");
+    public static readonly Option<string> Secret = Options.Value("--secret", "SECRET", "In place of a URI: a Secret with the key uri.");
+    public static readonly Option<string> Databases = Options.Value("--databases", "A,B", "Copy only these databases (default: all).");
+    public static readonly Option<bool> Physical = Options.Flag("--physical", "start: create the cluster from a base backup.");
+    public static readonly Option<string> Postgres = Options.Value("--postgres", "MAJOR", "start: version of a new cluster (default: 17).");
+    public static readonly Option<bool> Reverse = Options.Flag("--reverse", "cutover: keep the old server current, for a rollback.");
+    public static readonly Option<string> Address = Options.Value(
+        "--address", "HOST:PORT", "Where the other server reaches the primary (default: the Service NAME-rw).");
+
+    /// <summary>What the options say of a new import or export, and the URI if no Secret has it yet.</summary>
+    public static (ImportSpec Spec, string? Uri) Read(Invocation invocation, Option<string> server)
+    {
+        if (invocation.Has(server) == invocation.Has(Secret))
+        {
+            throw PluginException.Usage($"Name the other server with either {server.Name} URI or --secret SECRET.");
+        }
+
+        string? uri;
+        try
+        {
+            uri = invocation.Has(server) ? UriArgument.Read(invocation.Value(server) ?? "") : null;
+        }
+        catch (FormatException e)
+        {
+            throw PluginException.Usage(e.Message);
+        }
+
+        string[]? databases = invocation.Has(Databases) ? [.. (invocation.Value(Databases) ?? "").Split(',').Distinct()] : null;
+        if (databases?.Contains("") == true || (databases is not null && invocation.Has(Physical)))
+        {
+            throw PluginException.Usage("--databases takes names that commas separate, and does not go with --physical.");
+        }
+
+        var spec = new ImportSpec
+        {
+            SecretName = uri is null ? ObjectName.Checked(UriArgument.Redact(invocation.Value(Secret) ?? ""), "Secret") : "",
+            Method = invocation.Has(Physical) ? nameof(ImportMethod.Physical) : null,
+            Databases = databases,
+            Address = AddressIn(invocation),
+        };
+        return (spec, uri);
+    }
+
+    public static string? AddressIn(Invocation invocation) => !invocation.Has(Address) ? null
+        : invocation.Value(Address) is { } text && ImportSpec.IsAddress(text) ? text
+        : throw PluginException.Usage("--address takes HOST:PORT, such as db.example.com:5432.");
+
+    /// <summary>The name of the cluster; null when it was left out. A URI in its place must not be quoted in an error.</summary>
+    public static string? NameIn(string? word) => word is null || ObjectName.IsValid(word) ? word
+        : throw PluginException.Usage($"{UserText.Quote(UriArgument.Redact(word))} is not a cluster's name; a URI needs --from or --to.");
+}

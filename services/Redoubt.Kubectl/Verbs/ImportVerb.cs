@@ -1,0 +1,103 @@
+using System.CommandLine;
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Imports;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Operations;
+using static Redoubt.Kubectl.Verbs.ImportOptions;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary><c>kubectl redoubt import</c>. The actions after the start serve an export too.</summary>
+internal sealed class ImportVerb : Verb
+{
+    private static readonly Dictionary<string, Option[]> ActionOptions = new()
+    {
+        ["check"] = [From, Secret, Databases],
+        ["start"] = [From, Secret, Databases, Physical, Postgres],
+        ["status"] = [],
+        ["verify"] = [],
+        ["cutover"] = [Reverse, Address],
+        ["rollback"] = [],
+        ["cancel"] = [],
+    };
+
+    public override string Name => "import";
+
+    public override string Summary => "Move a running PostgreSQL server into a cluster, with a short pause.";
+
+    public override string Details => """
+        check lists every obstacle, and changes no database. start takes an empty cluster or creates one, and returns when the copy
+        is under way. Both replace the compute pods once. verify compares every row. cutover returns when the target takes writes;
+        at --timeout it is withdrawn. rollback goes back after cutover --reverse. cancel removes slots and publications, and before
+        the cutover also the copied databases.
+        """;
+
+    public override IReadOnlyList<string> Examples =>
+        ["import start shop --secret old-superuser", "import status shop", "import cutover shop --reverse"];
+
+    public override IReadOnlyList<Option> OwnOptions => [From, Secret, Databases, Physical, Postgres, Reverse, Address];
+
+    public override IReadOnlyList<string> Actions => [.. ActionOptions.Keys];
+
+    public override string ActionKind => DatabaseCluster.Plural;
+
+    public override string SecondWord => "NAME";
+
+    public override TimeSpan DefaultTimeout => TimeSpan.FromHours(24);
+
+    public override async Task<int> RunAsync(Invocation invocation)
+    {
+        if (invocation.Name is not { } action || !ActionOptions.TryGetValue(action, out var allowed))
+        {
+            throw PluginException.Usage($"Write one of {string.Join(", ", Actions)} after import.");
+        }
+
+        if (OwnOptions.Except(allowed).FirstOrDefault(invocation.Has) is { } other)
+        {
+            throw PluginException.Usage($"There is no option {other.Name} for import {action}.");
+        }
+
+        if (invocation.Has(Address) && !invocation.Has(Reverse))
+        {
+            throw PluginException.Usage("--address is used only by --reverse; add that, or leave it out.");
+        }
+
+        var (name, address) = (NameIn(invocation.SecondWord), AddressIn(invocation));
+        var (spec, uri) = action is "check" or "start" ? Read(invocation, From) : (new ImportSpec(), null);
+        var fresh = action == "start" ? await NewClusterAsync(invocation, name) : null;
+        var cluster = fresh ?? await invocation.ClusterAsync(name, "Which cluster?");
+        bool isExport = action is not ("check" or "start") && cluster.Spec.Export is not null;
+        var operations = new ImportOperations(await invocation.ApiAsync(), cluster, invocation.Deadline, isExport);
+        await (action switch
+        {
+            "check" => operations.CheckAsync(spec, uri),
+            "start" => operations.StartAsync(spec, uri),
+            "status" => Console.Out.WriteLineAsync(string.Join('\n', operations.Status.Page())),
+            "verify" => operations.VerifyAsync(),
+            "cutover" => operations.CutOverAsync(ImportGoal.Cutover, invocation.Has(Reverse), address),
+            "rollback" => operations.CutOverAsync(ImportGoal.Rollback, reverse: false, address: null),
+            _ => operations.CancelAsync(),
+        });
+        return 0;
+    }
+
+    /// <summary>The cluster that a start is to create; null when there is one of that name.</summary>
+    private static async Task<DatabaseCluster?> NewClusterAsync(Invocation invocation, string? name)
+    {
+        int? major = !invocation.Has(Postgres) ? null
+            : int.TryParse(invocation.Value(Postgres), CultureInfo.InvariantCulture, out int given) ? given
+            : throw PluginException.Usage("--postgres takes a major version, such as 18.");
+        var api = await invocation.ApiAsync();
+        if (name is not null && await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, name) is null)
+        {
+            var spec = new DatabaseClusterSpec();
+            spec.Postgres.Version = major ?? spec.Postgres.Version;
+            return new DatabaseCluster { Metadata = new V1ObjectMeta { Name = name }, Spec = spec };
+        }
+
+        return major is null && !invocation.Has(Physical) ? null
+            : throw PluginException.Usage("--postgres and --physical are for a new cluster; write a name that no cluster has.");
+    }
+}
