@@ -4,7 +4,9 @@ using Redoubt.Control.Values;
 namespace Redoubt.Control.Branches;
 
 /// <summary>Splits SQL into statements where psql does (fe_utils/psqlscan.l), with <c>standard_conforming_strings</c> on.</summary>
-internal sealed class ScriptLexer(string text)
+/// <param name="text">The script.</param>
+/// <param name="skipsCommands">The commands of psql count as white space; otherwise they are refused.</param>
+internal sealed class ScriptLexer(string text, bool skipsCommands = false)
 {
     private int _at = text.StartsWith('\uFEFF') ? 1 : 0;
     private int _counted;
@@ -137,6 +139,9 @@ internal sealed class ScriptLexer(string text)
                     break;
                 case ['-', '-', ..] rest:
                     _at += rest.IndexOfAny('\r', '\n') is >= 0 and var length ? length : rest.Length;
+                    break;
+                case ['\\', ..] when skipsCommands:
+                    ReadLine();
                     break;
                 case ['/', '*', ..]:
                     SkipComment();

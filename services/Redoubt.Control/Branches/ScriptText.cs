@@ -39,6 +39,11 @@ public static class ScriptText
         return [.. all.Select(each => each.Statement)];
     }
 
+    /// <summary>The statements of a schema that <c>pg_dump</c> has written, without its commands for psql.</summary>
+    /// <exception cref="FormatException">It ends within a statement.</exception>
+    public static IEnumerable<string> SplitDump(string sql) =>
+        new ScriptLexer(sql, skipsCommands: true).ReadAll().Select(each => each.Statement.Sql);
+
     // PostgreSQL refuses whatever else cannot run in a transaction block, when the script runs.
     private static string? ReasonAgainst(List<string> words) => words switch
     {

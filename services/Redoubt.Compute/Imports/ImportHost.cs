@@ -1,0 +1,79 @@
+using System.Text;
+using Npgsql;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Postgres;
+using Redoubt.Control.Imports;
+using Redoubt.Migration.Logical;
+
+namespace Redoubt.Compute.Imports;
+
+/// <summary>Gives a logical import one run of the primary's PostgreSQL.</summary>
+/// <param name="options">Names the order's files.</param>
+/// <param name="login">Its own: the import drops and creates the databases that a login remembers.</param>
+/// <param name="directory">PostgreSQL's.</param>
+/// <param name="programs">Runs <c>pg_dump</c>.</param>
+/// <param name="output">Knows why workers fail.</param>
+/// <param name="publish">Puts a report into the status.</param>
+/// <param name="logger">Gets each phase and problem.</param>
+internal sealed partial class ImportHost(
+    ComputeOptions options,
+    AgentLogin login,
+    DataDirectory directory,
+    ServerProgram programs,
+    ServerOutput output,
+    Action<ImportReport?> publish,
+    ILogger logger) : IImportHost
+{
+    private ImportReport? _logged;
+
+    public string Volume => options.Volume;
+
+    public string ConnectionString => login.ConnectionString(login.Role, login.Database);
+
+    public string? WorkerError => output.WorkerErrors.Last;
+
+    public Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation) => login.OpenAsync(cancellation);
+
+    public ImportOrder? ReadOrder() => options.Import.ReadOrder();
+
+    public ServerUri? ReadUri() => options.Import.ReadUri();
+
+    public async Task<(int Status, string Error, string Output)> DumpAsync(
+        IEnumerable<string> arguments, string? password, CancellationToken cancellation) =>
+        !File.Exists(Path.Combine(options.PgBin, "pg_dump")) ? (127, "pg_dump is missing", "")
+        : await programs.RunAsync("pg_dump", arguments, "", new Dictionary<string, string> { ["PGPASSWORD"] = password ?? "" }, cancellation);
+
+    public void WritePrivateFile(string path, string text)
+    {
+        try
+        {
+            directory.WriteFile(path, Encoding.UTF8.GetBytes(text));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Stalled(logger, e.Message); // the subscription cannot log in, and the report says so
+        }
+    }
+
+    public void Report(ImportReport? report)
+    {
+        publish(report);
+        if (report is not null && (report.Id, report.Phase) != (_logged?.Id, _logged?.Phase))
+        {
+            Entered(logger, report.Server, report.Phase);
+        }
+
+        if ((report?.Refusal ?? report?.Problem) is { } problem && problem != (_logged?.Refusal ?? _logged?.Problem))
+        {
+            Stalled(logger, problem);
+        }
+
+        _logged = report;
+    }
+
+    [LoggerMessage(LogLevel.Information, "Migration with {Server}: {Phase}")]
+    private static partial void Entered(ILogger logger, string? server, string phase);
+
+    [LoggerMessage(LogLevel.Warning, "Migration: {Problem}")]
+    private static partial void Stalled(ILogger logger, string problem);
+}

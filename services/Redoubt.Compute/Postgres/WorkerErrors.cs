@@ -1,0 +1,36 @@
+using System.Text.RegularExpressions;
+
+namespace Redoubt.Compute.Postgres;
+
+/// <summary>Finds in the server log why a logical replication worker has ended. No view of PostgreSQL shows that.</summary>
+internal sealed partial class WorkerErrors
+{
+    private const int Kept = 32;
+    private readonly Queue<(string Origin, string Message)> _errors = new();
+
+    /// <summary>Null before the first.</summary>
+    public string? Last { get; private set; }
+
+    /// <summary>Takes one message. Calls take turns.</summary>
+    /// <param name="severity">Such as <c>ERROR</c>.</param>
+    /// <param name="origin">Text with the process id, as the default <c>log_line_prefix</c> is.</param>
+    /// <param name="message">Its first line.</param>
+    public void Note(string severity, string origin, string message)
+    {
+        if (severity == "ERROR")
+        {
+            _errors.Enqueue((origin, message));
+            _ = _errors.Count > Kept && _errors.TryDequeue(out _);
+        }
+        else if (severity == "LOG" && Exit().Match(message) is { Success: true } exit)
+        {
+            Last = _errors.LastOrDefault(error => Number().Matches(error.Origin).Any(n => n.Value == exit.Groups[1].Value)).Message ?? Last;
+        }
+    }
+
+    [GeneratedRegex(@"^background worker ""logical replication [a-z ]*worker"" \(PID (\d+)\) exited with exit code 1")]
+    private static partial Regex Exit();
+
+    [GeneratedRegex(@"\d+")]
+    private static partial Regex Number();
+}

@@ -1,0 +1,336 @@
+using System.Diagnostics;
+using Npgsql;
+using Redoubt.Migration.Servers;
+using Redoubt.Migration.Verification;
+using static Redoubt.Orchestration.Imports.LogicalImport;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>The steps from a target that follows to one that takes the writes (docs/decisions/0192).</summary>
+internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated unreplicated)
+{
+    public const string CountWrites = $"""
+        SELECT coalesce(sum(pg_stat_get_tuples_inserted(c.oid) + pg_stat_get_tuples_updated(c.oid) + pg_stat_get_tuples_deleted(c.oid)), 0)::bigint
+        FROM {Scope.Relations} WHERE relkind = 'r' AND {Scope.UserRelation}
+        """;
+
+    private const string NextXid = "SELECT pg_current_xact_id()::text::bigint";
+
+    /// <summary>Nothing may keep the source locked by waiting for a lock.</summary>
+    private const string Impatient = "SET lock_timeout = '2s'";
+
+    /// <summary>The pause begins only when catching up takes less.</summary>
+    private static readonly TimeSpan CaughtUp = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long a client that can connect again gets to show that it overrides the read-only default.</summary>
+    private static readonly TimeSpan Probation = TimeSpan.FromMilliseconds(700);
+
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(20);
+
+    private string _lockedAt = "";
+    private Task _probation = Task.CompletedTask;
+
+    private List<DatabaseRecord> Databases => run.Record.Databases;
+
+    private string[] Names => [.. Databases.Select(database => database.Name)];
+
+    public static string LateCommit(DatabaseRecord database) =>
+        $"Database \"{database.Name}\" of the old server took a write after the cutover, which the new server lacks; "
+        + "stop the client that overrides default_transaction_read_only there, and run verify to find the rows.";
+
+    /// <summary>All that can be done, or can refuse the cutover, while the source takes writes.</summary>
+    /// <param name="reverse">The reverse replication is set up too, and does not run yet.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async Task PrepareAsync(bool reverse, CancellationToken cancellation)
+    {
+        run.Message = "Preparing the cutover.";
+        await using var source = await run.Source.OpenAsync(null, cancellation);
+        await comparison.RequireSameSchemaAsync(cancellation);
+        await Sessions.RequireLockableAsync(source, Names, cancellation);
+        await RemoveReverseAsync(cancellation);
+        if (reverse)
+        {
+            await PrepareReverseAsync(cancellation);
+        }
+
+        await CatchUpAsync(cancellation);
+        await comparison.RequireSameRowsAsync(cancellation);
+        if (!run.Record.IsReversed)
+        {
+            run.Message = "Copying the roles.";
+            await new RoleCopy(run).UpdateAsync(cancellation);
+        }
+
+        foreach (var database in Databases)
+        {
+            await unreplicated.CopyEarlyAsync(database, cancellation);
+        }
+
+        await CatchUpAsync(cancellation);
+    }
+
+    public async Task RecordLockAsync(CancellationToken cancellation)
+    {
+        foreach (var database in Databases)
+        {
+            database.SourceLock = await run.Source.Server.InSessionAsync(database.Name, c => Holds.OfSourceAsync(c, cancellation), cancellation);
+        }
+
+        run.Record.LockedAtMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        await run.SaveAsync(Stage.Locked, cancellation);
+    }
+
+    /// <summary>The pause begins. Readers of the target go too: their locks would prolong it.</summary>
+    public async Task LockAsync(CancellationToken cancellation)
+    {
+        run.Message = "Locking the source's writers out.";
+        await using var server = await run.Source.OpenAsync(null, cancellation);
+        await Sessions.RequireLockableAsync(server, Names, cancellation);
+        await EachAsync(run.Source, (database, source) =>
+            source.CommitAsync(database.SourceLock.Select(hold => hold.Apply).Prepend(Impatient), cancellation), cancellation);
+        _lockedAt = await Sessions.NowAsync(server, cancellation);
+        bool mayReturn = await WithinAsync(token => Sessions.EndAsync(server, Names, _lockedAt, token), cancellation);
+        _probation = mayReturn ? Task.Delay(Probation, CancellationToken.None) : Task.CompletedTask;
+        await EndReadersAsync(cancellation);
+    }
+
+    /// <summary>Brings the rest over, and proves that the source has committed nothing since.</summary>
+    public async Task DrainAsync(CancellationToken cancellation)
+    {
+        run.Message = "Copying the last changes.";
+        await using var server = await run.Source.OpenAsync(null, cancellation);
+
+        // A session that was logging in has read the old settings, and shows only now.
+        await WithinAsync(token => Sessions.EndAsync(server, Names, _lockedAt, token), cancellation);
+        long first = await server.ScalarAsync<long>(NextXid, cancellation);
+        await RequireNoWriterAsync(server, cancellation);
+        await EachAsync(run.Source, (database, source) => DrainAsync(database, source, cancellation), cancellation);
+        await comparison.RequireSameSchemaAsync(cancellation);
+        if (run.Record.HasReverse)
+        {
+            run.Message = "Creating the slots of the reverse replication.";
+            await EachAsync(run.Target, (database, target) => CreateReverseSlotAsync(database, target, cancellation), cancellation);
+        }
+
+        await _probation;
+        await RequireNoWriterAsync(server, cancellation);
+
+        // Each marker took one transaction id. If nobody else took any, no WAL has to be decoded.
+        if (await server.ScalarAsync<long>(NextXid, cancellation) != first + Databases.Count + 1)
+        {
+            await EachAsync(run.Source, async (database, source) =>
+            {
+                if (await Publisher.HasChangesAsync(source, database.Slot, database.Marker!, cancellation))
+                {
+                    throw StillWrites($"A client of database \"{database.Name}\"");
+                }
+            }, cancellation);
+        }
+    }
+
+    /// <summary>The source comes first: the target may be why the cutover is given up.</summary>
+    public async Task UnlockAsync(CancellationToken cancellation)
+    {
+        run.Message = "Unlocking the source.";
+        await EachAsync(run.Source, (database, source) => source.CommitAsync(Holds.Release(database.SourceLock), cancellation), cancellation);
+        if (_lockedAt.Length > 0)
+        {
+            // Who has connected meanwhile would stay read-only. A session that cannot be ended is a superuser's, who can help himself.
+            await using var server = await run.Source.OpenAsync(null, cancellation);
+            await ((Task)Sessions.EndAsync(server, Names, await Sessions.NowAsync(server, cancellation), cancellation))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _lockedAt = "";
+        }
+
+        await EachAsync(run.Target, (database, target) => target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation), cancellation);
+        Databases.ForEach(database => database.SourceLock = []);
+        await run.SaveAsync(Stage.Following, cancellation);
+    }
+
+    /// <summary>The pause ends. A database whose subscription is gone is open already.</summary>
+    public async Task OpenAsync(CancellationToken cancellation)
+    {
+        run.Message = "Opening the target.";
+        await EndReadersAsync(cancellation);
+        await EachAsync(run.Target, async (database, target) =>
+        {
+            if (await Subscriber.DropStatementsAsync(target, database.Slot, cancellation) is [_, ..] unsubscribe)
+            {
+                await target.TryAsync("SET session_replication_role = replica", cancellation); // for event triggers
+                List<Hold> holds = [.. database.TargetLock.Where(h => !Holds.IsOfJob(h)), .. database.SourceLock.Where(Holds.IsOfJob)];
+                await target.CommitAsync(
+                    [.. unsubscribe, .. Holds.Release(database.Holds), .. database.Unpin, .. Holds.Release(holds)], cancellation);
+                await Sessions.EndAsync(target, [database.Name], await Sessions.NowAsync(target, cancellation), cancellation);
+            }
+        }, cancellation);
+        run.Record.PauseMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - run.Record.LockedAtMs;
+        Databases.ForEach(database => (database.Holds, database.Unpin, database.TargetLock) = (null, [], []));
+        await run.SaveAsync(Stage.Opened, cancellation);
+    }
+
+    /// <summary>Takes a last look through each slot, and removes it. The source stays locked.</summary>
+    public async Task ReleaseSourceAsync(CancellationToken cancellation)
+    {
+        run.Message = "The target takes writes. Removing the slots from the source.";
+        foreach (var database in Databases)
+        {
+            await using (var source = await run.Source.OpenIfThereAsync(database.Name, cancellation))
+            {
+                if (source is not null && await source.ScalarAsync<bool>(
+                    "SELECT wal_status <> 'lost' FROM pg_replication_slots WHERE slot_name = $1", cancellation, database.Slot))
+                {
+                    database.Writes = run.Record.HasReverse ? null : await source.ScalarAsync<long>(CountWrites, cancellation);
+                    if (await Publisher.HasChangesAsync(source, database.Slot, database.Marker!, cancellation))
+                    {
+                        run.Warn(LateCommit(database));
+                    }
+
+                    await run.SaveAsync(cancellation);
+                }
+            }
+
+            await Publisher.RemoveAsync(run.Source, database, cancellation);
+        }
+
+        await run.ForgetDigestsAsync(cancellation);
+        await run.SaveAsync(Stage.Released, cancellation);
+    }
+
+    /// <summary>The two servers change places.</summary>
+    public async Task ReverseAsync(CancellationToken cancellation)
+    {
+        run.Message = "The target takes writes. Starting the reverse replication.";
+        foreach (var database in Databases)
+        {
+            await using var old = await run.Source.OpenAsync(database.Name, cancellation);
+            await DatabaseCopy.HoldAsync(run, database, old, cancellation);
+            var digest = await run.Target.Server.InSessionAsync(database.Name, c => SchemaDigest.ReadAsync(c, cancellation), cancellation);
+            await run.SaveDigestAsync(database, digest, cancellation);
+            await old.RunAsync($"ALTER SUBSCRIPTION {ReverseName(database)} ENABLE", cancellation);
+        }
+
+        var record = run.Record;
+        Databases.ForEach(d => (d.Slot, d.TargetLock, d.SourceLock, d.Marker) = (ReverseName(d), d.SourceLock, [], null));
+        (record.ClusterIsSource, record.IsReversed, record.HasReverse) = (!record.ClusterIsSource, true, false);
+        await run.SaveAsync(Stage.Following, cancellation);
+    }
+
+    public async Task RemoveReverseAsync(CancellationToken cancellation)
+    {
+        if (run.Record.HasReverse)
+        {
+            foreach (var database in Databases)
+            {
+                await Publisher.RemoveAsync(run.Target, database, cancellation);
+                await Subscriber.RemoveAsync(run.Source, database, cancellation);
+            }
+
+            run.Record.HasReverse = false;
+            await run.SaveAsync(cancellation);
+        }
+    }
+
+    public static string ReverseName(DatabaseRecord database) => database.Prefix + "back";
+
+    private static MigrationException StillWrites(string who) =>
+        new($"{who} goes on writing to the locked source, by overriding default_transaction_read_only; stop it, and repeat the cutover.");
+
+    /// <summary>A slot of an earlier attempt would send back what the target has applied since.</summary>
+    private static async Task CreateReverseSlotAsync(DatabaseRecord database, NpgsqlConnection target, CancellationToken cancellation)
+    {
+        await target.ExecuteAsync(Impatient, cancellation);
+        await target.ExecuteAsync(
+            "SELECT count(pg_drop_replication_slot(slot_name)::text) FROM pg_replication_slots WHERE slot_name = $1",
+            cancellation, ReverseName(database));
+        await target.ExecuteAsync("SELECT FROM pg_create_logical_replication_slot($1::name, 'pgoutput')", cancellation, ReverseName(database));
+    }
+
+    private static async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> wait, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(DrainTimeout);
+        try
+        {
+            return await wait(timeout.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new MigrationException("The last transactions did not reach the target in time; repeat the cutover when the source is quieter.");
+        }
+    }
+
+    private async Task PrepareReverseAsync(CancellationToken cancellation)
+    {
+        run.Message = "Preparing the reverse replication.";
+        run.Record.HasReverse = true;
+        await run.SaveAsync(cancellation);
+        foreach (var database in Databases)
+        {
+            await using var source = await run.Source.OpenAsync(database.Name, cancellation);
+            await using var target = await run.Target.OpenAsync(database.Name, cancellation);
+            await target.TryAsync("SET session_replication_role = replica", cancellation); // for event triggers
+            await Publisher.PublishAsync(target, ReverseName(database), cancellation);
+            string conninfo = await Publisher.ConninfoAsync(run, run.Target, target, ReverseName(database), cancellation);
+            await Subscriber.CreateAsync(source, ReverseName(database), conninfo, cancellation);
+        }
+    }
+
+    private async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        run.Message = "Waiting for the target to catch up.";
+        foreach (var database in Databases)
+        {
+            // The connections take time too, and on a slow network more than the limit.
+            var last = TimeSpan.MaxValue;
+            for (int noBetter = 0; last > CaughtUp && (noBetter < 3 || last > 4 * CaughtUp);)
+            {
+                long began = Stopwatch.GetTimestamp();
+                await comparison.CatchUpAsync(database, cancellation);
+                noBetter += Stopwatch.GetElapsedTime(began) >= last ? 1 : 0;
+                last = Stopwatch.GetElapsedTime(began);
+            }
+        }
+    }
+
+    private async Task DrainAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
+    {
+        await using var target = await run.Target.OpenAsync(database.Name, cancellation);
+        await source.ExecuteAsync(Impatient, cancellation);
+        await target.ExecuteAsync($"{Impatient}; ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation);
+        string marker = database.Marker = await Publisher.MarkAsync(source, cancellation);
+        await WithinAsync(
+            async token =>
+            {
+                await Subscriber.AwaitAsync(run, target, database, marker, token);
+                return true;
+            },
+            cancellation);
+
+        // This commit makes the worker's asynchronous ones durable. It fails if the target has crashed since they were seen.
+        await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} DISABLE", cancellation);
+        await unreplicated.CopyLastAsync(database, source, target, cancellation);
+    }
+
+    private async Task RequireNoWriterAsync(NpgsqlConnection source, CancellationToken cancellation)
+    {
+        if (await Sessions.WriterAsync(source, Names, cancellation) is { } role)
+        {
+            throw StillWrites($"Role \"{role}\"");
+        }
+
+        await Sessions.RequireLockableAsync(source, Names, cancellation);
+    }
+
+    private async Task EndReadersAsync(CancellationToken cancellation)
+    {
+        await using var target = await run.Target.OpenAsync(null, cancellation);
+        await Sessions.EndAsync(target, Names, await Sessions.NowAsync(target, cancellation), cancellation);
+    }
+
+    private Task EachAsync(Endpoint side, Func<DatabaseRecord, NpgsqlConnection, Task> work, CancellationToken cancellation) =>
+        Parallel.ForEachAsync(Databases, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (database, _) =>
+        {
+            await using var connection = await side.OpenAsync(database.Name, cancellation);
+            await work(database, connection);
+        });
+}

@@ -1,0 +1,258 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Npgsql;
+using Npgsql.Replication;
+using Redoubt.Migration.Servers;
+using Redoubt.Migration.Verification;
+using static Redoubt.Orchestration.Imports.LogicalImport;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>The first copy of a database: schema and rows in the snapshot of a new slot, then indexes (docs/decisions/0190).</summary>
+internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
+{
+    private const int TablesAtOnce = 4;
+    private const string BeginSnapshot = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+
+    private const string Content = $"""
+        SELECT c.oid::regclass::text FROM {Scope.Relations} WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f') AND {Scope.UserRelation}
+        UNION ALL SELECT 'large object ' || oid FROM pg_largeobject_metadata LIMIT 1
+        """;
+
+    /// <summary>Later versions have more columns, so they are read as JSON.</summary>
+    private const string Definition = """
+        SELECT format('CREATE DATABASE %I TEMPLATE template0 OWNER %s ENCODING %L LC_COLLATE %L LC_CTYPE %L',
+            datname, datdba::regrole, pg_encoding_to_char(encoding), datcollate, datctype)
+          || CASE j ->> 'datlocprovider'
+            WHEN 'i' THEN format(' LOCALE_PROVIDER icu ICU_LOCALE %L', coalesce(j ->> 'datlocale', j ->> 'daticulocale'))
+            WHEN 'b' THEN format(' LOCALE_PROVIDER builtin BUILTIN_LOCALE %L', j ->> 'datlocale')
+            WHEN 'c' THEN ' LOCALE_PROVIDER libc' ELSE '' END
+        FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()
+        """;
+
+    /// <summary>What a new slot waits for. Every role sees these columns.</summary>
+    private const string Blocker = """
+        SELECT what FROM (
+          SELECT format('the transaction of process %s (role %I, database %I)', pid, usename, datname), age(backend_xid)
+            FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND application_name <> 'redoubt_import'
+          UNION ALL SELECT format('the prepared transaction %L in database %I', gid, database), age(transaction) FROM pg_prepared_xacts
+        ) t (what, age) ORDER BY age DESC LIMIT 1
+        """;
+
+    /// <summary>Of the slot whose rows this process has copied.</summary>
+    private (string Slot, SchemaDump Dump)? _indexes;
+
+    /// <summary>Takes the database's name on the target. From then on the import may drop what has that name.</summary>
+    public async Task ClaimAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        await using (var target = await run.Target.OpenIfThereAsync(database.Name, cancellation))
+        {
+            if (target is not null && await target.ScalarAsync<string>(Content, cancellation) is { } content)
+            {
+                throw new MigrationException($"Database \"{database.Name}\" of the target is no longer empty; drop {content}, or cancel.");
+            }
+
+            database.Original = target is null ? null : await target.ScalarAsync<string>(Definition, cancellation);
+        }
+
+        await SaveAsync(database, Copy.Claimed, cancellation);
+    }
+
+    public async Task CopyRowsAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        run.Message = $"Copying the schema of database \"{database.Name}\".";
+        run.Progress = new CopyProgress();
+        await Publisher.RemoveAsync(run.Source, database, cancellation);
+        database.Slot = database.Prefix + RandomNumberGenerator.GetHexString(6, lowercase: true);
+        await run.SaveAsync(cancellation);
+        try
+        {
+            await FillAsync(database, cancellation);
+        }
+        catch (Exception e) when (e is MigrationException or NpgsqlException)
+        {
+            // Without its snapshot the slot only fills the source's disk until the next attempt.
+            await Publisher.RemoveAsync(run.Source, database, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        run.Record.BytesCopied += run.Progress.Bytes;
+        run.Progress = new CopyProgress();
+        await SaveAsync(database, Copy.Filled, cancellation);
+    }
+
+    /// <summary>No change is applied yet, so no index needs to be built concurrently, which could hide rows from the worker.</summary>
+    public async Task BuildIndexesAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        run.Message = $"Building the indexes and constraints of database \"{database.Name}\".";
+        var dump = _indexes?.Slot == database.Slot ? _indexes.Value.Dump : null;
+        if (dump is null)
+        {
+            dump = await SchemaDump.IndexesAsync(run, database, null, cancellation);
+            if ((await run.SchemaChangesAsync([database], cancellation)).Count > 0)
+            {
+                run.Record.BytesCopied = 0;
+                await SaveAsync(database, Copy.Claimed, cancellation); // these indexes are not those of the copied rows
+                return;
+            }
+        }
+
+        await using var target = await run.Target.OpenAsync(database.Name, cancellation);
+        await target.TryAsync("SET session_replication_role = replica", cancellation); // event triggers are among the statements
+        await dump.RestoreAsync(target, [], resumes: true, cancellation);
+        await target.TryAsync("RESET session_replication_role", cancellation);
+        await unreplicated.CopyEarlyAsync(database, cancellation);
+        run.Message = $"Analyzing database \"{database.Name}\".";
+        var tables = await target.TextsAsync(
+            $"SELECT c.oid::regclass::text FROM {Scope.Relations} WHERE relkind IN ('r', 'p', 'm') AND NOT relispartition AND {Scope.UserRelation}",
+            cancellation);
+        foreach (string[] some in tables.Chunk(100))
+        {
+            await target.RunAsync($"ANALYZE {string.Join(", ", some)}", cancellation);
+        }
+
+        await SaveAsync(database, Copy.Indexed, cancellation);
+    }
+
+    public async Task SubscribeAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        run.Message = $"Subscribing database \"{database.Name}\".";
+        await using var source = await run.Source.OpenAsync(database.Name, cancellation);
+        await using var target = await run.Target.OpenAsync(database.Name, cancellation);
+        await HoldAsync(run, database, target, cancellation);
+
+        // A subscription that has run knows how far it has applied, and must stay. One that has not may have an older password.
+        if (!await target.ScalarAsync<bool>("SELECT subenabled FROM pg_subscription WHERE subname = $1", cancellation, database.Slot))
+        {
+            await target.CommitAsync(await Subscriber.DropStatementsAsync(target, database.Prefix, cancellation), cancellation);
+            string conninfo = await Publisher.ConninfoAsync(run, run.Source, source, database.Slot, cancellation);
+            await Subscriber.CreateAsync(target, database.Slot, conninfo, cancellation);
+            await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation);
+        }
+
+        await SaveAsync(database, Copy.Subscribed, cancellation);
+    }
+
+    /// <summary>Puts the target back as it was before the claim.</summary>
+    public async Task DropAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        if (database.Copy != Copy.New)
+        {
+            await ReplaceAsync(database, database.Original, cancellation);
+        }
+    }
+
+    /// <summary>Records and applies what a subscriber needs.</summary>
+    public static async Task HoldAsync(ImportRun run, DatabaseRecord database, NpgsqlConnection subscriber, CancellationToken cancellation)
+    {
+        database.Holds ??= await Holds.OfSubscriberAsync(subscriber, cancellation);
+        await run.SaveAsync(cancellation);
+        await subscriber.CommitAsync(database.Holds.Select(hold => hold.Apply), cancellation);
+    }
+
+    private async Task FillAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        await using var source = await run.Source.OpenAsync(database.Name, cancellation);
+        string snapshot = await NameBlockerAsync(BeginAsync(database, source, cancellation), cancellation);
+        run.Message = $"Copying the schema of database \"{database.Name}\".";
+        var tables = await TableCopy.ListAsync(source, Scope.ReplicatedTable, cancellation);
+        if (tables.Count != await source.ScalarAsync<long>(
+            "SELECT count(*) FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = $1", cancellation, database.Slot))
+        {
+            throw new MigrationException($"A table was created in database \"{database.Name}\" while its copy began; it begins again.");
+        }
+
+        await run.SaveDigestAsync(database, await SchemaDigest.ReadAsync(source, cancellation), cancellation);
+        var dumps = await Task.WhenAll(
+            SchemaDump.TablesAsync(run, database, snapshot, cancellation), SchemaDump.IndexesAsync(run, database, snapshot, cancellation));
+        var pins = await Holds.PinsAsync(source, cancellation);
+        database.Unpin = [.. pins.Select(pin => pin.Hold.Release)];
+        database.Holds = null;
+        await ReplaceAsync(database, dumps[0].CreateDatabase, cancellation);
+        await using (var target = await run.Target.OpenAsync(database.Name, cancellation))
+        {
+            // The dump may have a value of its own, which the cutover puts back.
+            var readOnly = await Holds.ReadOnlyAsync(source, cancellation);
+            database.TargetLock = [readOnly];
+            await target.RunAsync(readOnly.Apply, cancellation);
+            await dumps[0].RestoreAsync(target, pins, resumes: false, cancellation);
+            await target.RunAsync(readOnly.Apply, cancellation);
+
+            // The user's rows can refer to these, as a geometry does to its reference system. Jobs must not run here yet.
+            await Unreplicated.ReplaceAsync(source, target, $"{TableCopy.OfExtension} AND n.nspname <> 'cron'", cancellation);
+        }
+
+        // A foreign key can refer to an unlogged table only from another one, so they may stay empty until the cutover.
+        run.Message = $"Copying the rows of database \"{database.Name}\".";
+        run.Progress = new CopyProgress();
+        var queue = new ConcurrentQueue<TableCopy>(tables);
+        await Parallel.ForAsync(
+            0, Math.Min(TablesAtOnce, tables.Count), new ParallelOptions { MaxDegreeOfParallelism = TablesAtOnce, CancellationToken = cancellation },
+            async (_, token) => await CopyTablesAsync(database, snapshot, queue, token));
+        _indexes = (database.Slot, dumps[1]);
+    }
+
+    /// <summary>Publishes, creates the slot, and leaves the session in a transaction that sees exactly what the slot does not send.</summary>
+    /// <returns>The name of that transaction's snapshot.</returns>
+    private async Task<string> BeginAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
+    {
+        await Publisher.PublishAsync(source, database.Slot, cancellation);
+        await using var sender = new LogicalReplicationConnection(run.Source.ForReplication(database.Name, source.PostgreSqlVersion.Major));
+        await sender.Open(cancellation);
+        var slot = await sender.CreatePgOutputReplicationSlot(
+            database.Slot, slotSnapshotInitMode: LogicalSlotSnapshotInitMode.Export, cancellationToken: cancellation);
+        await source.ExecuteAsync($"{BeginSnapshot}; SET TRANSACTION SNAPSHOT {Sql.Literal(slot.SnapshotName!)}", cancellation);
+        return (await source.ScalarAsync<string>("SELECT pg_export_snapshot()", cancellation))!;
+    }
+
+    private async Task<string> NameBlockerAsync(Task<string> beginning, CancellationToken cancellation)
+    {
+        while (await Task.WhenAny(beginning, Task.Delay(1_000, CancellationToken.None)) != beginning)
+        {
+            var asking = run.Source.Server.InSessionAsync(null, source => source.ScalarAsync<string>(Blocker, cancellation), cancellation);
+            await ((Task)asking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            run.Message = asking is { IsCompletedSuccessfully: true, Result: { } blocker }
+                ? $"Waiting for {blocker} on the source to end."
+                : "Waiting for locks on the source's tables, to publish them.";
+        }
+
+        return await beginning;
+    }
+
+    private async Task CopyTablesAsync(DatabaseRecord database, string snapshot, ConcurrentQueue<TableCopy> queue, CancellationToken cancellation)
+    {
+        await using var source = await run.Source.OpenAsync(database.Name, cancellation);
+        await using var target = await run.Target.OpenAsync(database.Name, cancellation);
+        await source.ExecuteAsync($"{BeginSnapshot}; SET TRANSACTION SNAPSHOT {Sql.Literal(snapshot)}", cancellation);
+        while (queue.TryDequeue(out var table))
+        {
+            try
+            {
+                await target.ExecuteAsync($"BEGIN; TRUNCATE ONLY {table.Name}", cancellation);
+                await table.RunAsync(source, target, freeze: true, run.Progress, cancellation);
+                await target.ExecuteAsync("COMMIT", cancellation);
+            }
+            catch (PostgresException e)
+            {
+                throw new MigrationException($"Table {table.Name} of database \"{database.Name}\" cannot be copied: {e.MessageText}.", e);
+            }
+        }
+    }
+
+    private async Task ReplaceAsync(DatabaseRecord database, string? create, CancellationToken cancellation)
+    {
+        await using var target = await run.Target.OpenBesideAsync(database.Name, cancellation);
+        await target.TryAsync($"ALTER DATABASE {Sql.Identifier(database.Name)} IS_TEMPLATE false", cancellation);
+        await target.RunAsync($"DROP DATABASE IF EXISTS {Sql.Identifier(database.Name)} WITH (FORCE)", cancellation);
+        if (create is not null)
+        {
+            await target.RunAsync(create, cancellation);
+        }
+    }
+
+    private Task SaveAsync(DatabaseRecord database, Copy copy, CancellationToken cancellation)
+    {
+        database.Copy = copy;
+        return run.SaveAsync(cancellation);
+    }
+}

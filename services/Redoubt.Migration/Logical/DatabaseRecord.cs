@@ -1,0 +1,38 @@
+using static Redoubt.Orchestration.Imports.LogicalImport;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>One database in an <see cref="ImportRecord"/>.</summary>
+internal sealed class DatabaseRecord
+{
+    public required string Name { get; set; }
+
+    /// <summary>How the names of its slots, publications, subscriptions and replication roles begin, in both directions.</summary>
+    public required string Prefix { get; set; }
+
+    /// <summary>The name of all four. Each copy of the rows gets a new one, so that no slot ever continues under older rows.</summary>
+    public string Slot { get; set; } = "";
+
+    public Copy Copy { get; set; }
+
+    /// <summary>Creates the empty database that the target had under this name; null when it had none.</summary>
+    public string? Original { get; set; }
+
+    /// <summary>Lets the functions that were given a <c>search_path</c> for the copy have none again.</summary>
+    public List<string> Unpin { get; set; } = [];
+
+    /// <summary>What the target needs while it follows; null until that is known.</summary>
+    public List<Hold>? Holds { get; set; }
+
+    /// <summary>What keeps writers out of the target.</summary>
+    public List<Hold> TargetLock { get; set; } = [];
+
+    /// <summary>What keeps writers out of the source, from the cutover on.</summary>
+    public List<Hold> SourceLock { get; set; } = [];
+
+    /// <summary>The source's LSN up to which the target has every commit, from the cutover on.</summary>
+    public string? Marker { get; set; }
+
+    /// <summary>How many rows the source had written after the cutover, by its statistics; null when that is not watched.</summary>
+    public long? Writes { get; set; }
+}

@@ -1,0 +1,75 @@
+using System.Globalization;
+using Npgsql;
+using Redoubt.Control.Imports;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>The cluster or the other server, as the source or the target.</summary>
+internal sealed class Endpoint
+{
+    /// <summary>Of the import's own sessions, which a cutover does not end.</summary>
+    public const string ApplicationName = "redoubt_import";
+
+    private const string Options = "-c role=none -c synchronous_commit=local -c xmloption=content -c lc_monetary=C";
+
+    private readonly NpgsqlConnectionStringBuilder _settings;
+
+    /// <param name="role"><c>source</c> or <c>target</c>.</param>
+    /// <param name="connectionString">Npgsql's.</param>
+    /// <param name="uri">Null for the cluster.</param>
+    public Endpoint(string role, string connectionString, ServerUri? uri)
+    {
+        _settings = new NpgsqlConnectionStringBuilder(connectionString) { ApplicationName = ApplicationName };
+        _settings.Options = $"{_settings.Options} {Options}".Trim();
+        Server = new Server(role, _settings.ConnectionString);
+        Uri = uri;
+    }
+
+    public Server Server { get; }
+
+    /// <summary>Null for the cluster.</summary>
+    public ServerUri? Uri { get; }
+
+    /// <summary>What a WAL sender gets at its start, so that no timeout of a role or database ends it.</summary>
+    public static string SenderOptions(int major) =>
+        "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 -c role=none "
+        + "-c default_transaction_read_only=off -c lc_monetary=C" + (major >= 17 ? " -c transaction_timeout=0" : "");
+
+    public Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation) => Server.OpenAsync(database, cancellation);
+
+    /// <summary>A session in a database that is not this one, which is about to be dropped or may be missing.</summary>
+    public Task<NpgsqlConnection> OpenBesideAsync(string database, CancellationToken cancellation) =>
+        OpenAsync(database == "template1" ? "postgres" : "template1", cancellation);
+
+    /// <summary>Null when the database does not exist.</summary>
+    public async Task<NpgsqlConnection?> OpenIfThereAsync(string database, CancellationToken cancellation)
+    {
+        try
+        {
+            return await OpenAsync(database, cancellation);
+        }
+        catch (MigrationException e) when (e.InnerException is PostgresException
+        {
+            SqlState: PostgresErrorCodes.InvalidCatalogName or PostgresErrorCodes.ObjectNotInPrerequisiteState,
+        })
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Npgsql's connection string for a replication connection.</summary>
+    public string ForReplication(string database, int major) => new NpgsqlConnectionStringBuilder(_settings.ConnectionString)
+    {
+        Database = database,
+        CommandTimeout = 0,
+        Options = $"{_settings.Options} {SenderOptions(major)}",
+    }.ConnectionString;
+
+    /// <summary>libpq's connection string for a program that runs beside the cluster, without the password.</summary>
+    public string Conninfo(string database) => Uri?.ToConninfo(database) ?? ServerUri.Conninfo(
+    [
+        ("host", _settings.Host!), ("port", _settings.Port.ToString(CultureInfo.InvariantCulture)), ("user", _settings.Username!),
+        ("dbname", database),
+    ]);
+}

@@ -1,0 +1,22 @@
+using System.Net.Sockets;
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>Sorts and words the errors of steps.</summary>
+internal static class Failures
+{
+    /// <summary>Whether a server was away, so that the same step may succeed in a moment.</summary>
+    public static bool IsOutage(Exception error) => error switch
+    {
+        MigrationException { InnerException: { } cause } => IsOutage(cause),
+        PostgresException refused => refused.SqlState is ['0', '8', ..] or ['5', '7', 'P', ..] or PostgresErrorCodes.TooManyConnections,
+        _ => error is NpgsqlException or IOException or SocketException or TimeoutException,
+    };
+
+    /// <param name="error">Of a step.</param>
+    /// <param name="doing">What the step was doing, as a sentence.</param>
+    public static string Describe(Exception error, string? doing) => error is MigrationException ? error.Message
+        : $"{doing?.TrimEnd('.') ?? "A step"} failed: {(error as PostgresException)?.MessageText ?? error.Message.TrimEnd('.')}.";
+}

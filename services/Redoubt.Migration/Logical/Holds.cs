@@ -1,0 +1,122 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>Finds what must be different in a database while it is a target, or a locked source. The sessions are in that database.</summary>
+internal static class Holds
+{
+    /// <summary>
+    /// Triggers that fire for replicated rows have already fired on the source. A value that is older than a domain's NOT VALID constraint
+    /// is checked again whenever its row is replicated.
+    /// </summary>
+    private const string OfSchema = $"""
+        SELECT format('ALTER TABLE ONLY %s ENABLE TRIGGER %I', tgrelid::regclass, tgname),
+          format('ALTER TABLE ONLY %s ENABLE %s TRIGGER %I',
+            tgrelid::regclass, CASE tgenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END, tgname)
+        FROM pg_trigger JOIN ({Scope.Relations}) ON c.oid = tgrelid WHERE tgenabled IN ('A', 'R') AND relkind = 'r' AND {Scope.UserRelation}
+        UNION ALL SELECT format('ALTER TABLE ONLY %s NO FORCE ROW LEVEL SECURITY', c.oid::regclass),
+          format('ALTER TABLE ONLY %s FORCE ROW LEVEL SECURITY', c.oid::regclass)
+        FROM {Scope.Relations} WHERE relforcerowsecurity AND {Scope.UserRelation} AND NOT {Subscriber.BypassesPolicies}
+        UNION ALL SELECT d.drop, format('DO %L', format('BEGIN %s; ALTER DOMAIN %s ADD CONSTRAINT %I %s; '
+            'COMMENT ON CONSTRAINT %3$I ON DOMAIN %2$s IS %5$L; END',
+            d.drop, contypid::regtype, conname, pg_get_constraintdef(oid), obj_description(oid, 'pg_constraint')))
+        FROM pg_constraint, format('ALTER DOMAIN %s DROP CONSTRAINT IF EXISTS %I', contypid::regtype, conname) d (drop)
+        WHERE contypid <> 0 AND NOT convalidated
+        """;
+
+    private const string Functions = $"""
+        SELECT p.oid::regprocedure::text, concat_ws(', ', coalesce((
+            SELECT substr(setting, 13) FROM pg_db_role_setting, unnest(setconfig) setting
+            WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) AND setrole IN (0, p.proowner)
+              AND starts_with(setting, 'search_path=') ORDER BY setrole DESC, setdatabase DESC LIMIT 1),
+          quote_ident(pg_get_userbyid(p.proowner)) || ', public'), quote_ident(n.nspname))
+        FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace JOIN pg_language l ON l.oid = prolang
+        WHERE {Scope.UserSchema} AND prokind = 'f' AND lanname NOT IN ('c', 'internal') AND prosqlbody IS NULL
+          AND pg_has_role(proowner, 'USAGE') AND NOT EXISTS (SELECT FROM unnest(proconfig) s WHERE starts_with(s, 'search_path='))
+          AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e')
+          AND EXISTS (SELECT FROM pg_depend WHERE refclassid = p.tableoid AND refobjid = p.oid AND classid IN (
+            'pg_constraint'::regclass, 'pg_class'::regclass, 'pg_attrdef'::regclass, 'pg_rewrite'::regclass, 'pg_statistic_ext'::regclass))
+        """;
+
+    private const string Settings = """
+        SELECT setting FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+        WHERE datname = current_database() AND starts_with(setting, $1 || '=')
+          AND setrole = CASE WHEN $2 THEN (SELECT oid FROM pg_roles WHERE rolname = session_user) ELSE 0 END
+        """;
+
+    /// <summary>Everybody but this user loses CONNECT, and so does the owner. The import's replication roles keep it.</summary>
+    private const string Connect = $"""
+        WITH acl AS (SELECT datname, datdba, a.* FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba))) a
+                     WHERE datname = current_database() AND privilege_type = 'CONNECT'),
+        me AS (SELECT oid, rolsuper FROM pg_roles WHERE rolname = current_user)
+        SELECT format('GRANT CONNECT ON DATABASE %I TO %I', current_database(), current_user),
+          format('REVOKE CONNECT ON DATABASE %I FROM %I', current_database(), current_user)
+        FROM me WHERE NOT rolsuper AND oid NOT IN (SELECT grantee FROM acl WHERE grantor = datdba)
+        UNION ALL SELECT format('REVOKE CONNECT ON DATABASE %I FROM %s CASCADE', datname, who),
+          format('GRANT CONNECT ON DATABASE %I TO %s%s', datname, who, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
+        FROM acl, me, LATERAL (SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END) w (who)
+        WHERE grantee <> me.oid AND who NOT LIKE {Scope.OwnNames}
+        """;
+
+    /// <summary>
+    /// Gives a <c>search_path</c> to the functions that constraints, indexes, generated columns and views call. A restore and a replication
+    /// worker run without one, and such a function then fails for every row.
+    /// </summary>
+    public static Task<List<(string Function, Hold Hold)>> PinsAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        connection.RowsAsync(
+            Functions,
+            row => (row.GetString(0), new Hold(
+                $"ALTER FUNCTION {row.GetString(0)} {Statements.Set($"search_path={row.GetString(1)}")}",
+                $"ALTER FUNCTION {row.GetString(0)} RESET search_path")),
+            cancellation);
+
+    /// <summary>What the worker of a subscription of this user needs.</summary>
+    public static async Task<List<Hold>> OfSubscriberAsync(NpgsqlConnection target, CancellationToken cancellation)
+    {
+        var holds = await ReadAsync(target, OfSchema, cancellation);
+        holds.AddRange((await PinsAsync(target, cancellation)).Select(pin => pin.Hold));
+        string[] ofVersion = target.PostgreSqlVersion.Major >= 17 ? ["transaction_timeout=0"] : [];
+        foreach (string setting in (string[])["lock_timeout=0", "lc_monetary=C", "xmloption=content", .. ofVersion])
+        {
+            holds.Add(await SettingAsync(target, setting, ofUser: true, cancellation));
+        }
+
+        return holds;
+    }
+
+    /// <summary>Makes new sessions read-only. A replication worker writes all the same.</summary>
+    public static Task<Hold> ReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        SettingAsync(connection, "default_transaction_read_only=on", ofUser: false, cancellation);
+
+    /// <summary>What keeps a source's writers out once their sessions have ended.</summary>
+    public static async Task<List<Hold>> OfSourceAsync(NpgsqlConnection source, CancellationToken cancellation)
+    {
+        List<Hold> holds = [await ReadOnlyAsync(source, cancellation), .. await ReadAsync(source, Connect, cancellation)];
+        if (await source.ScalarAsync<bool>("SELECT to_regclass('cron.job') IS NOT NULL AND to_regproc('cron.alter_job') IS NOT NULL", cancellation))
+        {
+            const string Call = "SELECT cron.alter_job(%s, active := %s)";
+            holds.AddRange(await ReadAsync(
+                source, $"SELECT format('{Call}', jobid, 'false'), format('{Call}', jobid, 'true') FROM cron.job WHERE active", cancellation));
+        }
+
+        return holds;
+    }
+
+    /// <summary>Whether it stops a job of pg_cron. The target gets the stopped job, and starts it with the same statement.</summary>
+    public static bool IsOfJob(Hold hold) => hold.Apply.StartsWith("SELECT cron.", StringComparison.Ordinal);
+
+    /// <summary>The statements that undo holds, the last one first.</summary>
+    public static IEnumerable<string> Release(IEnumerable<Hold>? holds) => (holds ?? []).Reverse().Select(hold => hold.Release);
+
+    private static Task<List<Hold>> ReadAsync(NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
+        connection.RowsAsync(sql, row => new Hold(row.GetString(0), row.GetString(1)), cancellation);
+
+    private static async Task<Hold> SettingAsync(NpgsqlConnection connection, string setting, bool ofUser, CancellationToken cancellation)
+    {
+        string name = setting.Split('=')[0];
+        string alter = $"ALTER {(ofUser ? "ROLE SESSION_USER IN " : "")}DATABASE {Sql.Identifier(connection.Database)}";
+        string? before = await connection.ScalarAsync<string>(Settings, cancellation, name, ofUser);
+        return new Hold($"{alter} {Statements.Set(setting)}", $"{alter} {(before is null ? $"RESET {name}" : Statements.Set(before))}");
+    }
+}

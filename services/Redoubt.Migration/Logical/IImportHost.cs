@@ -1,0 +1,36 @@
+using Npgsql;
+using Redoubt.Control.Imports;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>What an import needs of the process that runs beside the cluster's primary.</summary>
+public interface IImportHost
+{
+    /// <summary>Tells this cluster from its copies, which inherit its record.</summary>
+    string Volume { get; }
+
+    /// <summary>Npgsql's, for a superuser whose statements are not logged. It is valid after <see cref="OpenAsync"/>.</summary>
+    string ConnectionString { get; }
+
+    /// <summary>The error with which a logical replication worker of the cluster ended last; null when none is known.</summary>
+    string? WorkerError { get; }
+
+    /// <summary>Logs in as that superuser, to any database.</summary>
+    Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation);
+
+    /// <exception cref="FormatException">It is no order.</exception>
+    ImportOrder? ReadOrder();
+
+    /// <exception cref="FormatException">It is no URI.</exception>
+    ServerUri? ReadUri();
+
+    /// <summary>Runs the cluster's <c>pg_dump</c>, with the password in its environment. Its status is not 0 if it is missing.</summary>
+    Task<(int Status, string Error, string Output)> DumpAsync(
+        IEnumerable<string> arguments, string? password, CancellationToken cancellation);
+
+    /// <summary>Writes a file of the server's data directory that only the server can read; empty text clears it.</summary>
+    void WritePrivateFile(string path, string text);
+
+    /// <summary>Is called several times a second; null: there is no order.</summary>
+    void Report(ImportReport? report);
+}

@@ -1,0 +1,98 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Npgsql;
+using Redoubt.Control.Imports;
+using Redoubt.Migration.Servers;
+using static Redoubt.Orchestration.Imports.LogicalImport;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>
+/// The state of the cluster's last logical import or export, as JSON in the comment on the tablespace <c>pg_global</c>
+/// (docs/decisions/0191). Every role can read it, so it holds no secret.
+/// </summary>
+internal sealed partial class ImportRecord
+{
+    private const string Mark = "redoubt import ", Format = Mark + "1 ";
+
+    public required string Id { get; set; }
+
+    public required string Volume { get; set; }
+
+    public bool ClusterIsSource { get; set; }
+
+    public bool IsReversed { get; set; }
+
+    public bool HasReverse { get; set; }
+
+    public Stage Stage { get; set; }
+
+    public List<DatabaseRecord> Databases { get; set; } = [];
+
+    /// <summary>The roles that it creates on the target; null until that is known.</summary>
+    public List<string>? Roles { get; set; }
+
+    public bool HasRoles { get; set; }
+
+    public long BytesTotal { get; set; }
+
+    public long BytesCopied { get; set; }
+
+    public List<string> Warnings { get; set; } = [];
+
+    public string? Refusal { get; set; }
+
+    /// <summary>The <see cref="ImportRun.RequestOf"/> that <see cref="Refusal"/> answers.</summary>
+    public string? Refused { get; set; }
+
+    public ImportVerification? Verification { get; set; }
+
+    /// <summary>When the source was locked, in Unix milliseconds.</summary>
+    public long LockedAtMs { get; set; }
+
+    public long? PauseMs { get; set; }
+
+    [JsonIgnore]
+    public bool HasEnded => Stage == Stage.Cancelled || (Stage == Stage.Released && !HasReverse);
+
+    /// <summary>Null when the cluster has none.</summary>
+    /// <exception cref="MigrationException">It is of a newer release.</exception>
+    public static async Task<ImportRecord?> LoadAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
+        await ReadAsync(cluster, "pg_global", cancellation) is { } json ? JsonSerializer.Deserialize(json, Json.Default.ImportRecord) : null;
+
+    /// <summary>The source's schema digests by database. They are large and seldom change, so they are a comment of their own.</summary>
+    public static async Task<Dictionary<string, string>> LoadDigestsAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
+        JsonSerializer.Deserialize(await ReadAsync(cluster, "pg_default", cancellation) ?? "{}", Json.Default.DictionaryStringString)!;
+
+    /// <summary>Null removes them.</summary>
+    public static Task SaveDigestsAsync(NpgsqlConnection cluster, Dictionary<string, string>? digests, CancellationToken cancellation) =>
+        WriteAsync(
+            cluster, "pg_default", digests is null ? null : JsonSerializer.Serialize(digests, Json.Default.DictionaryStringString),
+            cancellation);
+
+    public Task SaveAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
+        WriteAsync(cluster, "pg_global", JsonSerializer.Serialize(this, Json.Default.ImportRecord), cancellation);
+
+    private static async Task<string?> ReadAsync(NpgsqlConnection cluster, string tablespace, CancellationToken cancellation)
+    {
+        string? text = await cluster.ScalarAsync<string>(
+            "SELECT shobj_description(oid, 'pg_tablespace') FROM pg_tablespace WHERE spcname = $1", cancellation, tablespace);
+        return text?.StartsWith(Mark, StringComparison.Ordinal) != true ? null
+            : text.StartsWith(Format, StringComparison.Ordinal) ? text[Format.Length..]
+            : throw new MigrationException("The cluster's import was recorded by a newer release; go on with that release.");
+    }
+
+    // The JSON is ASCII, so it reads the same from a database of any encoding.
+    private static Task WriteAsync(NpgsqlConnection cluster, string tablespace, string? json, CancellationToken cancellation) =>
+        cluster.RunAsync(
+            $"COMMENT ON TABLESPACE {tablespace} IS {(json is null ? "NULL" : "E" + Sql.Literal(Format + json.Replace("\\", @"\\")))}",
+            cancellation);
+
+    [JsonSourceGenerationOptions(
+        PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        UseStringEnumConverter = true)]
+    [JsonSerializable(typeof(ImportRecord))]
+    [JsonSerializable(typeof(Dictionary<string, string>))]
+    private sealed partial class Json : JsonSerializerContext;
+}

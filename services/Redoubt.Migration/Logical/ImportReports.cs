@@ -1,0 +1,95 @@
+using Redoubt.Control.Imports;
+using static Redoubt.Orchestration.Imports.LogicalImport;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>Words the state of an import.</summary>
+internal static class ImportReports
+{
+    public static ImportReport Of(ImportRun run, ImportSteps steps, Follower follower)
+    {
+        var (order, record) = (run.Order, run.Record);
+        var view = steps.ViewOf(order);
+        string phase = Phase(view, follower.Failure is not null && steps.Current is not Step.RemoveReverse);
+        bool isCopying = view.Stage == Stage.Copying, hasBytes = view.Stage is not (Stage.None or Stage.Cancelling or Stage.Cancelled);
+        long copied = isCopying ? Math.Min(record.BytesTotal, record.BytesCopied + run.Progress.Bytes) : record.BytesTotal;
+
+        // The source takes writes again before the user hears of a refusal.
+        bool isUndoing = view.Stage == Stage.Locked && run.Problem is null;
+        return new ImportReport
+        {
+            Id = order.Id,
+            Request = order.Request,
+            Phase = phase,
+            Server = run.Uri?.ToString(),
+            Message = steps.Current is null ? Resting(phase) : run.Message,
+            Refusal = isUndoing ? null : steps.RefusalOf(order) ?? Pointless(order, view),
+            Problem = follower.Failure ?? run.Problem ?? follower.Problem,
+            Findings = run.Findings,
+            Warnings = follower.SchemaChange is { } change ? [change, .. record.Warnings] : record.Warnings,
+            Databases = view.Stage == Stage.None ? steps.CheckedDatabases : [.. record.Databases.Select(database => database.Name)],
+            BytesTotal = hasBytes ? record.BytesTotal : null,
+            BytesCopied = hasBytes ? copied : null,
+            LagBytes = follower.LagBytes,
+            SecondsLeft = isCopying ? run.Progress.SecondsFor(record.BytesTotal - copied) : follower.SecondsLeft,
+            PauseMs = record.PauseMs,
+            Verification = !view.IsVerifyDue ? record.Verification : Unverifiable(view.Stage) is not { } problem ? null
+                : new ImportVerification { Request = order.VerifyRequest, Problem = problem },
+            Leftovers = view.Stage == Stage.None || record.HasEnded ? null : [.. record.Databases.SelectMany(d => Leftovers(record, d))],
+        };
+    }
+
+    private static string Phase(View view, bool hasFailed) => view switch
+    {
+        { Stage: Stage.None, Goal: ImportGoal.Cancel } => ImportPhases.Cancelled,
+        { Stage: Stage.None, IsRefused: true } or { Stage: Stage.None, Goal: ImportGoal.Rollback } => ImportPhases.Refused,
+        { Stage: Stage.None } => view is { Goal: ImportGoal.Check, IsChecked: true } ? ImportPhases.Checked : ImportPhases.Checking,
+        { Stage: Stage.Cancelling } or { Stage: Stage.Copying or Stage.Following, Goal: ImportGoal.Cancel } => ImportPhases.Cancelling,
+        { Stage: Stage.Cancelled } => view.IsReversed ? ImportPhases.Complete : ImportPhases.Cancelled,
+        { Stage: Stage.Copying or Stage.Following } when hasFailed => ImportPhases.Failed,
+        { Stage: Stage.Copying } => view.Next >= Copy.Filled ? ImportPhases.Indexing : ImportPhases.Copying,
+        { Stage: Stage.Following, WantsSwitch: false } => view.IsReversed ? ImportPhases.Reversing : ImportPhases.Following,
+        { Stage: Stage.Released, HasReverse: false } => view.IsReversed ? ImportPhases.RolledBack : ImportPhases.Complete,
+        _ => ImportPhases.CuttingOver,
+    };
+
+    private static string? Resting(string phase) => phase switch
+    {
+        ImportPhases.Checked => "Nothing prevents the copy.",
+        ImportPhases.Following => "The target follows the source, and is ready for the cutover.",
+        ImportPhases.Reversing => "The new server takes writes, and the old one follows it.",
+        ImportPhases.Complete => "The new server takes writes.",
+        ImportPhases.RolledBack => "The old server takes writes again.",
+        ImportPhases.Cancelled => "Nothing is left on the source.",
+        _ => null,
+    };
+
+    private static string? Pointless(ImportOrder order, View view) => view switch
+    {
+        { Goal: ImportGoal.Rollback, IsReversed: false, HasReverse: false } or { Goal: ImportGoal.Rollback, Stage: Stage.Cancelled } =>
+            "Only a cutover with reverse replication can be rolled back, while that replication runs.",
+        { Goal: ImportGoal.Cutover, Stage: Stage.Cancelled, IsReversed: false } => "The import was cancelled; start a new one.",
+        { Goal: ImportGoal.Cutover, Stage: Stage.Released, IsReversed: false, HasReverse: false } when order.Reverse =>
+            "The cutover is over, so it is too late for reverse replication; use an export.",
+        _ => null,
+    };
+
+    private static string? Unverifiable(Stage stage) => stage switch
+    {
+        Stage.None or Stage.Copying => "The rows are not all copied yet; verify when the target follows the source.",
+        Stage.Cancelling or Stage.Cancelled => "The target no longer follows the source, so there is nothing to verify.",
+        _ => null,
+    };
+
+    private static IEnumerable<string> Leftovers(ImportRecord record, DatabaseRecord database)
+    {
+        bool publishes = record.ClusterIsSource ? record.HasReverse : database.Slot.Length > 0 && record.Stage != Stage.Released;
+        bool subscribes = record.ClusterIsSource ? database.Copy >= Copy.Indexed && record.Stage is not (Stage.Opened or Stage.Released)
+            : record.HasReverse;
+        string forward = database.Slot, back = Cutover.ReverseName(database), published = record.ClusterIsSource ? back : forward;
+        List<string> statements = [.. !record.ClusterIsSource && record.Stage == Stage.Locked ? Holds.Release(database.SourceLock) : []];
+        statements.AddRange(publishes ? [$"DROP PUBLICATION IF EXISTS {published}", $"SELECT pg_drop_replication_slot('{published}')"] : []);
+        statements.AddRange(subscribes ? Subscriber.DropStatements(record.ClusterIsSource ? forward : back) : []);
+        return statements.Count == 0 ? [] : [$"In database \"{database.Name}\": {string.Join("; ", statements)};"];
+    }
+}

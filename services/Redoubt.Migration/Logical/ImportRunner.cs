@@ -1,0 +1,117 @@
+using Redoubt.Control.Imports;
+using static Redoubt.Orchestration.Imports.LogicalImport;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>Carries out the logical imports and exports that a host is ordered, while one PostgreSQL runs (docs/internals/import.md).</summary>
+public sealed class ImportRunner(IImportHost host)
+{
+    private static readonly TimeSpan IdlePeriod = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Whether PostgreSQL must keep running for it.</summary>
+    public bool IsBusy { get; private set; }
+
+    /// <summary>Ends only by the cancellation, at any point: another runner goes on from what the cluster has recorded.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            IsBusy = false;
+            var (order, problem) = Read(host.ReadOrder);
+            if (order is { Method: ImportMethod.Logical })
+            {
+                await ServeAsync(new ImportRun(host, order), cancellation);
+                continue;
+            }
+
+            if (order is null)
+            {
+                host.Report(problem is null ? null : new ImportReport { Id = "", Phase = ImportPhases.Refused, Refusal = problem });
+            }
+
+            await Task.Delay(IdlePeriod, cancellation);
+        }
+    }
+
+    private static (T? Value, string? Problem) Read<T>(Func<T?> read)
+        where T : class
+    {
+        try
+        {
+            return (read(), null);
+        }
+        catch (FormatException e)
+        {
+            return (null, e.Message);
+        }
+    }
+
+    private static async Task EndAsync(CancellationTokenSource source, Task work)
+    {
+        await source.CancelAsync();
+        await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        source.Dispose();
+    }
+
+    /// <summary>Returns when the order is withdrawn or another.</summary>
+    private async Task ServeAsync(ImportRun run, CancellationToken cancellation)
+    {
+        IsBusy = true;
+        var (steps, follower) = (new ImportSteps(run), new Follower(run));
+        var driver = new ImportDriver(run, steps);
+        TakeUri(run);
+        CancellationTokenSource driving = new(), following = new();
+        Task drive = driver.RunAsync(driving.Token), follow = follower.RunAsync(following.Token);
+        try
+        {
+            while (Read(host.ReadOrder).Value is { } order && order.Id == run.Order.Id)
+            {
+                // A copy goes on under a new request, unless that is a cancel. The other steps are short, or answer a request.
+                bool isNewUri = TakeUri(run);
+                if ((isNewUri && (run.Problem is not null || run.Record.Stage == Stage.None))
+                    || (ImportRun.RequestOf(order) != ImportRun.RequestOf(run.Order)
+                        && (order.Goal == ImportGoal.Cancel || steps.CanRefuse)))
+                {
+                    await EndAsync(driving, drive);
+                    steps.ForgetCheck();
+                    (run.Order, run.Problem, driving) = (order, null, new CancellationTokenSource());
+                    drive = driver.RunAsync(driving.Token);
+                }
+
+                run.Order = order;
+                if (run.IsLoaded || run.Problem is not null)
+                {
+                    var report = ImportReports.Of(run, steps, follower);
+                    IsBusy = !report.IsSettled || steps.Current is not null;
+                    host.Report(report);
+                }
+
+                await Task.Delay(IsBusy ? Period : IdlePeriod, cancellation);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(EndAsync(driving, drive), EndAsync(following, follow));
+            WritePassword(null);
+        }
+    }
+
+    /// <returns>Whether it has changed.</returns>
+    private bool TakeUri(ImportRun run)
+    {
+        var (uri, problem) = Read(host.ReadUri);
+        if (uri?.ToConnectionString() == run.Uri?.ToConnectionString() && problem == run.UriProblem)
+        {
+            return false;
+        }
+
+        WritePassword(uri?.Password);
+        (run.Uri, run.UriProblem) = (uri, problem);
+        return true;
+    }
+
+    /// <summary>In the subscription it would be in the WAL, and so in every backup and branch.</summary>
+    private void WritePassword(string? password) => host.WritePrivateFile(
+        Publisher.PasswordFile, password is null ? "" : $"*:*:*:*:{password.Replace("\\", @"\\").Replace(":", @"\:")}\n");
+}

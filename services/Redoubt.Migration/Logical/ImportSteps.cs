@@ -1,0 +1,272 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using Redoubt.Control.Imports;
+using Redoubt.Migration.Checks;
+using Redoubt.Migration.Servers;
+using Redoubt.Orchestration;
+using Redoubt.Processes;
+using static Redoubt.Orchestration.Imports.LogicalImport;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>Carries the steps of <see cref="Orchestration.Imports.LogicalImport"/> out, and keeps what a kill may lose.</summary>
+internal sealed class ImportSteps : IPlatform<View, Step>
+{
+    /// <summary>A database whose turn comes later is checked again before its tables are published.</summary>
+    private static readonly TimeSpan CheckValidFor = TimeSpan.FromMinutes(1);
+
+    private readonly ImportRun _run;
+    private readonly DatabaseCopy _copy;
+    private readonly Comparison _comparison;
+    private readonly Cutover _cutover;
+    private CheckResult? _check;
+    private long _checkedAt;
+    private string? _checked;
+    private string? _prepared;
+    private string? _drained;
+    private (string Request, string Reason)? _refusal;
+    private ImportOrder _order;
+
+    public ImportSteps(ImportRun run)
+    {
+        var unreplicated = new Unreplicated(run);
+        (_run, _order) = (run, run.Order);
+        _copy = new DatabaseCopy(run, unreplicated);
+        _comparison = new Comparison(run);
+        _cutover = new Cutover(run, _comparison, unreplicated);
+    }
+
+    /// <summary>The step that runs, or that has failed; null while there is none.</summary>
+    public Step? Current { get; private set; }
+
+    /// <summary>Whether the request that it has seen last ends with an error of the present step.</summary>
+    public bool CanRefuse => Current is Step.Check or Step.Prepare or Step.RecordLock or Step.Lock or Step.Drain;
+
+    /// <summary>The databases that would move, by the last check.</summary>
+    public IReadOnlyList<string>? CheckedDatabases => _check?.Databases;
+
+    private string Request => ImportRun.RequestOf(_order);
+
+    public View ViewOf(ImportOrder order)
+    {
+        var record = _run.Record;
+        string request = ImportRun.RequestOf(order);
+        return new View(order.Goal, record.Stage)
+        {
+            Next = _run.Next?.Copy ?? Copy.Subscribed,
+            HasRoles = record.HasRoles,
+            ClusterIsSource = record.ClusterIsSource,
+            IsReversed = record.IsReversed,
+            HasReverse = record.HasReverse,
+            IsRefused = RefusalOf(order) is not null,
+            IsVerifyDue = order.VerifyRequest is { } asked && asked != record.Verification?.Request,
+            IsChecked = _checked == request,
+            IsPrepared = _prepared == request,
+            IsDrained = _drained == request,
+        };
+    }
+
+    public string? RefusalOf(ImportOrder order) => ImportRun.RequestOf(order) is var request && _refusal?.Request == request
+        ? _refusal.Value.Reason
+        : _run.Record.Refused == request ? _run.Record.Refusal : null;
+
+    /// <summary>Ends the request that it has seen last. The next save records that.</summary>
+    public void Refuse(string reason) => _refusal = (Request, reason);
+
+    /// <summary>A start that was refused is checked again, because the URI is another.</summary>
+    public void ForgetCheck() => (_checked, _refusal) = (null, _run.Record.Stage == Stage.None ? null : _refusal);
+
+    public async Task<View> ObserveAsync(CancellationToken cancellation)
+    {
+        (_order, Current) = (_run.Order, null);
+        if (_refusal is var (request, reason) && _run.Record is { Stage: not Stage.None } record && record.Refused != request)
+        {
+            (record.Refused, record.Refusal) = (request, reason);
+            await _run.SaveAsync(cancellation);
+        }
+
+        return ViewOf(_order);
+    }
+
+    public async Task DoAsync(Step step, CancellationToken cancellation)
+    {
+        Current = step;
+        await (step switch
+        {
+            Step.Check => CheckAsync(cancellation),
+            Step.Begin => BeginAsync(cancellation),
+            Step.CopyRoles => CopyRolesAsync(cancellation),
+            Step.Claim => ClaimAsync(_run.Next!, cancellation),
+            Step.CopyRows => _copy.CopyRowsAsync(_run.Next!, cancellation),
+            Step.BuildIndexes => _copy.BuildIndexesAsync(_run.Next!, cancellation),
+            Step.Subscribe => _copy.SubscribeAsync(_run.Next!, cancellation),
+            Step.RecordFollowing => _run.SaveAsync(Stage.Following, cancellation),
+            Step.Verify => _comparison.VerifyAsync(cancellation),
+            Step.Prepare => PrepareAsync(cancellation),
+            Step.RecordLock => _cutover.RecordLockAsync(cancellation),
+            Step.Lock => _cutover.LockAsync(cancellation),
+            Step.Drain => _cutover.DrainAsync(cancellation),
+            Step.Unlock => _cutover.UnlockAsync(cancellation),
+            Step.RemoveReverse => _cutover.RemoveReverseAsync(cancellation),
+            Step.RecordSwitch => _run.SaveAsync(Stage.Switched, cancellation),
+            Step.Open => _cutover.OpenAsync(cancellation),
+            Step.ReleaseSource => _cutover.ReleaseSourceAsync(cancellation),
+            Step.Reverse => _cutover.ReverseAsync(cancellation),
+            Step.RecordCancel => _run.SaveAsync(Stage.Cancelling, cancellation),
+            Step.ClearTarget => ClearTargetAsync(cancellation),
+            Step.ClearSource => ClearSourceAsync(cancellation),
+            Step.RecordCancelled => _run.SaveAsync(Stage.Cancelled, cancellation),
+            _ => throw new UnreachableException(),
+        });
+
+        // Both hold only for the very next step.
+        _prepared = step == Step.Prepare ? Request : null;
+        _drained = step == Step.Drain ? Request : null;
+        _run.Problem = null;
+    }
+
+    /// <summary>After an error, what was true a moment ago has to be established again.</summary>
+    public void Interrupt() => (_prepared, _drained) = (null, null);
+
+    private static ImportFinding Finding(Obstacle obstacle, bool reverse) => new(
+        obstacle.Severity == Severity.Blocker || (reverse && obstacle.Severity == Severity.ReverseBlocker), obstacle.Problem, obstacle.Fix);
+
+    private static void RequireNoObstacle(IReadOnlyList<ImportFinding> findings)
+    {
+        if (findings.Where(finding => finding.Blocks).ToList() is [var first, ..] all)
+        {
+            throw new MigrationException(
+                $"{first.Problem} {first.Fix}{(all.Count > 1 ? $" The check names {Plural.Of(all.Count - 1, "other obstacle")}." : "")}");
+        }
+    }
+
+    private async Task<CheckResult> RunCheckAsync(IReadOnlyList<string> databases, bool reverse, CancellationToken cancellation)
+    {
+        if (_order.ClusterAddress is null && (reverse || _run.Record.ClusterIsSource) && _order.Goal != ImportGoal.Check)
+        {
+            throw Publisher.NoAddress();
+        }
+
+        var request = new CheckRequest(_run.Source.Server, _run.Target.Server)
+        {
+            Databases = databases,
+            Export = _run.Record.ClusterIsSource,
+            Started = _run.Record.Stage != Stage.None,
+        };
+        var result = await Preflight.RunAsync(request, cancellation);
+        RequireNoObstacle(_run.Findings = [.. result.Obstacles.Select(obstacle => Finding(obstacle, reverse))]);
+        return result;
+    }
+
+    private async Task CheckAsync(CancellationToken cancellation)
+    {
+        (_run.Message, _run.Findings) = ("Checking the source and the target.", null);
+        if (_run.Rival is not null)
+        {
+            throw new MigrationException("The cluster has another import or export under way; finish or cancel that one first.");
+        }
+
+        _check = await RunCheckAsync(_order.Databases ?? [], _order.Reverse, cancellation);
+        if ((await _run.Host.DumpAsync(["--version"], null, cancellation)).Status != 0)
+        {
+            throw new MigrationException("This cluster's PostgreSQL has no pg_dump; run it on a build that has the client programs.");
+        }
+
+        (_checked, _checkedAt) = (Request, Stopwatch.GetTimestamp());
+    }
+
+    private async Task BeginAsync(CancellationToken cancellation)
+    {
+        string name = $"{Endpoint.ApplicationName}_{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
+        _run.Record.Databases =
+            [.. _check!.Databases.Select((database, i) => new DatabaseRecord { Name = database, Prefix = FormattableString.Invariant($"{name}_{i}_") })];
+        _run.Record.BytesTotal = 0;
+        foreach (string database in _check.Databases)
+        {
+            _run.Record.BytesTotal += await _run.Source.Server.InSessionAsync(
+                database,
+                source => source.ScalarAsync<long>(
+                    $"SELECT coalesce(sum(pg_table_size(c.oid)), 0)::bigint FROM {Scope.Relations} WHERE {Scope.ReplicatedTable}", cancellation),
+                cancellation);
+        }
+
+        await _run.ForgetDigestsAsync(cancellation);
+        await _run.SaveAsync(Stage.Copying, cancellation);
+    }
+
+    private async Task CopyRolesAsync(CancellationToken cancellation)
+    {
+        await new RoleCopy(_run).CreateAsync(cancellation);
+        _run.Record.HasRoles = true;
+        await _run.SaveAsync(cancellation);
+    }
+
+    private async Task ClaimAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        if (_checkedAt == 0 || Stopwatch.GetElapsedTime(_checkedAt) > CheckValidFor)
+        {
+            _run.Message = $"Checking database \"{database.Name}\" again.";
+            await RunCheckAsync([database.Name], reverse: false, cancellation);
+        }
+
+        await _copy.ClaimAsync(database, cancellation);
+    }
+
+    private async Task PrepareAsync(CancellationToken cancellation)
+    {
+        bool reverse = _order.Reverse && !_run.Record.IsReversed;
+        if (reverse)
+        {
+            _run.Message = "Checking the reverse direction.";
+            await RunCheckAsync([.. _run.Record.Databases.Select(database => database.Name)], reverse, cancellation);
+        }
+
+        await _cutover.PrepareAsync(reverse, cancellation);
+    }
+
+    /// <summary>After a cutover the target is the old server. It keeps its data, and stays locked: the cluster has the writers.</summary>
+    private async Task ClearTargetAsync(CancellationToken cancellation)
+    {
+        _run.Message = "Cleaning up the target.";
+        foreach (var database in _run.Record.Databases.Where(database => database.Copy != Copy.New))
+        {
+            await Subscriber.RemoveAsync(_run.Target, database, cancellation);
+            if (!_run.Record.IsReversed)
+            {
+                await Publisher.RemoveAsync(_run.Target, database, cancellation); // a slot of the reverse replication would prevent the drop
+                await _copy.DropAsync(database, cancellation);
+                database.Copy = Copy.New;
+                await _run.SaveAsync(cancellation);
+            }
+            else if (await _run.Target.OpenIfThereAsync(database.Name, cancellation) is { } target)
+            {
+                await using (target)
+                {
+                    foreach (string statement in Holds.Release(database.Holds))
+                    {
+                        await target.TryAsync(statement, cancellation);
+                    }
+                }
+
+                _run.Warn($"Database \"{database.Name}\" of the old server stays locked; to open it, run there: "
+                    + string.Join("; ", Holds.Release(database.TargetLock)));
+            }
+        }
+
+        if (!_run.Record.IsReversed)
+        {
+            _run.Record.Warnings = [];
+            await new RoleCopy(_run).DropAsync(cancellation);
+        }
+    }
+
+    private async Task ClearSourceAsync(CancellationToken cancellation)
+    {
+        _run.Message = "Removing the slots and publications from the source.";
+        await _run.ForgetDigestsAsync(cancellation);
+        foreach (var database in _run.Record.Databases.Where(database => database.Slot.Length > 0))
+        {
+            await Publisher.RemoveAsync(_run.Source, database, cancellation);
+        }
+    }
+}
