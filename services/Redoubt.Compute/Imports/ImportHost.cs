@@ -26,8 +26,6 @@ internal sealed partial class ImportHost(
 {
     private ImportReport? _logged;
 
-    public string Volume => options.Volume;
-
     public string ConnectionString => login.ConnectionString(login.Role, login.Database);
 
     public string? WorkerError => output.WorkerErrors.Last;

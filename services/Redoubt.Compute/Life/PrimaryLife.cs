@@ -5,6 +5,7 @@ using Redoubt.Compute.Collations;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
+using Redoubt.Compute.Imports;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Serving;
 using Redoubt.Compute.Physical;
@@ -15,6 +16,7 @@ using Redoubt.Compute.Volume;
 using Redoubt.Compute.Warming;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Migration.Logical;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -621,9 +623,13 @@ internal sealed class PrimaryLife(
             status.PendingRestart = [];
             var remaking = new UnloggedIndexes(_isResumed ? [] : _unlogged, login, logger).RemakeAsync(_serving.Token);
             var collationsAfter = options.Branch is not null || (_isResumed && status.CollationMismatches is not null) ? CollationsAfterWake : TimeSpan.Zero;
+            var import = options.Import.OrderFile is null ? null : new ImportRunner(new ImportHost(
+                options, new AgentLogin(_files, options.Port, _names!), _directory, new ServerProgram(options, account), _server.Output,
+                report => status.Import = report, logger));
             _background = Task.WhenAll(
                 physical.AnswerAsync(status.Login, _serving.Token),
                 remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token), standbys.WatchAsync(_serving.Token),
+                import?.RunAsync(_serving.Token) ?? Task.CompletedTask,
                 new CollationWatch(status.Login, status, logger) { Delay = collationsAfter }.RunAsync(_serving.Token));
             _gateways.Begin();
             status.Set(ProcessStates.Ready);
@@ -631,7 +637,9 @@ internal sealed class PrimaryLife(
             sleeper.Started(clock);
             _idle = new IdleWatch(sleeper, _gateways, _files, login, _server.Pid, Obstacle, WriteCheckpointAsync).RunAsync(_watchingIdle.Token);
 
-            string? Obstacle() => !_writer.HasWriteQuorum ? "storage has no write quorum" : remaking.IsCompleted ? null : "unlogged indexes are being rebuilt";
+            string? Obstacle() => !_writer.HasWriteQuorum ? "storage has no write quorum"
+                : import?.IsBusy == true ? "an import or export is under way"
+                : remaking.IsCompleted ? null : "unlogged indexes are being rebuilt";
         }
     }
 

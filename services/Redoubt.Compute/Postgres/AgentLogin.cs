@@ -99,7 +99,7 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
         });
 
     // Npgsql need not read the catalogue of types, which would fetch half of it from storage at every start.
-    private string ConnectionString(string role, string database) => new NpgsqlConnectionStringBuilder
+    internal string ConnectionString(string role, string database) => new NpgsqlConnectionStringBuilder
     {
         Host = files.SocketFolder, Port = port, Username = role, Database = database, Pooling = false, Timeout = 300, CommandTimeout = 0,
         ApplicationName = ApplicationName, Options = SessionSettings.ForConnection(role), ["Server Compatibility Mode"] = "NoTypeLoading",

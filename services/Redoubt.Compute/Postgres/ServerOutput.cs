@@ -33,6 +33,9 @@ public sealed class ServerOutput(ILogger? log = null)
     /// <summary>What is left out.</summary>
     internal RoutineMessages Routine { get; init; } = new();
 
+    /// <summary>Why logical replication workers end.</summary>
+    internal WorkerErrors WorkerErrors { get; } = new();
+
     /// <summary>Begins.</summary>
     /// <param name="error">The server's standard error.</param>
     /// <param name="pipes">Of its logging collector, when it has one.</param>
@@ -121,12 +124,12 @@ public sealed class ServerOutput(ILogger? log = null)
             Tell(ServerMessage.Plain(Encoding.UTF8.GetString(line.Span)));
         }
 
-        foreach (string severity in (string[])["PANIC", "FATAL", "LOG"])
+        foreach (string severity in (string[])["PANIC", "FATAL", "LOG", "ERROR"])
         {
             int at = line.Span.IndexOf(Encoding.ASCII.GetBytes(severity + ":  "));
             if (at >= 0)
             {
-                Note(severity, Encoding.UTF8.GetString(line.Span[(at + severity.Length + 3)..]));
+                Note(severity, Encoding.UTF8.GetString(line.Span[..at]), Encoding.UTF8.GetString(line.Span[(at + severity.Length + 3)..]));
                 return;
             }
         }
@@ -143,7 +146,7 @@ public sealed class ServerOutput(ILogger? log = null)
                 Tell(message);
             }
 
-            Note(message.Severity, message.ToString());
+            Note(message.Severity, $"{message.FirstOrDefault(field => field.Key == "pid").Value}", message.ToString());
         }
         catch (JsonException)
         {
@@ -153,13 +156,15 @@ public sealed class ServerOutput(ILogger? log = null)
 
     private void Tell(ServerMessage message) => log!.Log(message.Level, default, message, null, static (m, _) => m.ToString());
 
-    private void Note(string severity, string message)
+    private void Note(string severity, string origin, string message)
     {
         bool isReason = severity == "PANIC" || (severity == "FATAL" && !IsServing)
             || (severity == "LOG" && message.Contains(" process (PID ", StringComparison.Ordinal)
                 && (message.Contains(") was terminated by signal ", StringComparison.Ordinal) || message.Contains(") exited with exit code ", StringComparison.Ordinal)));
         lock (_noting)
         {
+            WorkerErrors.Note(severity, origin, message);
+
             // What follows from a reason is no other: a start-up process that ends makes the postmaster say so.
             if (isReason && (_reason is null || severity != "LOG"))
             {

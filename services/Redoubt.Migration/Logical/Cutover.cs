@@ -132,16 +132,16 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     public async Task UnlockAsync(CancellationToken cancellation)
     {
         run.Message = "Unlocking the source.";
-        await EachAsync(run.Source, (database, source) => source.CommitAsync(Holds.Release(database.SourceLock), cancellation), cancellation);
-        if (_lockedAt.Length > 0)
+        await EachAsync(run.Source, async (database, source) =>
         {
-            // Who has connected meanwhile would stay read-only. A session that cannot be ended is a superuser's, who can help himself.
-            await using var server = await run.Source.OpenAsync(null, cancellation);
-            await ((Task)Sessions.EndAsync(server, Names, await Sessions.NowAsync(server, cancellation), cancellation))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _lockedAt = "";
-        }
-
+            // Who has connected meanwhile would stay read-only.
+            bool wasLocked = (await Holds.ReadOnlyAsync(source, cancellation)).Release != database.SourceLock[0].Release;
+            await source.CommitAsync(Holds.Release(database.SourceLock), cancellation);
+            if (wasLocked)
+            {
+                await Sessions.EndAsync(source, [database.Name], await Sessions.NowAsync(source, cancellation), cancellation);
+            }
+        }, cancellation);
         await EachAsync(run.Target, (database, target) => target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation), cancellation);
         Databases.ForEach(database => database.SourceLock = []);
         await run.SaveAsync(Stage.Following, cancellation);
@@ -308,6 +308,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
         // This commit makes the worker's asynchronous ones durable. It fails if the target has crashed since they were seen.
         await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} DISABLE", cancellation);
+        await Publisher.RequireCompleteAsync(source, database.Slot, cancellation);
         await unreplicated.CopyLastAsync(database, source, target, cancellation);
     }
 

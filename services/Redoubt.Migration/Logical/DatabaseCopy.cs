@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Npgsql;
 using Npgsql.Replication;
+using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
 using static Redoubt.Orchestration.Imports.LogicalImport;
@@ -13,11 +14,6 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
 {
     private const int TablesAtOnce = 4;
     private const string BeginSnapshot = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
-
-    private const string Content = $"""
-        SELECT c.oid::regclass::text FROM {Scope.Relations} WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f') AND {Scope.UserRelation}
-        UNION ALL SELECT 'large object ' || oid FROM pg_largeobject_metadata LIMIT 1
-        """;
 
     /// <summary>Later versions have more columns, so they are read as JSON.</summary>
     private const string Definition = """
@@ -47,7 +43,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
     {
         await using (var target = await run.Target.OpenIfThereAsync(database.Name, cancellation))
         {
-            if (target is not null && await target.ScalarAsync<string>(Content, cancellation) is { } content)
+            if (target is not null && await Emptiness.FirstObjectAsync(target, cancellation) is { } content)
             {
                 throw new MigrationException($"Database \"{database.Name}\" of the target is no longer empty; drop {content}, or cancel.");
             }
@@ -156,12 +152,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         string snapshot = await NameBlockerAsync(BeginAsync(database, source, cancellation), cancellation);
         run.Message = $"Copying the schema of database \"{database.Name}\".";
         var tables = await TableCopy.ListAsync(source, Scope.ReplicatedTable, cancellation);
-        if (tables.Count != await source.ScalarAsync<long>(
-            "SELECT count(*) FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = $1", cancellation, database.Slot))
-        {
-            throw new MigrationException($"A table was created in database \"{database.Name}\" while its copy began; it begins again.");
-        }
-
+        await Publisher.RequireCompleteAsync(source, database.Slot, cancellation);
         await run.SaveDigestAsync(database, await SchemaDigest.ReadAsync(source, cancellation), cancellation);
         var dumps = await Task.WhenAll(
             SchemaDump.TablesAsync(run, database, snapshot, cancellation), SchemaDump.IndexesAsync(run, database, snapshot, cancellation));

@@ -69,7 +69,7 @@ internal sealed class Follower(ImportRun run)
         await using var target = await run.Target.OpenAsync(null, cancellation);
         for (long look = 0, digestAt = 0; IsWanted && uri == run.Uri && isReversed == run.Record.IsReversed; look++)
         {
-            await LookAsync(source, target, cancellation);
+            await LookAsync(source, target, isReversed, cancellation);
             if (run.Record.Stage == Stage.Following && look >= digestAt)
             {
                 // A large catalog is read less often, so that it takes at most a hundredth of the source's time.
@@ -82,7 +82,7 @@ internal sealed class Follower(ImportRun run)
         }
     }
 
-    private async Task LookAsync(NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)
+    private async Task LookAsync(NpgsqlConnection source, NpgsqlConnection target, bool isReversed, CancellationToken cancellation)
     {
         // Taken first, so that each slot that is expected has been created before the source is asked.
         var record = run.Record;
@@ -92,7 +92,7 @@ internal sealed class Follower(ImportRun run)
             "SELECT subname::text, coalesce(min(pid), 0) FROM pg_stat_subscription GROUP BY 1",
             row => (row.GetString(0), row.GetInt32(1)), cancellation)).ToDictionary();
         var lost = filled.Find(d => d.Copy >= Copy.Filled && !slots.Exists(slot => slot.Name == d.Slot && !slot.IsLost));
-        Failure = lost is null || !IsWanted ? null : Comparison.Lost(lost);
+        Failure = lost is null || !IsWanted || isReversed != run.Record.IsReversed ? null : Comparison.Lost(lost);
         var stalled = filled.Find(d => d.Copy == Copy.Subscribed
             && (workers.GetValueOrDefault(d.Slot) is var pid && (pid == 0 || pid != _workers.GetValueOrDefault(d.Slot))));
         _workers = workers;

@@ -6,9 +6,6 @@ namespace Redoubt.Migration.Logical;
 /// <summary>What an import needs of the process that runs beside the cluster's primary.</summary>
 public interface IImportHost
 {
-    /// <summary>Tells this cluster from its copies, which inherit its record.</summary>
-    string Volume { get; }
-
     /// <summary>Npgsql's, for a superuser whose statements are not logged. It is valid after <see cref="OpenAsync"/>.</summary>
     string ConnectionString { get; }
 

@@ -17,8 +17,6 @@ internal sealed partial class ImportRecord
 
     public required string Id { get; set; }
 
-    public required string Volume { get; set; }
-
     public bool ClusterIsSource { get; set; }
 
     public bool IsReversed { get; set; }

@@ -10,7 +10,8 @@ internal static class ImportReports
     {
         var (order, record) = (run.Order, run.Record);
         var view = steps.ViewOf(order);
-        string phase = Phase(view, follower.Failure is not null && steps.Current is not Step.RemoveReverse);
+        string phase = Phase(view, follower.Failure is not null);
+        var watched = view.Stage is Stage.Copying or Stage.Following && order.Goal != ImportGoal.Cancel ? follower : null;
         bool isCopying = view.Stage == Stage.Copying, hasBytes = view.Stage is not (Stage.None or Stage.Cancelling or Stage.Cancelled);
         long copied = isCopying ? Math.Min(record.BytesTotal, record.BytesCopied + run.Progress.Bytes) : record.BytesTotal;
 
@@ -24,14 +25,14 @@ internal static class ImportReports
             Server = run.Uri?.ToString(),
             Message = steps.Current is null ? Resting(phase) : run.Message,
             Refusal = isUndoing ? null : steps.RefusalOf(order) ?? Pointless(order, view),
-            Problem = follower.Failure ?? run.Problem ?? follower.Problem,
+            Problem = watched?.Failure ?? run.Problem ?? watched?.Problem,
             Findings = run.Findings,
-            Warnings = follower.SchemaChange is { } change ? [change, .. record.Warnings] : record.Warnings,
+            Warnings = watched?.SchemaChange is { } change ? [change, .. record.Warnings] : record.Warnings,
             Databases = view.Stage == Stage.None ? steps.CheckedDatabases : [.. record.Databases.Select(database => database.Name)],
             BytesTotal = hasBytes ? record.BytesTotal : null,
             BytesCopied = hasBytes ? copied : null,
-            LagBytes = follower.LagBytes,
-            SecondsLeft = isCopying ? run.Progress.SecondsFor(record.BytesTotal - copied) : follower.SecondsLeft,
+            LagBytes = watched?.LagBytes,
+            SecondsLeft = isCopying ? run.Progress.SecondsFor(record.BytesTotal - copied) : watched?.SecondsLeft,
             PauseMs = record.PauseMs,
             Verification = !view.IsVerifyDue ? record.Verification : Unverifiable(view.Stage) is not { } problem ? null
                 : new ImportVerification { Request = order.VerifyRequest, Problem = problem },

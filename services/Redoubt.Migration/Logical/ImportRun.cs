@@ -22,12 +22,9 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     public string? UriProblem { get; set; }
 
     /// <summary>Its stage is <see cref="Stage.None"/> until the import begins.</summary>
-    public ImportRecord Record { get; private set; } = New(host, order);
+    public ImportRecord Record { get; private set; } = New(order);
 
     public bool IsLoaded { get; private set; }
-
-    /// <summary>The id of another import of this cluster that has not ended; otherwise null.</summary>
-    public string? Rival { get; private set; }
 
     /// <summary>What the present step does or waits for.</summary>
     public string? Message { get; set; }
@@ -55,8 +52,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     {
         await using var cluster = await host.OpenAsync(cancellation);
         var found = await ImportRecord.LoadAsync(cluster, cancellation);
-        Rival = found is { HasEnded: false } && found.Id != Order.Id && found.Volume == host.Volume ? found.Id : null;
-        Record = found?.Id == Order.Id ? found : New(host, Order);
+        Record = found?.Id == Order.Id ? found : New(Order);
         IsLoaded = true;
     }
 
@@ -111,8 +107,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         }
     }
 
-    private static ImportRecord New(IImportHost host, ImportOrder order) =>
-        new() { Id = order.Id, Volume = host.Volume, ClusterIsSource = order.Direction == ImportDirection.Export };
+    private static ImportRecord New(ImportOrder order) => new() { Id = order.Id, ClusterIsSource = order.Direction == ImportDirection.Export };
 
     private Endpoint EndpointOf(string role, bool isCluster) => isCluster ? new Endpoint(role, host.ConnectionString, null)
         : Uri is { } uri ? new Endpoint(role, uri.ToConnectionString(), uri)

@@ -101,7 +101,9 @@ public sealed class ImportRunner(IImportHost host)
     private bool TakeUri(ImportRun run)
     {
         var (uri, problem) = Read(host.ReadUri);
-        if (uri?.ToConnectionString() == run.Uri?.ToConnectionString() && problem == run.UriProblem)
+
+        // A Secret can be deleted together with its cluster, just before the cancel needs it.
+        if ((uri, problem) is (null, null) || (uri?.ToConnectionString() == run.Uri?.ToConnectionString() && problem == run.UriProblem))
         {
             return false;
         }

@@ -161,11 +161,6 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     private async Task CheckAsync(CancellationToken cancellation)
     {
         (_run.Message, _run.Findings) = ("Checking the source and the target.", null);
-        if (_run.Rival is not null)
-        {
-            throw new MigrationException("The cluster has another import or export under way; finish or cancel that one first.");
-        }
-
         _check = await RunCheckAsync(_order.Databases ?? [], _order.Reverse, cancellation);
         if ((await _run.Host.DumpAsync(["--version"], null, cancellation)).Status != 0)
         {

@@ -38,6 +38,22 @@ internal static class Publisher
         }
     }
 
+    /// <exception cref="MigrationException">The publication lacks a table or a kind of change.</exception>
+    public static async Task RequireCompleteAsync(NpgsqlConnection publisher, string name, CancellationToken cancellation)
+    {
+        const string Missing = $"""
+            SELECT c.oid::regclass::text FROM {Scope.Relations} WHERE {Scope.ReplicatedTable} AND NOT EXISTS (
+              SELECT FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid
+              WHERE prrelid = c.oid AND pubname = $1 AND pubinsert AND pubupdate AND pubdelete AND pubtruncate)
+            LIMIT 1
+            """;
+        if (await publisher.ScalarAsync<string>(Missing, cancellation, name) is { } table)
+        {
+            throw new MigrationException(
+                $"Table {table} of database \"{publisher.Database}\" is new, or no longer published in full; the copy must begin again.");
+        }
+    }
+
     /// <summary>The connection string of a subscription. The cluster gets a role for it, whose password only the subscription knows.</summary>
     public static async Task<string> ConninfoAsync(
         ImportRun run, Endpoint side, NpgsqlConnection publisher, string name, CancellationToken cancellation)

@@ -17,14 +17,18 @@ internal static class Sessions
           AND NOT (rolname = session_user AND application_name IN ('{Endpoint.ApplicationName}', 'redoubt agent'))
         """;
 
+    private const string CanEnd = """
+        (current_setting('is_superuser') = 'on'
+          OR NOT rolsuper AND (pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')))
+        """;
+
     private const string Obstacles = $"""
         SELECT format('The source has the prepared transaction %L, which could commit after the cutover; commit it or roll it back', gid)
         FROM pg_prepared_xacts WHERE database = ANY($1)
         UNION ALL SELECT format('Subscription %I writes to database %I of the source; disable it', subname, datname)
         FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subenabled AND datname = ANY($1)
         UNION ALL SELECT format('User %I may not end the session of role %I (process %s) on the source; end it', session_user, rolname, pid)
-        FROM {Clients} AND current_setting('is_superuser') = 'off'
-          AND (rolsuper OR NOT (pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')))
+        FROM {Clients} AND NOT {CanEnd}
         UNION ALL SELECT format('User %I cannot lock writers out of database %I of the source; make it a member of the owner',
           session_user, datname)
         FROM pg_database WHERE datname = ANY($1) AND NOT pg_has_role(datdba, 'USAGE')
@@ -40,13 +44,13 @@ internal static class Sessions
         }
     }
 
-    /// <summary>Ends the sessions that began before a time of that server, and waits until they are gone.</summary>
+    /// <summary>Ends the sessions that began before a time of that server and that the user may end, and waits until they are gone.</summary>
     /// <returns>Whether one was of a role that can connect again.</returns>
     public static async Task<bool> EndAsync(NpgsqlConnection server, string[] databases, string before, CancellationToken cancellation)
     {
         const string End = $"""
             SELECT pid, has_database_privilege(r.oid, datid, 'CONNECT'), pg_terminate_backend(pid)
-            FROM {Clients} AND coalesce(backend_start <= $2::timestamptz, true)
+            FROM {Clients} AND {CanEnd} AND coalesce(backend_start <= $2::timestamptz, true)
             """;
         const string Left = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = ANY($1))";
         var ended = await server.RowsAsync(End, row => (Pid: row.GetInt32(0), Can: row.GetBoolean(1)), cancellation, databases, before);

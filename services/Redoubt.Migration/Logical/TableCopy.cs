@@ -48,7 +48,6 @@ internal sealed record TableCopy(string Name, string Columns, long Bytes, double
         var reader = await source.BeginTextExportAsync($"COPY {rows} TO STDOUT ({encoding})", cancellation);
         var writer = await target.BeginTextImportAsync($"COPY {table} FROM STDIN ({encoding}{(freeze ? ", FREEZE" : "")})", cancellation);
         Stream from = reader.BaseStream, to = writer.BaseStream;
-        (from.ReadTimeout, to.WriteTimeout) = (Timeout.Infinite, Timeout.Infinite);
         byte[] buffer = new byte[1 << 16];
         long told = 0;
         double done = 0;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Migration.Servers;
@@ -36,8 +37,8 @@ internal sealed class Unreplicated(ImportRun run)
     /// <summary>Views that take no longer are refreshed during the pause too, so that they show the last commits.</summary>
     private static readonly TimeSpan QuickRefresh = TimeSpan.FromMilliseconds(250);
 
-    private readonly Dictionary<string, LargeObjects> _largeObjects = [];
-    private readonly Dictionary<(string Slot, string View), string> _refreshed = [];
+    private readonly ConcurrentDictionary<string, LargeObjects> _largeObjects = [];
+    private readonly ConcurrentDictionary<(string Slot, string View), string> _refreshed = [];
 
     /// <summary>Replaces the rows of the tables that meet a condition on <see cref="Scope.Relations"/>, in one transaction.</summary>
     public static async Task ReplaceAsync(NpgsqlConnection source, NpgsqlConnection target, string condition, CancellationToken cancellation)
@@ -108,8 +109,7 @@ internal sealed class Unreplicated(ImportRun run)
         await CopySequencesAsync(source, target, cancellation);
     }
 
-    private LargeObjects LargeObjectsOf(DatabaseRecord database) =>
-        _largeObjects.TryGetValue(database.Slot, out var known) ? known : _largeObjects[database.Slot] = new LargeObjects();
+    private LargeObjects LargeObjectsOf(DatabaseRecord database) => _largeObjects.GetOrAdd(database.Slot, _ => new LargeObjects());
 
     private async Task RefreshAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, bool all, CancellationToken cancellation)
