@@ -82,7 +82,7 @@ spec:
               message: a cluster has one import or export at a time; remove spec.bootstrap.import when it is complete, before you write spec.export
             - rule: "!has(self.spec.bootstrap.__import__) || !has(self.spec.promote) || self.spec.promote == 'Complete'"
               message: the cutover of an import always waits for every row; write Complete in spec.promote
-            - rule: "!has(self.spec.bootstrap.__import__) || (has(self.spec.bootstrap.__import__) && has(self.spec.bootstrap.__import__.method) && self.spec.bootstrap.__import__.method == 'Physical') == (has(oldSelf.spec.bootstrap.__import__) && has(oldSelf.spec.bootstrap.__import__.method) && oldSelf.spec.bootstrap.__import__.method == 'Physical')"
+            - rule: "!has(self.spec.bootstrap.__import__) || (has(self.spec.bootstrap.__import__.goal) && self.spec.bootstrap.__import__.goal == 'Check') || (has(self.spec.bootstrap.__import__.method) && self.spec.bootstrap.__import__.method == 'Physical') == (has(oldSelf.spec.bootstrap.__import__) && has(oldSelf.spec.bootstrap.__import__.method) && oldSelf.spec.bootstrap.__import__.method == 'Physical')"
               message: a physical import must be there when the cluster is created, and cannot become a logical one; make a new cluster
             # The first rule is for a new cluster and the second for a change, so that an existing cluster keeps its value.
             - rule: "(has(self.status) && has(self.status.volumeId)) || !has(self.spec.postgres.parameters) || !has(self.spec.postgres.parameters.synchronous_standby_names) || self.spec.postgres.parameters.synchronous_standby_names.matches('(?i)^ *((any|first)? *[0-9]+ *[(] *)?(external[a-z0-9_]*( *, *external[a-z0-9_]*)*)? *[)]? *$')"

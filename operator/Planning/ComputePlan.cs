@@ -264,6 +264,11 @@ internal static class ComputePlan
 
     private static void CheckSlowStart(PlanDraft draft, V1Pod pod)
     {
+        if (Imports.ImportHealth.AwaitsCutover(draft))
+        {
+            return;
+        }
+
         var report = draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name)?.Compute;
         var since = pod.Status?.Conditions?.FirstOrDefault(c => c.Type == "Ready")?.LastTransitionTime ?? pod.Status?.StartTime ?? pod.Metadata.CreationTimestamp ?? draft.Snapshot.Now;
         if (draft.Waits(since + (report?.State == ProcessStates.Importing ? LongImport : LongStart) - draft.Snapshot.Now))

@@ -287,6 +287,11 @@ internal static class StatusPlan
             return $"{ClusterPhases.Unavailable}: quorum";
         }
 
+        if (ImportHealth.AwaitsCutover(draft))
+        {
+            return draft.Problems is [var first, ..] ? Phases.Of(ClusterPhases.Importing, first.Reason) : ClusterPhases.Importing;
+        }
+
         return draft.OldStatus.Restoring is not null || (draft.Restore?.Id is not null && !draft.WasOpened) ? ClusterPhases.Restoring
             : draft.WasOpened && !draft.IsFirstStart ? ClusterPhases.Recovering
             : draft.Primary is not null ? ClusterPhases.Starting
@@ -322,6 +327,12 @@ internal static class StatusPlan
         if (draft.WasOpened && draft.GroupsWithoutWriteQuorum().ToList() is [{ Count: var count }, ..])
         {
             return $"Unavailable: {count} of the {Plural.Of(draft.Shape.WriteQuorum, "storage segment")} that a commit needs";
+        }
+
+        if (ImportHealth.AwaitsCutover(draft))
+        {
+            return draft.Problems.Count > 0 ? string.Join("; ", draft.Problems.Select(p => p.Message))
+                : $"Importing ({draft.Import.Status!.Phase}); PostgreSQL starts at the cutover";
         }
 
         return RestorePlan.Seeding(draft) ?? draft.Activities.FirstOrDefault() ?? "Creating";

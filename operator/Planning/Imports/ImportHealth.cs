@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Health;
 
 namespace Redoubt.Operator.Planning.Imports;
@@ -16,6 +17,10 @@ internal static class ImportHealth
     /// <summary>Whether clients must not write yet.</summary>
     public static bool IsImporting(PlanDraft draft) =>
         draft.Import is { IsUnfinished: true, Status: { IsExport: false, IsCutOver: false } };
+
+    /// <summary>Whether the primary runs no PostgreSQL, as it should during a physical import.</summary>
+    public static bool AwaitsCutover(PlanDraft draft) => draft.Import is { Order: not null, Status.Phase: not ImportPhases.Cancelled }
+        && draft.Snapshot.Reports.GetValueOrDefault(draft.Primary ?? "") is { IsReachable: true, Compute.State: ProcessStates.AwaitingCutover };
 
     /// <returns>The condition; none without an import or export.</returns>
     public static V1Condition[] Tell(PlanDraft draft)
@@ -57,6 +62,7 @@ internal static class ImportHealth
         var problem = status switch
         {
             { Phase: ImportPhases.Refused } when goal != ImportGoal.Cancel => new Problem(Refused, Line(status.Failure())),
+            { Phase: ImportPhases.Failed, IsPhysical: true } => new Problem(Failed, Line(status.Failure())),
             { Phase: ImportPhases.Failed } => new Problem(Failed, $"{Line(status.Failure())}; change {field}.id to begin anew"),
             { Phase: ImportPhases.Cancelled } when goal != ImportGoal.Cancel =>
                 new Problem(Failed, $"The {status.Noun()} was cancelled; change {field}.id to begin anew, or remove {field}"),

@@ -132,6 +132,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
             {
                 Databases = spec.Databases?.ToList(),
                 Reverse = spec.Reverse == true,
+                RefusedRequest = plan.Status!.RefusedRequest,
                 ClusterAddress = spec.Address ?? own,
                 VerifyRequest = old.Verification?.Request == spec.VerifyRequest || old.IsCopying ? null : spec.VerifyRequest,
             },

@@ -120,14 +120,19 @@ internal sealed class PhysicalOrders(
     /// <summary>The source as the URI names it now.</summary>
     /// <exception cref="MigrationException">There is no URI.</exception>
     /// <exception cref="FormatException">The file holds something else.</exception>
-    public PhysicalSource Source() =>
-        new(options.Import.ReadUri() ?? throw new MigrationException("The source's URI is missing; provide it."), options.Volume);
+    public PhysicalSource Source() => new(options.Import.ReadUri() ?? throw NoUri(), options.Volume);
 
     /// <summary>Checks, and ends with <see cref="IsChecked"/> or a <see cref="Refusal"/>.</summary>
     /// <param name="isStart">The copy comes next. Obstacles do not stop one that an earlier agent has begun; they refuse its cutover.</param>
     /// <param name="cancellation">Gives up.</param>
     public async Task CheckAsync(bool isStart, CancellationToken cancellation)
     {
+        if (isStart && !HasText(options.Import.UriFile))
+        {
+            throw NoUri(); // no refusal: a Secret may come late
+        }
+
+        Problem = isStart ? null : Problem;
         var target = new PhysicalTarget((int)options.PgVersion, _scratch.AskAsync)
         {
             Parameters = ParametersFile.Read(File.Exists(options.ParametersFile) ? File.ReadAllText(options.ParametersFile) : "").Parameters,
@@ -217,6 +222,8 @@ internal sealed class PhysicalOrders(
     }
 
     private bool IsOwnUnfinished => _record is { Stage: not Stage.Complete } && _record.Volume == options.Volume;
+
+    private static MigrationException NoUri() => new("The source's URI is missing; provide it.");
 
     /// <summary>The import replaces the whole volume, so anything that a user has created would be lost.</summary>
     private async Task<string?> OccupiedAsync(AgentLogin login, CancellationToken cancellation)

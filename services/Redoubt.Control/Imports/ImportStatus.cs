@@ -101,7 +101,8 @@ public sealed record ImportStatus
 
     /// <summary>For <see cref="ImportOrder.RefusedRequest"/>.</summary>
     [JsonIgnore]
-    public string? RefusedRequest => IsPhysical && IsAnswered && Phase == ImportPhases.Following && Refusal is not null ? Request : null;
+    public string? RefusedRequest =>
+        IsPhysical && IsAnswered && Refusal is not null && Phase is ImportPhases.Following or ImportPhases.Copying ? Request : null;
 
     /// <summary>The status of an order that no agent has seen yet.</summary>
     public static ImportStatus Of(ImportOrder order) => new()

@@ -107,6 +107,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             $"The cancel is retried; removing {field} gives it up. {Status.LeftBehind()}"));
         await RemoveAsync(spec);
         Console.WriteLine(status.Outcome(_name));
+        Print(status is { IsPhysical: true, IsCutOver: false } ? [$"{_name} cannot take another physical import; delete it."] : []);
     }
 
     private static void Print(IEnumerable<string> lines) => lines.ToList().ForEach(Console.WriteLine);

@@ -14,7 +14,7 @@ internal static class ImportOptions
     public static readonly Option<string> To = Options.Value("--to", "URI", $"The target, {UriArgument.Help}");
     public static readonly Option<string> Secret = Options.Value("--secret", "SECRET", "In place of a URI: a Secret with the key uri.");
     public static readonly Option<string> Databases = Options.Value("--databases", "A,B", "Copy only these databases (default: all).");
-    public static readonly Option<bool> Physical = Options.Flag("--physical", "start: create the cluster from a base backup.");
+    public static readonly Option<bool> Physical = Options.Flag("--physical", "check, start: copy a base backup into a new cluster.");
     public static readonly Option<string> Postgres = Options.Value("--postgres", "MAJOR", "start: version of a new cluster (default: 17).");
     public static readonly Option<bool> Reverse = Options.Flag("--reverse", "cutover: keep the old server current, for a rollback.");
     public static readonly Option<string> Address = Options.Value(

@@ -14,7 +14,7 @@ internal sealed class ImportVerb : Verb
 {
     private static readonly Dictionary<string, Option[]> ActionOptions = new()
     {
-        ["check"] = [From, Secret, Databases],
+        ["check"] = [From, Secret, Databases, Physical],
         ["start"] = [From, Secret, Databases, Physical, Postgres],
         ["status"] = [],
         ["verify"] = [],

@@ -161,6 +161,26 @@ public sealed class ImportPlanTests
         Assert.DoesNotContain(pod.Spec.Containers[0].Env, e => e.Name == Variables.ImportFile);
     }
 
+    [Fact]
+    public void A_physical_import_may_keep_the_primary_closed_for_days_and_remembers_a_refused_cutover()
+    {
+        var seen = Observations.Of(Following);
+        seen.Cluster.Status!.Import = null;
+        Change(seen, spec => spec with { Method = nameof(ImportMethod.Physical) });
+        seen.Pods.Single(p => p.Metadata.Name == Primary).Status.Conditions.Single(c => c.Type == "Ready").Status = "False";
+        seen = seen.Reporting(r => r with { Compute = r.Compute! with { State = Control.Status.ProcessStates.AwaitingCutover } });
+        seen = Answer(seen, OrderIn(seen.Reconcile())!, ImportPhases.Following) with { Now = seen.Now.AddDays(2) };
+        var following = seen.Reconcile();
+        Assert.Equal(("Importing", "False"), (following.Status!.Phase, following.Condition(ConditionTypes.Stalled).Status));
+        Assert.Empty(following.Created());
+
+        seen.Cluster.Spec.Promote = "Complete";
+        var cutover = OrderIn(seen.Reconcile())!;
+        var refused = Answer(seen, cutover, ImportPhases.Following, "The source has a prepared transaction.").Reconcile();
+        Assert.Equal((null, cutover.Request), (cutover.RefusedRequest, OrderIn(refused)!.RefusedRequest));
+        Assert.Equal("Importing: import", refused.Status!.Phase);
+    }
+
     private static ImportOrder? OrderIn(ClusterPlan plan) => ImportOrder.Parse(string.Concat(plan.Steps.OfType<PlanStep.Apply>()
         .Select(s => s.Object).OfType<V1ConfigMap>().SelectMany(c => c.Data).Where(d => d.Key == "import.json").Select(d => d.Value)));
 
