@@ -20,7 +20,8 @@ internal static class ImportHealth
 
     /// <summary>Whether the primary runs no PostgreSQL, as it should during a physical import.</summary>
     public static bool AwaitsCutover(PlanDraft draft) => draft.Import is { Order: not null, Status.Phase: not ImportPhases.Cancelled }
-        && draft.Snapshot.Reports.GetValueOrDefault(draft.Primary ?? "") is { IsReachable: true, Compute.State: ProcessStates.AwaitingCutover };
+        && draft.Snapshot.Reports.GetValueOrDefault(draft.Primary ?? "")
+            is { IsReachable: true, Compute.State: ProcessStates.AwaitingCutover };
 
     /// <returns>The condition; none without an import or export.</returns>
     public static V1Condition[] Tell(PlanDraft draft)

@@ -116,7 +116,7 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
         if (record.End.Value <= Record!.BackupEnd && ForeignWal.CopiesFiles(record))
         {
             throw new ImportFailedException(
-                "CREATE DATABASE with STRATEGY FILE_COPY or ALTER DATABASE SET TABLESPACE ran during the base backup, which cannot replay it");
+                "CREATE DATABASE with STRATEGY FILE_COPY or ALTER DATABASE SET TABLESPACE ran on the source during the base backup");
         }
 
         if (Control!.WalLevel == 0)

@@ -123,7 +123,7 @@ internal sealed class PhysicalOrders(
     public PhysicalSource Source() => new(options.Import.ReadUri() ?? throw NoUri(), options.Volume);
 
     /// <summary>Checks, and ends with <see cref="IsChecked"/> or a <see cref="Refusal"/>.</summary>
-    /// <param name="isStart">The copy comes next. Obstacles do not stop one that an earlier agent has begun; they refuse its cutover.</param>
+    /// <param name="isStart">The copy comes next. If an earlier agent has begun it, obstacles only refuse the cutover.</param>
     /// <param name="cancellation">Gives up.</param>
     public async Task CheckAsync(bool isStart, CancellationToken cancellation)
     {
@@ -133,9 +133,10 @@ internal sealed class PhysicalOrders(
         }
 
         Problem = isStart ? null : Problem;
+        string parameters = File.Exists(options.ParametersFile) ? await File.ReadAllTextAsync(options.ParametersFile, cancellation) : "";
         var target = new PhysicalTarget((int)options.PgVersion, _scratch.AskAsync)
         {
-            Parameters = ParametersFile.Read(File.Exists(options.ParametersFile) ? File.ReadAllText(options.ParametersFile) : "").Parameters,
+            Parameters = ParametersFile.Read(parameters).Parameters,
             SetsSuperuserPassword = HasText(options.SuperuserPasswordFile),
             AppRole = HasText(options.AppPasswordFile) ? options.AppUser : null,
         };
@@ -143,7 +144,8 @@ internal sealed class PhysicalOrders(
         {
             Check = await PhysicalCheck.RunAsync(Source(), target, cancellation);
             HasBegun |= Check.HasBegun;
-            Refusal = Check.Findings is [{ Blocks: true } first, ..] && !(isStart && Check.HasBegun) ? $"{first.Problem} {first.Fix}" : null;
+            bool isResumed = isStart && Check.HasBegun;
+            Refusal = !isResumed && Check.Findings is [{ Blocks: true } first, ..] ? $"{first.Problem} {first.Fix}" : null;
         }
         catch (Exception e) when (e is MigrationException or FormatException or Postgres.PostgresException)
         {
@@ -193,7 +195,8 @@ internal sealed class PhysicalOrders(
             {
                 Show(Report(ImportPhases.Checking));
                 await CheckAsync(isStart: false, cancellation);
-                occupied = await OccupiedAsync(login, cancellation) is { } problem ? [new(true, problem, "Import into a new cluster.")] : [];
+                string? problem = await OccupiedAsync(login, cancellation);
+                occupied = problem is null ? [] : [new(true, problem, "Import into a new cluster.")];
                 Refusal = occupied is [var one] ? $"{one.Problem} {one.Fix}" : Refusal;
             }
 

@@ -15,7 +15,8 @@ using static Redoubt.Orchestration.Imports.PhysicalImport;
 namespace Redoubt.Compute.Physical;
 
 /// <summary>Carries <see cref="PhysicalImport"/> out during one epoch of the volume.</summary>
-internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders, VolumeWriter writer, ILogger logger) : IPlatform<View, Step>
+internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders, VolumeWriter writer, ILogger logger)
+    : IPlatform<View, Step>
 {
     /// <summary>Storage takes so much WAL in a small part of the cutover's pause.</summary>
     private const long CaughtUpBytes = 4 << 20;
@@ -249,7 +250,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         catch (Exception e) when (e is MigrationException or NpgsqlException or FormatException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
-            warnings.Add($"The source may still have the import's slot, which fills its disk; run {PhysicalSource.DropSlotSql(options.Volume)}");
+            string drop = PhysicalSource.DropSlotSql(options.Volume);
+            warnings.Add($"The source may still have the import's slot, which fills its disk; run {drop}");
         }
 
         await _volume.KeepAsync(_volume.Record with { Stage = Stage.Complete, Warnings = warnings }, cancellation);
@@ -288,7 +290,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         bool isRefused = orders.Refusal is not null;
         var (phase, message) = Reached switch
         {
-            _ when Reached >= Stage.CutOver || (_closure is not null && orders.Failure is null) => (ImportPhases.CuttingOver, "The source is closed."),
+            _ when Reached >= Stage.CutOver || (_closure is not null && orders.Failure is null) =>
+                (ImportPhases.CuttingOver, "The source is closed."),
             _ when goal == ImportGoal.Cancel => (orders.IsSlotDropped ? ImportPhases.Cancelled : ImportPhases.Cancelling, null),
             _ when goal == ImportGoal.Check && _link is null =>
                 (isRefused ? ImportPhases.Refused : orders.IsChecked ? ImportPhases.Checked : ImportPhases.Checking, null),

@@ -115,7 +115,8 @@ public sealed class BaseBackup(NpgsqlConnection session, PgVersion version)
 
     private async Task AddFolderAsync(string folder, CancellationToken cancellation)
     {
-        const string Files = "SELECT name, size FROM pg_ls_dir($1, true, false) name, pg_stat_file($1 || '/' || name, true) WHERE NOT isdir";
+        const string Files =
+            "SELECT name, size FROM pg_ls_dir($1, true, false) name, pg_stat_file($1 || '/' || name, true) WHERE NOT isdir";
         List<(string Path, PageKey First, uint Blocks)> files = [];
         foreach (var (name, size) in await session.RowsAsync(Files, row => (row.GetString(0), row.GetInt64(1)), cancellation, folder))
         {

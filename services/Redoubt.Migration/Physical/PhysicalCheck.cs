@@ -26,11 +26,13 @@ public sealed class PhysicalCheck
             "The source loads the WAL resource manager {0}, whose records Redoubt cannot redo.",
             $"Remove the extension from shared_preload_libraries, or {Logically}."),
         (true, "SELECT '' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'postgres' AND datallowconn)",
-            "The source has no open database \"postgres\", which the import and the cluster's URIs use.", "Create it, or allow connections."),
+            "The source has no open database \"postgres\", which the import and the cluster's URIs use.",
+            "Create it, or allow connections."),
         (true, "SELECT '' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'postgres' AND rolsuper AND rolcanlogin)",
             "The source has no superuser \"postgres\", whom the cluster's URIs name.", "Run CREATE ROLE postgres SUPERUSER LOGIN there."),
         (false, "SELECT rolname::text FROM pg_roles WHERE oid = 10 AND rolname <> 'postgres'",
-            "The source's first superuser is \"{0}\", and the cluster's superuser password applies to that role.", "Log in with that name."),
+            "The source's first superuser is \"{0}\", and the cluster's superuser password applies to that role.",
+            "Log in with that name."),
         (false, "SELECT '' WHERE current_setting('max_slot_wal_keep_size') = '-1'",
             "The source keeps all its WAL during the copy and while the import is stopped, which can fill its disk.",
             "Leave room for that WAL, or set max_slot_wal_keep_size there."),
@@ -119,7 +121,8 @@ public sealed class PhysicalCheck
         int major = session.PostgreSqlVersion.Major;
         if (major != target.Major)
         {
-            _findings.Add(new(true, $"The source has PostgreSQL {major} and the cluster {target.Major}, but a physical import needs the same.",
+            _findings.Add(new(
+                true, $"The source has PostgreSQL {major} and the cluster {target.Major}, but a physical import needs the same.",
                 major is 17 or 18 ? $"Use a cluster of PostgreSQL {major}, or {Logically}." : "Import without --physical."));
         }
 
@@ -167,7 +170,7 @@ public sealed class PhysicalCheck
 
         if (!hasRoom)
         {
-            _findings.Add(new(true, "The source has no free replication slot.", "Drop one, or raise max_replication_slots and restart it."));
+            _findings.Add(new(true, "The source has no free replication slot.", "Drop one, or raise max_replication_slots there."));
         }
 
         try
@@ -192,7 +195,8 @@ public sealed class PhysicalCheck
                 "Give the clients the cluster's credentials, or give the cluster the old passwords."));
         }
 
-        if (target.AppRole is { } app && !await session.ScalarAsync<bool>("SELECT to_regrole(quote_ident($1)) IS NOT NULL", cancellation, app))
+        const string Exists = "SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = $1)";
+        if (target.AppRole is { } app && !await session.ScalarAsync<bool>(Exists, cancellation, app))
         {
             _findings.Add(new(false, $"The source has no role \"{app}\", which the cluster's credentials name.",
                 "Create it on the source, or set spec.database to a database and an owner that exist there."));

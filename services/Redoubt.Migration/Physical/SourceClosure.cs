@@ -83,14 +83,15 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
             return refusal;
         }
 
-        const string Open = "SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname <> current_database()";
-        var closed = await session.TextsAsync(Open + " ORDER BY 1", cancellation);
+        var closed = await session.TextsAsync(UnloggedData.Databases, cancellation);
+        closed.Remove(session.Database);
         string xid = (await session.ScalarAsync<string>("SELECT pg_current_xact_id()::xid::text", cancellation))!;
         await session.ExecuteAsync(
             string.Concat(closed.Select(name => $"ALTER DATABASE {Sql.Identifier(name)} ALLOW_CONNECTIONS false;"))
             + $"ALTER DATABASE {Sql.Identifier(session.Database)} SET {Mark} = '{source.Name} {xid}'; {LogOrigins}",
             cancellation);
-        string? flushed = await session.ScalarAsync<string>($"SELECT pg_logical_emit_message(false, '{Mark}', '', true)::text", cancellation);
+        const string Flush = $"SELECT pg_logical_emit_message(false, '{Mark}', '', true)::text";
+        string? flushed = await session.ScalarAsync<string>(Flush, cancellation);
         var closure = Of(xid, session.Database, closed);
         if (await prepare(closure, Lsn.Parse(flushed)) is { } late)
         {
@@ -109,7 +110,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
             $"ALTER DATABASE {Sql.Identifier(database)} RESET {Mark};",
         ]);
 
-    /// <summary>A session cannot close its own database. Operators such as CloudNativePG need postgres, so it stays open if it can.</summary>
+    /// <summary>A session cannot close its own database. CloudNativePG and Patroni need postgres, so it stays open if it can.</summary>
     private static async Task<NpgsqlConnection> OpenOutsideAsync(PhysicalSource source, CancellationToken cancellation)
     {
         const string HasData = $"""

@@ -75,14 +75,16 @@ internal sealed class TargetNeeds
             _needs.TryAdd(
                 $"SELECT max((pg_stat_file(replace({path}, '$libdir', setting) || suffix, true)).size) "
                 + "FROM pg_config, unnest(ARRAY['', '.so']) suffix WHERE name = 'PKGLIBDIR'",
-                size => size is null ? new(true, $"{where} has functions in the library {library}, which the cluster lacks.", OtherImage) : null);
+                size => size is not null ? null
+                    : new(true, $"{where} has functions in the library {library}, which the cluster lacks.", OtherImage));
         }
 
         if (await session.ScalarAsync<bool>(UsesLz4, cancellation))
         {
             _needs.TryAdd(
                 "SELECT set_config('default_toast_compression', 'lz4', true)",
-                here => here is null ? new(true, $"{where} compresses values with lz4, which the cluster's programs lack.", OtherImage) : null);
+                here => here is not null ? null
+                    : new(true, $"{where} compresses values with lz4, which the cluster's programs lack.", OtherImage));
         }
     }
 
@@ -95,15 +97,17 @@ internal sealed class TargetNeeds
         List<ImportFinding> found = [.. needs.Select((need, i) => need.Value(answers[i])).OfType<ImportFinding>()];
         string[] differing = [.. _settings.Where((s, i) => !IsUsual(s.Name, s.Value, answers[needs.Count + i]))
             .Select(s => $"{s.Name} = {Sql.Literal(s.Value)}")];
+        string examples = differing is [] ? "" : $", such as {string.Join(", ", differing)}";
         found.Add(new(
             false,
-            $"The source's pg_hba.conf and parameters are not copied{(differing is [] ? "" : ", such as " + string.Join(", ", differing))}.",
+            $"The source's pg_hba.conf and parameters are not copied{examples}.",
             "Give the cluster those that the application needs before the cutover."));
         return found;
     }
 
     private static bool IsUsual(string name, string value, string? byDefault) =>
-        string.Equals(value, byDefault, StringComparison.OrdinalIgnoreCase) || (name, value) is ("default_text_search_config", "pg_catalog.english")
+        string.Equals(value, byDefault, StringComparison.OrdinalIgnoreCase)
+        || (name, value) is ("default_text_search_config", "pg_catalog.english")
         || value is "UTC" or "Etc/UTC" or "C" or "C.UTF-8" or "iso, mdy";
 
     private static bool IsNewer(string version, string than) =>

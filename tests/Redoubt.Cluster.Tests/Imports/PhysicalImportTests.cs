@@ -35,7 +35,7 @@ public sealed partial class PhysicalImportTests
 
         await rig.ImportAsync();
         await source.ExecuteAsync("COMMIT PREPARED 'early'", Everything.Database);
-        await source.ExecuteAsync("ALTER TABLE counters ADD note float8 DEFAULT random(); CREATE INDEX ON counters (n)", Everything.Database);
+        await source.ExecuteAsync("ALTER TABLE counters ADD r real DEFAULT random(); CREATE INDEX ON counters (n)", Everything.Database);
         await source.ExecuteAsync("VACUUM FREEZE", "bank");
         await rig.CaughtUpAsync();
         Assert.Contains("awaiting-cutover", await rig.SucceedAsync("status", "-o", "json"));

@@ -61,7 +61,8 @@ public sealed class PhysicalRefusalTests
                 await session.ExecuteAsync("BEGIN", cancellation);
                 object? answer = await session.ScalarAsync<object>(query, cancellation);
                 await session.ExecuteAsync("ROLLBACK", cancellation);
-                answers.Add(query.Contains("'de'", StringComparison.Ordinal) ? "1.0" : answer?.ToString()?.Replace("names of 64", "names of 128"));
+                answers.Add(query.Contains("'de'", StringComparison.Ordinal) ? "1.0"
+                    : answer?.ToString()?.Replace("names of 64", "names of 128"));
             }
 
             return answers;

@@ -75,7 +75,8 @@ internal sealed class PhysicalRig(SourceServer source) : IAsyncDisposable
         Assert.Equal(0, await SlotsAsync());
         foreach (string database in databases)
         {
-            string uri = new UriBuilder(await Commands.UriAsync(Paths.Folder)) { Path = database }.ToString(), bin = source.Postgres.BinFolder;
+            string uri = new UriBuilder(await Commands.UriAsync(Paths.Folder)) { Path = database }.ToString();
+            string bin = source.Postgres.BinFolder;
             Assert.Equal(await Everything.DumpAsync(bin, source.Uri(database: database)), await Everything.DumpAsync(bin, uri));
             var check = await ProgramAsync("pg_amcheck", "--install-missing", "--heapallindexed", uri);
             Assert.True(check is { ExitCode: 0, Output: "" }, check.Output + check.Error);

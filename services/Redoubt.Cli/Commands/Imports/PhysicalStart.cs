@@ -9,7 +9,7 @@ using Redoubt.Local.Supervision;
 
 namespace Redoubt.Cli.Commands.Imports;
 
-/// <summary>A physical import fills a new volume. So a cluster that exists gets one before the import, and another after a cancel.</summary>
+/// <summary>A physical import fills a new volume. So an existing cluster gets one before it, and another after a cancel.</summary>
 internal static class PhysicalStart
 {
     /// <summary>False for a logical import, and while any import is unfinished: the supervisor answers those.</summary>
