@@ -15,7 +15,7 @@ internal static class ImportHealth
 
     /// <summary>Whether clients must not write yet.</summary>
     public static bool IsImporting(PlanDraft draft) =>
-        draft.Import is { IsUnfinished: true, Status: { IsExport: false, IsCutOver: false } };
+        draft.Import is { IsUnfinished: true, Status: { IsExport: false, IsCutOver: false, Phase: not ImportPhases.Cancelling } };
 
     /// <returns>The condition; none without an import or export.</returns>
     public static V1Condition[] Tell(PlanDraft draft)

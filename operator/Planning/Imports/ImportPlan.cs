@@ -60,7 +60,10 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         {
             var cancel = Ordered(old, ImportGoal.Cancel, "", draft.Snapshot.Now);
             bool hasAgent = !isDeleted || draft.ComputePods.Any(p => p.IsLiving());
-            if (hasAgent && draft.Waits(cancel.Status!.Since + CancelLimit - draft.Snapshot.Now))
+
+            // A cluster that stays must first drop a slot of its own: PostgreSQL would not start with it at a lower wal_level.
+            bool isOwed = !isDeleted && !cancel.Status!.IsAnswered;
+            if (hasAgent && (isOwed || draft.Waits(cancel.Status!.Since + CancelLimit - draft.Snapshot.Now)))
             {
                 return cancel;
             }

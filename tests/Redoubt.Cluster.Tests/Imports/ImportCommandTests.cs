@@ -64,7 +64,7 @@ public sealed class ImportCommandTests
         var client = await FollowingAsync(clusters, source);
         Assert.NotEqual(0, (await RunAsync("sleep", "--dir", clusters.Dir(Name))).ExitCode);
         await clusters.OnAsync(Name, "snapshot", "create", "during");
-        Assert.Contains("unfinished import", await ErrorAsync(clusters, "snapshot", "restore", "during", "--in-place"));
+        Assert.Contains("unfinished import", await ErrorAsync(clusters, "restore", "--in-place", "--from", clusters.Archive));
 
         // Both begin with the import's subscription and its record.
         await clusters.OnAsync(Name, ["snapshot", "restore", "during", .. clusters.As("clone")]);

@@ -72,7 +72,7 @@ public sealed class ImportPlanTests
     [InlineData("deleted")]
     public void What_is_no_longer_wanted_is_cancelled_first_or_else_named(string how)
     {
-        foreach (bool isAnswered in (bool[])[true, false])
+        foreach (bool succeeds in (bool[])[true, false])
         {
             var seen = Observations.Of(Following);
             string id = OrderIn(seen.Reconcile())!.Id;
@@ -82,12 +82,12 @@ public sealed class ImportPlanTests
             Assert.Equal((id, ImportGoal.Cancel), (OrderIn(waiting)!.Id, OrderIn(waiting)!.Goal));
             Assert.Empty(waiting.Acts());
 
-            var plan = (isAnswered ? Answer(seen, OrderIn(waiting)!, ImportPhases.Cancelled) : seen with { Now = seen.Now.AddMinutes(2) })
-                .Reconcile();
+            seen = Answer(seen, OrderIn(waiting)!, succeeds ? ImportPhases.Cancelled : ImportPhases.Cancelling);
+            var plan = (seen with { Now = seen.Now.AddMinutes(succeeds ? 0 : 2) }).Reconcile();
             Assert.NotEqual(id, OrderIn(plan)?.Id);
             Assert.Equal(how == "replaced", plan.Status!.Import is not null);
             Assert.Equal(how == "removed", plan.Acts() is []);
-            Assert.Equal(!isAnswered, plan.Events.Any(e => e.Reason == "ImportLeftBehind" && e.Message.Contains("redoubt_import_1")));
+            Assert.Equal(!succeeds, plan.Events.Any(e => e.Reason == "ImportLeftBehind" && e.Message.Contains("redoubt_import_1")));
         }
     }
 
