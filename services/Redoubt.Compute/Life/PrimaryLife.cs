@@ -5,8 +5,10 @@ using Redoubt.Compute.Collations;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
+using Redoubt.Compute.Imports;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Serving;
+using Redoubt.Compute.Physical;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
@@ -14,6 +16,7 @@ using Redoubt.Compute.Volume;
 using Redoubt.Compute.Warming;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Migration.Logical;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -34,6 +37,7 @@ internal sealed class PrimaryLife(
     ServerSettings settings,
     SubscriptionHold hold,
     PendingScripts scripts,
+    PhysicalOrders physical,
     Sleeper sleeper,
     StageClock clock,
     ILogger logger,
@@ -135,7 +139,11 @@ internal sealed class PrimaryLife(
                 options.Creation.Record();
             }
 
-            var (router, control, begin) = await BootstrapAsync(bootstrap.Token).ConfigureAwait(false);
+            if (await BootstrapAsync(bootstrap.Token).ConfigureAwait(false) is not var (router, control, begin))
+            {
+                return LifeEnd.Held;
+            }
+
             PrepareServer(router, control, begin);
             if (hold.IsDue && await HoldAsync(stop).ConfigureAwait(false) is { } held)
             {
@@ -306,7 +314,8 @@ internal sealed class PrimaryLife(
         clock.End("import");
     }
 
-    private async Task<(RecordRouter Router, ControlState Control, LogBegin Begin)> BootstrapAsync(CancellationToken stop)
+    /// <returns>Null when the volume has an unfinished physical import.</returns>
+    private async Task<(RecordRouter Router, ControlState Control, LogBegin Begin)?> BootstrapAsync(CancellationToken stop)
     {
         status.Set(ProcessStates.Recovering, "building the data directory");
         // What they were writing stands in the shared memory, which is read now.
@@ -331,6 +340,11 @@ internal sealed class PrimaryLife(
 
         var data = await reading.ConfigureAwait(false);
         clock.End("read");
+        if (physical.IsUnfinished(data))
+        {
+            return null;
+        }
+
         var control = ControlState.Decode(data.Control.Span);
         var end = volume.End;
         if (!volume.IsNew)
@@ -609,8 +623,13 @@ internal sealed class PrimaryLife(
             status.PendingRestart = [];
             var remaking = new UnloggedIndexes(_isResumed ? [] : _unlogged, login, logger).RemakeAsync(_serving.Token);
             var collationsAfter = options.Branch is not null || (_isResumed && status.CollationMismatches is not null) ? CollationsAfterWake : TimeSpan.Zero;
+            var import = options.Import.OrderFile is null ? null : new ImportRunner(new ImportHost(
+                options, new AgentLogin(_files, options.Port, _names!), _directory, new ServerProgram(options, account), _server.Output,
+                report => status.Import = report, logger));
             _background = Task.WhenAll(
+                physical.AnswerAsync(status.Login, _serving.Token),
                 remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token), standbys.WatchAsync(_serving.Token),
+                import?.RunAsync(_serving.Token) ?? Task.CompletedTask,
                 new CollationWatch(status.Login, status, logger) { Delay = collationsAfter }.RunAsync(_serving.Token));
             _gateways.Begin();
             status.Set(ProcessStates.Ready);
@@ -618,7 +637,9 @@ internal sealed class PrimaryLife(
             sleeper.Started(clock);
             _idle = new IdleWatch(sleeper, _gateways, _files, login, _server.Pid, Obstacle, WriteCheckpointAsync).RunAsync(_watchingIdle.Token);
 
-            string? Obstacle() => !_writer.HasWriteQuorum ? "storage has no write quorum" : remaking.IsCompleted ? null : "unlogged indexes are being rebuilt";
+            string? Obstacle() => !_writer.HasWriteQuorum ? "storage has no write quorum"
+                : import?.IsBusy == true ? "an import or export is under way"
+                : remaking.IsCompleted ? null : "unlogged indexes are being rebuilt";
         }
     }
 
