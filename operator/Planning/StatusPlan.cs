@@ -44,7 +44,8 @@ internal static class StatusPlan
         var conditions = new Conditions(draft);
         var sentence = Sentence(draft, ready, complete, segments.Count);
         conditions.Set(ConditionTypes.Ready, ready, ready ? SleepPhase(draft) ?? "AcceptingConnections" : ReasonNotReady(draft, deleting), ready
-            ? SleepSentence(draft) ?? $"PostgreSQL {draft.Spec.Postgres.Version} in {draft.Primary} accepts connections{(draft.IsFollowing || ImportHealth.IsImporting(draft) ? ", and is read-only" : " and commits")}"
+            ? SleepSentence(draft) ?? $"PostgreSQL {draft.Spec.Postgres.Version} in {draft.Primary} accepts connections"
+                + (draft.IsFollowing || ImportHealth.IsImporting(draft) ? ", and is read-only" : " and commits")
             : sentence);
         conditions.SetParameters(rejected, report?.ParameterWarnings ?? []);
 

@@ -18,4 +18,5 @@ namespace Redoubt.Local.Requests;
 /// <param name="Import">Of import.</param>
 internal sealed record ControlRequest(
     string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null,
-    StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null, ImportRequest? Import = null);
+    StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null,
+    ImportRequest? Import = null);

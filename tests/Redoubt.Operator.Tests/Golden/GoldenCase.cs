@@ -139,7 +139,8 @@ internal sealed class GoldenCase
 
         foreach (var description in Compute)
         {
-            var config = description.OldConfig ? "old" : PostgresConfigBuilder.HashOf(PostgresConfigBuilder.Build(cluster, description.Import is not null));
+            var files = PostgresConfigBuilder.Build(cluster, isLogical: description.Import is not null);
+            var config = description.OldConfig ? "old" : PostgresConfigBuilder.HashOf(files);
             var pod = ComputePodBuilder.Build(
                 cluster, options.RunAsUser, description.Generation, volume,
                 description.Image is { } image ? new ComputeImages(image, description.AgentImage) : ComputeImages.Wanted(cluster.Spec, options), description.Replica);
