@@ -1949,7 +1949,7 @@ spec:
                       description: The error that is being retried, or that has failed it.
                       type: string
                     findings:
-                      description: Results of the last check.
+                      description: Results of the last check, obstacles first. At most 200 are listed.
                       type: array
                       items:
                         type: object

@@ -21,6 +21,9 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
     /// <summary>Reason of the event that says what stays on the other server.</summary>
     public const string LeftBehind = "ImportLeftBehind";
 
+    /// <summary>The API server limits the size of an object.</summary>
+    private const int MostListed = 200;
+
     /// <summary>A start that is refused has changed nothing, so it is repeated: the user may have fixed the source or the Secret.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
 
@@ -118,7 +121,11 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
 
     /// <summary>A refusal stays while its check is repeated, so that the conditions do not flap.</summary>
     private static ImportStatus Observe(ImportStatus old, ImportReport? report) =>
-        old.Phase == ImportPhases.Refused && report?.Phase == ImportPhases.Checking ? old : old.With(report);
+        old.Phase == ImportPhases.Refused && report?.Phase == ImportPhases.Checking ? old : old.With(report is null ? null : report with
+        {
+            Findings = report.Findings?.OrderBy(finding => !finding.Blocks).Take(MostListed).ToList(),
+            Warnings = report.Warnings?.Take(MostListed).ToList(),
+        });
 
     private static ImportPlan Steer(PlanDraft draft, ImportSpec spec, ImportStatus old)
     {

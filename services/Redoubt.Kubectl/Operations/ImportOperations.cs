@@ -106,7 +106,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         var status = await AwaitAsync(ImportGoal.Cancel, "the cancel", () => Task.FromResult(
             $"The cancel is retried; removing {field} gives it up. {Status.LeftBehind()}"));
         await RemoveAsync(spec);
-        Console.WriteLine(status.Outcome(_name));
+        Print([status.Outcome(_name), .. status.WarningLines()]);
     }
 
     private static void Print(IEnumerable<string> lines) => lines.ToList().ForEach(Console.WriteLine);

@@ -39,20 +39,25 @@ internal static class ImportAtStop
             var client = new ImportClient(paths, seen => status = seen);
             if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is not null)
             {
-                _ = await client.CancelAsync(cancellation);
-                return true;
+                return Warn(await client.CancelAsync(cancellation));
             }
 
             // Before the start, or a cutover that was asked for would go on.
             folder.Save(order with { Goal = ImportGoal.Cancel, Request = ImportClient.NewId() }, folder.Uri, status);
             spec = spec ?? throw new CliException($"{paths.Spec} cannot be read.");
-            _ = await BriefRun.RunAsync(spec, paths, () => client.CancelAsync(cancellation), cancellation);
-            return true;
+            return Warn(await BriefRun.RunAsync(spec, paths, () => client.CancelAsync(cancellation), cancellation));
         }
         catch (CliException e)
         {
             await Console.Error.WriteLineAsync($"{e.Message.Split("; see ")[0].TrimEnd('.')}. {(status ?? new()).LeftBehind()}");
             return false;
+        }
+
+        // One of them says how to unlock the old server after a cutover.
+        static bool Warn(ImportStatus cancelled)
+        {
+            cancelled.WarningLines().ToList().ForEach(Console.Error.WriteLine);
+            return true;
         }
     }
 }

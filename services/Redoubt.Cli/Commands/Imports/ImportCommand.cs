@@ -100,7 +100,7 @@ internal static class ImportCommand
             }
 
             await PhysicalStart.DiscardAsync(status, paths, cancel);
-            Print(status, isJson, [status.Outcome(NameOf(paths))]);
+            Print(status, isJson, [status.Outcome(NameOf(paths)), .. status.WarningLines()]);
             return 0;
         });
     }
