@@ -106,7 +106,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         var status = await AwaitAsync(ImportGoal.Cancel, "the cancel", () => Task.FromResult(
             $"The cancel is retried; removing {field} gives it up. {Status.LeftBehind()}"));
         await RemoveAsync(spec);
-        Console.WriteLine(status.Outcome(_name));
+        Print([status.Outcome(_name), .. status.WarningLines()]);
         Print(status is { IsPhysical: true, IsCutOver: false } ? [$"{_name} cannot take another physical import; delete it."] : []);
     }
 
