@@ -1,0 +1,207 @@
+using Npgsql;
+using Redoubt.Control.Imports;
+using static Redoubt.Cluster.Tests.Imports.SourceServer;
+
+namespace Redoubt.Cluster.Tests.Imports;
+
+/// <summary>Cutover, rollback and cancel of a logical import, between stock servers.</summary>
+public sealed class CutoverTests
+{
+    private const string Insert = "INSERT INTO ledger (token) VALUES (gen_random_uuid())";
+
+    [Theory]
+    [InlineData(15, "postgres")]
+    [InlineData(17, Admin)]
+    public async Task An_application_moves_over_and_back_and_loses_no_commit(int major, string user)
+    {
+        const string Database = Everything.Database;
+        await using var import = await StockImport.StartAsync(major, user);
+        await Everything.CreateAsync(import.Other);
+        await import.Other.ExecuteAsync(MovingWriter.Table, Database, Admin);
+        var before = await Everything.DumpAsync(import.Cluster.Postgres.BinFolder, import.Other.Uri(database: Database));
+        await using var writer = Writer(import, user, Database, Everything.Write);
+        await import.FollowAsync();
+        import.Change(order => order with { Reverse = true });
+        Assert.NotNull((await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing)).PauseMs);
+        await writer.AdvancesAsync();
+        var verification = await import.VerifyAsync();
+        Assert.Equal((null, ""), (verification.Problem, string.Concat(verification.Differences)));
+        await Assert.ThrowsAsync<PostgresException>(() => import.Other.ExecuteAsync(Insert, Database));
+        var shutOut = await Assert.ThrowsAsync<PostgresException>(() => import.Other.OpenAsync(Database, "reader"));
+        Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, shutOut.SqlState);
+
+        await import.ReachAsync(ImportGoal.Rollback, ImportPhases.RolledBack);
+        await writer.AdvancesAsync();
+        await writer.AssertAllInAsync(import.Other.ConnectionString(database: Database));
+        await StockImport.AssertCleanAsync(import.Other, Database);
+        await StockImport.AssertCleanAsync(import.Cluster, Database);
+        var after = await Everything.DumpAsync(import.Cluster.Postgres.BinFolder, import.Other.Uri(database: Database));
+        Assert.Equal(before.Where(IsDefinition), after.Where(IsDefinition));
+
+        static bool IsDefinition(string line) => line.Split(' ')[0] is "CREATE" or "ALTER" or "GRANT" or "REVOKE" || line.StartsWith(' ');
+    }
+
+    [Fact]
+    public async Task A_runner_that_is_killed_before_each_of_its_records_still_arrives()
+    {
+        await using var import = await StockImport.StartAsync(15);
+        await import.Other.ExecuteAsync($"{MovingWriter.Table}; CREATE INDEX ON ledger (token)");
+        await using var writer = Writer(import, "postgres");
+
+        // Each runner gets one record further than the one before, until the state has changed.
+        var (calls, allowed, kills, state) = (0, 1, 0, "");
+        import.IsKilled = () =>
+        {
+            if (++calls <= allowed)
+            {
+                return false;
+            }
+
+            string now = Task.Run(() => StageAsync(import)).GetAwaiter().GetResult();
+            (calls, allowed, kills, state) = (0, now == state ? allowed + 1 : 1, kills + 1, now);
+            return true;
+        };
+        import.Change(order => order with { Reverse = true });
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
+        import.IsKilled = null;
+
+        Assert.InRange(kills, 15, 200);
+        await writer.AdvancesAsync();
+        await writer.AssertAllInAsync(import.Cluster.ConnectionString());
+        Assert.Empty((await import.VerifyAsync()).Differences);
+        Assert.Equal(2, await import.Cluster.QueryAsync<long>("SELECT count(*) FROM pg_indexes WHERE tablename = 'ledger'"));
+        var ended = await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Complete);
+        Assert.Contains(ended.Warnings!, warning => warning.Contains("stays locked", StringComparison.Ordinal));
+        await StockImport.AssertCleanAsync(import.Other);
+        await StockImport.AssertCleanAsync(import.Cluster);
+        await writer.AssertAllInAsync(import.Other.ConnectionString());
+    }
+
+    [Fact]
+    public async Task Each_reason_to_refuse_leaves_the_source_open_and_the_cutover_can_be_repeated()
+    {
+        await using var import = await LedgerAsync(17, Admin);
+        var (source, target) = (import.Other, import.Cluster);
+        await import.FollowAsync();
+
+        await source.ExecuteAsync("CREATE INDEX late ON ledger (token)");
+        await import.UntilAsync("a warning", r => r.Warnings!.Any(w => w.Contains("table public.ledger was changed", StringComparison.Ordinal)));
+        await RefusedAsync("schema has changed");
+        await source.ExecuteAsync("DROP INDEX late");
+
+        await source.ExecuteAsync($"BEGIN; {Insert}; PREPARE TRANSACTION 'undecided'");
+        await RefusedAsync("prepared transaction 'undecided'");
+        await source.ExecuteAsync("COMMIT PREPARED 'undecided'");
+
+        await using (await source.OpenAsync())
+        {
+            await RefusedAsync("may not end the session of role postgres");
+        }
+
+        // The worker skips the update without an error.
+        await target.ExecuteAsync("BEGIN READ WRITE; DELETE FROM ledger WHERE id = 1; COMMIT");
+        await source.ExecuteAsync("UPDATE ledger SET token = '00000000-0000-0000-0000-000000000000' WHERE id = 1");
+        await RefusedAsync("row (id)=(1) is missing");
+        await target.ExecuteAsync("BEGIN READ WRITE; INSERT INTO ledger VALUES (1, '00000000-0000-0000-0000-000000000000'); COMMIT");
+
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        Assert.Equal(6, await target.QueryAsync<long>("SELECT count(*) FROM ledger"));
+
+        async Task RefusedAsync(string words)
+        {
+            Assert.Contains(words, await import.RefusalAsync(), StringComparison.Ordinal);
+            await source.ExecuteAsync(Insert, user: Admin);
+        }
+    }
+
+    [Fact]
+    public async Task A_superuser_who_overrides_the_lock_refuses_the_cutover_or_is_reported()
+    {
+        await using var import = await LedgerAsync(17, "postgres");
+        await import.FollowAsync();
+        import.Change(order => order with { Reverse = true });
+        string determined = import.Other.ConnectionString() + ";Options=-c default_transaction_read_only=off";
+        await using (var writer = new MovingWriter([() => determined]))
+        {
+            await writer.AdvancesAsync();
+            Assert.Contains("goes on writing", await import.RefusalAsync(), StringComparison.Ordinal);
+            await import.Other.ExecuteAsync(Insert, user: Admin);
+            await writer.DisposeAsync();
+            import.Change(order => order with { Reverse = false, Goal = ImportGoal.Follow });
+            Assert.Empty((await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete)).Warnings!);
+            await writer.AssertAllInAsync(import.Cluster.ConnectionString());
+        }
+
+        await StockImport.AssertCleanAsync(import.Other);
+        await StockImport.AssertCleanAsync(import.Cluster);
+        await import.Other.ExecuteAsync($"BEGIN READ WRITE; {Insert}; COMMIT");
+        await import.UntilAsync("the late commit", r => r.Warnings!.Any(w => w.Contains("after the cutover", StringComparison.Ordinal)));
+        Assert.Contains("is missing", Assert.Single((await import.VerifyAsync()).Differences), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_wait_and_a_lost_slot_are_named_and_a_cancel_allows_a_new_start()
+    {
+        await using var import = await LedgerAsync(15, Admin);
+        await import.Other.ExecuteAsync($"CREATE ROLE clerk; BEGIN; {Insert}; PREPARE TRANSACTION 'old'");
+        import.Ask(ImportGoal.Follow);
+        await import.UntilAsync("the cause", r => r.Message?.Contains("prepared transaction 'old'", StringComparison.Ordinal) == true);
+        Assert.Contains("not all copied", (await import.VerifyAsync()).Problem, StringComparison.Ordinal);
+        await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Cancelled);
+        await StockImport.AssertCleanAsync(import.Other);
+
+        await import.Other.ExecuteAsync("COMMIT PREPARED 'old'");
+        import.Change(order => order with { Id = "second", VerifyRequest = null });
+        string slot = (await import.FollowAsync()).Leftovers![0].Split('\'')[1];
+        await import.Cluster.ExecuteAsync($"BEGIN READ WRITE; ALTER SUBSCRIPTION {slot} DISABLE; COMMIT");
+        await import.UntilAsync("the stall", r => r.Problem?.Contains("does not apply", StringComparison.Ordinal) == true);
+        await import.Other.ExecuteAsync($"SELECT pg_drop_replication_slot('{slot}'); {Insert}");
+        await import.Cluster.ExecuteAsync($"BEGIN READ WRITE; ALTER SUBSCRIPTION {slot} ENABLE; COMMIT");
+        await import.UntilAsync("the failure", r => r.Phase == ImportPhases.Failed);
+        Assert.Contains("lost the replication slot", await import.RefusalAsync(), StringComparison.Ordinal);
+
+        // Somebody else makes it again, and the worker goes on after a gap.
+        await import.Other.ExecuteAsync($"SELECT pg_create_logical_replication_slot('{slot}', 'pgoutput')");
+        Assert.Contains("is missing on the target", await import.RefusalAsync(), StringComparison.Ordinal);
+
+        await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Cancelled);
+        await StockImport.AssertCleanAsync(import.Other);
+        await StockImport.AssertCleanAsync(import.Cluster);
+        Assert.True(await import.Cluster.QueryAsync<bool>("SELECT to_regclass('ledger') IS NULL AND to_regrole('clerk') IS NULL"));
+        await import.Cluster.ExecuteAsync("CREATE TABLE writable ()");
+    }
+
+    [Fact]
+    public async Task A_refused_start_changes_nothing_and_is_repeated_for_a_corrected_uri()
+    {
+        await using var import = await LedgerAsync(15, "postgres");
+        import.Uri = import.Other.Uri(password: "wrong");
+        import.Ask(ImportGoal.Check);
+        var refused = await import.UntilAsync("the refusal", r => r.Phase == ImportPhases.Refused);
+        Assert.Contains("refused the password", refused.Refusal, StringComparison.Ordinal);
+
+        import.Uri = import.Other.Uri();
+        Assert.Equal(["postgres"], (await import.UntilAsync("the check", r => r.Phase == ImportPhases.Checked)).Databases);
+        await import.Other.ExecuteAsync("CREATE TABLE keyless (n int)");
+        import.Ask(ImportGoal.Follow);
+        Assert.Contains("keyless", (await import.UntilAsync("the refusal", r => r.Refusal is not null)).Refusal, StringComparison.Ordinal);
+        await StockImport.AssertCleanAsync(import.Other);
+    }
+
+    private static async Task<StockImport> LedgerAsync(int major, string user)
+    {
+        var import = await StockImport.StartAsync(major, user);
+        await import.Other.ExecuteAsync($"{MovingWriter.Table}; {Insert}", user: Admin);
+        return import;
+    }
+
+    private static MovingWriter Writer(StockImport import, string user, string database = "postgres", string more = "") =>
+        new([() => import.Other.ConnectionString(user, database), () => import.Cluster.ConnectionString(user, database)], more);
+
+    private static Task<string> StageAsync(StockImport import) => import.Cluster.QueryAsync<string>(
+        """
+        SELECT coalesce(string_agg(m[1], ' '), '') FROM pg_tablespace,
+          regexp_matches(shobj_description(oid, 'pg_tablespace'), '"(?:stage|copy|hasRoles)":([^,]*)', 'g') m WHERE spcname = 'pg_global'
+        """,
+        "template1");
+}

@@ -1,0 +1,124 @@
+using Npgsql;
+using Redoubt.Control.Imports;
+using Redoubt.Local.Toolchain;
+using Redoubt.Migration.Logical;
+using Redoubt.Processes;
+
+namespace Redoubt.Cluster.Tests.Imports;
+
+/// <summary>The agent's runner in the test's process, with a stock server in the cluster's place.</summary>
+internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
+{
+    private const string LeftBehind = """
+        SELECT concat_ws(' ', (SELECT string_agg(slot_name, ' ') FROM pg_replication_slots),
+          (SELECT string_agg(pubname, ' ') FROM pg_publication), (SELECT string_agg(subname, ' ') FROM pg_subscription),
+          (SELECT string_agg(rolname, ' ') FROM pg_roles WHERE rolname LIKE 'redoubt%'))
+        """;
+
+    private volatile ImportOrder? _order;
+    private volatile ImportReport? _report;
+    private CancellationTokenSource _life = new();
+    private Task _running;
+
+    public StockImport(SourceServer other, SourceServer cluster, string user = "postgres")
+    {
+        (Other, Cluster, Uri) = (other, cluster, other.Uri(user));
+        Change(order => order with { Goal = ImportGoal.Rollback, ClusterAddress = $"127.0.0.1:{cluster.Port}" });
+        _running = new ImportRunner(this).RunAsync(_life.Token);
+    }
+
+    public SourceServer Other { get; }
+
+    public SourceServer Cluster { get; }
+
+    public string Uri { get; set; }
+
+    /// <summary>Is called before each connection that reads or writes the record, and can end the runner there.</summary>
+    public Func<bool>? IsKilled { get; set; }
+
+    public string ConnectionString =>
+        new NpgsqlConnectionStringBuilder(Cluster.ConnectionString(password: null))
+        {
+            Host = Cluster.Postgres.Folder,
+            Options = "-c default_transaction_read_only=off -c statement_timeout=0 -c transaction_timeout=0",
+        }.ConnectionString;
+
+    public string? WorkerError => null;
+
+    public static async Task<StockImport> StartAsync(int otherMajor, string user = "postgres", int clusterMajor = 17) =>
+        new(await SourceServer.StartAsync(otherMajor), await SourceServer.StartAsync(clusterMajor, "wal_retrieve_retry_interval=200"), user);
+
+    /// <summary>Fails if a server has a slot, publication, subscription or role of an import.</summary>
+    public static async Task AssertCleanAsync(SourceServer server, string database = "postgres") =>
+        Assert.Equal("", await server.QueryAsync<string>(LeftBehind, database));
+
+    public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation)
+    {
+        if (IsKilled?.Invoke() == true)
+        {
+            _ = RestartAsync();
+            await Task.Delay(Timeout.Infinite, cancellation);
+        }
+
+        var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(ConnectionString) { Database = "template1" }.ConnectionString);
+        await connection.OpenAsync(cancellation);
+        return connection;
+    }
+
+    public ImportOrder? ReadOrder() => _order;
+
+    public ServerUri? ReadUri() => ServerUri.Parse(Uri);
+
+    public async Task<(int Status, string Error, string Output)> DumpAsync(
+        IEnumerable<string> arguments, string? password, CancellationToken cancellation)
+    {
+        Assert.DoesNotContain(arguments, argument => argument.Contains("s3cret", StringComparison.Ordinal));
+        var result = await Tool.RunAsync(
+            Path.Combine(Cluster.Postgres.BinFolder, "pg_dump"), arguments, null,
+            new Dictionary<string, string> { ["PGPASSWORD"] = password ?? "" }, cancellation);
+        return (result.ExitCode, result.Error, result.Output);
+    }
+
+    public void WritePrivateFile(string path, string text)
+    {
+        string file = Path.Combine(Cluster.Postgres.DataFolder, path);
+        File.WriteAllText(file, text);
+        File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        NativeFile.ChangeOwner(file, OsAccount.ForPostgres("postgres"));
+    }
+
+    public void Report(ImportReport? report) => _report = report;
+
+    /// <summary>The dump of a database, without what locks an old server.</summary>
+    public async Task<List<string>> DumpAsync(SourceServer server, string database, string? bin = null) =>
+        (await Everything.DumpAsync(bin ?? Cluster.Postgres.BinFolder, server.Uri(database: database)))
+        .FindAll(line => !line.Contains(" ON DATABASE ", StringComparison.Ordinal)
+            && !line.Contains("default_transaction_read_only", StringComparison.Ordinal));
+
+    public async ValueTask DisposeAsync()
+    {
+        IsKilled = null;
+        await StopAsync();
+        await Cluster.DisposeAsync();
+        await Other.DisposeAsync();
+    }
+
+    protected override void Give(ImportOrder order) => _order = order;
+
+    protected override Task<ImportReport?> ReadAsync() => _running.IsFaulted ? throw _running.Exception : Task.FromResult(_report);
+
+    private async Task RestartAsync()
+    {
+        await Task.Yield();
+        await StopAsync();
+        _life = new CancellationTokenSource();
+        _running = new ImportRunner(this).RunAsync(_life.Token);
+    }
+
+    private async Task StopAsync()
+    {
+        await _life.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        _life.Dispose();
+    }
+}
