@@ -49,6 +49,8 @@ internal sealed class PhysicalOrders(
             { Direction: ImportDirection.Export } => "An export is always logical; leave the method out.",
             { Goal: ImportGoal.Rollback } or { Goal: ImportGoal.Cutover, Reverse: true } =>
                 "A physical import has no reverse replication; cut over without it, and use export to move the data back.",
+            { Goal: ImportGoal.Cutover, RefusedRequest: { } refused } when refused == Order.Request =>
+                "The cutover was refused before the primary restarted; cut over again.",
             _ => null,
         };
         set => (_refusal, _loginFailedAt) = (value, null);
@@ -74,7 +76,7 @@ internal sealed class PhysicalOrders(
 
     /// <summary>Whether an opened volume needs a <see cref="PhysicalRun"/> before PostgreSQL can start on it.</summary>
     public bool IsDue(OpenedVolume volume) => !volume.IsNew ? IsOwnUnfinished
-        : Read() is { } order && !(order.Goal == ImportGoal.Cancel && IsSlotDropped);
+        : Read() is { Goal: not ImportGoal.Check } order && !(order.Goal == ImportGoal.Cancel && IsSlotDropped);
 
     /// <summary>Whether a bootstrap must make way for a <see cref="PhysicalRun"/>.</summary>
     /// <exception cref="ConfigurationException">The volume is a copy of one that had not been cut over.</exception>
@@ -118,17 +120,23 @@ internal sealed class PhysicalOrders(
     /// <summary>The source as the URI names it now.</summary>
     /// <exception cref="MigrationException">There is no URI.</exception>
     /// <exception cref="FormatException">The file holds something else.</exception>
-    public PhysicalSource Source() =>
-        new(options.Import.ReadUri() ?? throw new MigrationException("The source's URI is missing; provide it."), options.Volume);
+    public PhysicalSource Source() => new(options.Import.ReadUri() ?? throw NoUri(), options.Volume);
 
     /// <summary>Checks, and ends with <see cref="IsChecked"/> or a <see cref="Refusal"/>.</summary>
-    /// <param name="isStart">The copy comes next. Obstacles do not stop one that an earlier agent has begun; they refuse its cutover.</param>
+    /// <param name="isStart">The copy comes next. If an earlier agent has begun it, obstacles only refuse the cutover.</param>
     /// <param name="cancellation">Gives up.</param>
     public async Task CheckAsync(bool isStart, CancellationToken cancellation)
     {
+        if (isStart && !HasText(options.Import.UriFile))
+        {
+            throw NoUri(); // no refusal: a Secret may come late
+        }
+
+        Problem = isStart ? null : Problem;
+        string parameters = File.Exists(options.ParametersFile) ? await File.ReadAllTextAsync(options.ParametersFile, cancellation) : "";
         var target = new PhysicalTarget((int)options.PgVersion, _scratch.AskAsync)
         {
-            Parameters = ParametersFile.Read(File.Exists(options.ParametersFile) ? File.ReadAllText(options.ParametersFile) : "").Parameters,
+            Parameters = ParametersFile.Read(parameters).Parameters,
             SetsSuperuserPassword = HasText(options.SuperuserPasswordFile),
             AppRole = HasText(options.AppPasswordFile) ? options.AppUser : null,
         };
@@ -136,7 +144,8 @@ internal sealed class PhysicalOrders(
         {
             Check = await PhysicalCheck.RunAsync(Source(), target, cancellation);
             HasBegun |= Check.HasBegun;
-            Refusal = Check.Findings is [{ Blocks: true } first, ..] && !(isStart && Check.HasBegun) ? $"{first.Problem} {first.Fix}" : null;
+            bool isResumed = isStart && Check.HasBegun;
+            Refusal = !isResumed && Check.Findings is [{ Blocks: true } first, ..] ? $"{first.Problem} {first.Fix}" : null;
         }
         catch (Exception e) when (e is MigrationException or FormatException or Postgres.PostgresException)
         {
@@ -167,12 +176,11 @@ internal sealed class PhysicalOrders(
     /// <summary>Shows the report of a <see cref="PhysicalRun"/>, also as the agent's state.</summary>
     public void ShowRunning(ImportReport report)
     {
-        status.Set(ProcessStates.Importing, (Order, report.Phase) switch
-        {
-            (null, _) => "the physical import has no order any more, and has left no usable database; restore the order, or delete the cluster",
-            (_, ImportPhases.Cancelled) => "the physical import is cancelled, and has left no usable database; delete the cluster",
-            _ => "PostgreSQL starts at the cutover of the physical import",
-        });
+        status.Set(
+            ProcessStates.AwaitingCutover,
+            Order is null || report.Phase == ImportPhases.Cancelled
+                ? "the physical import has ended before its cutover, and has left no usable database; delete the cluster"
+                : "PostgreSQL starts at the cutover of the physical import");
         Show(Order is null ? null : report);
     }
 
@@ -187,7 +195,8 @@ internal sealed class PhysicalOrders(
             {
                 Show(Report(ImportPhases.Checking));
                 await CheckAsync(isStart: false, cancellation);
-                occupied = await OccupiedAsync(login, cancellation) is { } problem ? [new(true, problem, "Import into a new cluster.")] : [];
+                string? problem = await OccupiedAsync(login, cancellation);
+                occupied = problem is null ? [] : [new(true, problem, "Import into a new cluster.")];
                 Refusal = occupied is [var one] ? $"{one.Problem} {one.Fix}" : Refusal;
             }
 
@@ -199,11 +208,11 @@ internal sealed class PhysicalOrders(
                     Findings = [.. occupied, .. Check?.Findings ?? []],
                     BytesTotal = Check?.Bytes,
                 },
-                _ when _record is not null => Report(ImportPhases.Complete) with
+                _ when _record?.OrderId == Order.Id => Report(ImportPhases.Complete) with
                 {
                     Findings = null,
                     Problem = null,
-                    Warnings = _record.Warnings,
+                    Warnings = _record!.Warnings,
                     PauseMs = Pause?.ElapsedMilliseconds,
                 },
                 { Goal: ImportGoal.Cancel } => Report(ImportPhases.Cancelled) with { Problem = null },
@@ -216,6 +225,8 @@ internal sealed class PhysicalOrders(
     }
 
     private bool IsOwnUnfinished => _record is { Stage: not Stage.Complete } && _record.Volume == options.Volume;
+
+    private static MigrationException NoUri() => new("The source's URI is missing; provide it.");
 
     /// <summary>The import replaces the whole volume, so anything that a user has created would be lost.</summary>
     private async Task<string?> OccupiedAsync(AgentLogin login, CancellationToken cancellation)

@@ -56,7 +56,7 @@ public sealed record ImportStatus
     /// <inheritdoc cref="ImportReport.PauseMs"/>
     [JsonPropertyName("pauseMs")] public long? PauseMs { get; init; }
 
-    /// <summary>The last verification that has ended.</summary>
+    /// <summary>The last verification that has ended. That of a cutover keeps the request before it, which stays answered.</summary>
     [JsonPropertyName("verification")] public ImportVerification? Verification { get; init; }
 
     /// <inheritdoc cref="ImportReport.Leftovers"/>
@@ -96,6 +96,14 @@ public sealed record ImportStatus
     [JsonIgnore]
     public bool IsExport => Direction == nameof(ImportDirection.Export);
 
+    [JsonIgnore]
+    public bool IsPhysical => Method == nameof(ImportMethod.Physical);
+
+    /// <summary>For <see cref="ImportOrder.RefusedRequest"/>.</summary>
+    [JsonIgnore]
+    public string? RefusedRequest =>
+        IsPhysical && IsAnswered && Refusal is not null && Phase is ImportPhases.Following or ImportPhases.Copying ? Request : null;
+
     /// <summary>The status of an order that no agent has seen yet.</summary>
     public static ImportStatus Of(ImportOrder order) => new()
     {
@@ -123,7 +131,7 @@ public sealed record ImportStatus
         LagBytes = report.LagBytes,
         SecondsLeft = report.SecondsLeft,
         PauseMs = report.PauseMs,
-        Verification = report.Verification ?? Verification,
+        Verification = report.Verification is { } ended ? ended with { Request = ended.Request ?? Verification?.Request } : Verification,
         Leftovers = report.IsSettled ? null : report.Leftovers ?? Leftovers,
     };
 

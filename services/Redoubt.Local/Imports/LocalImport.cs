@@ -80,6 +80,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
             var status = known.With(report);
             var next = order.Goal == ImportGoal.Cancel && status is { IsAnswered: true, IsSettled: true } ? null
                 : order.VerifyRequest is { } asked && status.Verification?.Request == asked ? order with { VerifyRequest = null }
+                : status.RefusedRequest is { } refused && refused != order.RefusedRequest ? order with { RefusedRequest = refused }
                 : order;
             if (!ReferenceEquals(next, order) || Essence(status) != Essence(known))
             {
@@ -98,6 +99,11 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
         if (host.Spec() is { Follows: not null } standby)
         {
             throw new CliException($"{standby.Name} is a standby cluster; run ./redoubt promote {host.Options} first.");
+        }
+
+        if (host.Spec() is { CopyId: not null } copy && wanted.Direction == ImportDirection.Import)
+        {
+            throw new CliException($"{copy.Name} is a restored copy, which connects to no other server; import into a new cluster.");
         }
 
         var server = ServerUri.Parse(uri);
