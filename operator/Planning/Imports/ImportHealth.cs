@@ -16,7 +16,7 @@ internal static class ImportHealth
 
     /// <summary>Whether clients must not write yet.</summary>
     public static bool IsImporting(PlanDraft draft) =>
-        draft.Import is { IsUnfinished: true, Status: { IsExport: false, IsCutOver: false } };
+        draft.Import is { IsUnfinished: true, Status: { IsExport: false, IsCutOver: false, Phase: not ImportPhases.Cancelling } };
 
     /// <summary>Whether the primary runs no PostgreSQL, as it should during a physical import.</summary>
     public static bool AwaitsCutover(PlanDraft draft) => draft.Import is { Order: not null, Status.Phase: not ImportPhases.Cancelled }
