@@ -39,7 +39,8 @@ internal sealed partial class ImportHost(
     public async Task<(int Status, string Error, string Output)> DumpAsync(
         IEnumerable<string> arguments, string? password, CancellationToken cancellation) =>
         !File.Exists(Path.Combine(options.PgBin, "pg_dump")) ? (127, "pg_dump is missing", "")
-        : await programs.RunAsync("pg_dump", arguments, "", new Dictionary<string, string> { ["PGPASSWORD"] = password ?? "" }, cancellation);
+        : await programs.RunAsync("pg_dump",
+            arguments, "", new Dictionary<string, string> { ["PGPASSWORD"] = password ?? "" }, cancellation);
 
     public void WritePrivateFile(string path, string text)
     {

@@ -20,7 +20,8 @@ internal sealed class Comparison(ImportRun run)
     /// <summary>The sentence for changes of the source's schema; null when there are none.</summary>
     public static string? Describe(List<string> changes) => changes.Count == 0 ? null
         : $"The source's schema has changed since the copy: {changes[0]}"
-            + (changes.Count > 1 ? $", with {Plural.Of(changes.Count - 1, "other change")}" : "") + "; undo that, or cancel and start again.";
+            + (changes.Count > 1 ? $", with {Plural.Of(changes.Count - 1, "other change")}" : "")
+                + "; undo that, or cancel and start again.";
 
     /// <summary>The sentence for a slot that cannot go on.</summary>
     public static string Lost(DatabaseRecord database) =>
@@ -96,7 +97,8 @@ internal sealed class Comparison(ImportRun run)
             run.Source.Server, run.Target.Server,
             (name, token) => follows ? CatchUpAsync(databases.Find(database => database.Name == name)!, token) : Task.CompletedTask)
         {
-            Progress = (tables, rows) => run.Message = $"Comparing the rows: {Plural.Of(rows, "row")} of {Plural.Of(tables, "table")} so far.",
+            Progress = (tables, rows) =>
+                run.Message = $"Comparing the rows: {Plural.Of(rows, "row")} of {Plural.Of(tables, "table")} so far.",
         };
         var result = await verifier.RunAsync([.. databases.Select(database => database.Name)], cancellation);
         _costlyAndEqual = result.Equal && Stopwatch.GetElapsedTime(began) > Costly ? (databases[0].Slot, Stopwatch.GetTimestamp()) : null;

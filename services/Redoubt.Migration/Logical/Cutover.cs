@@ -10,7 +10,8 @@ namespace Redoubt.Migration.Logical;
 internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated unreplicated)
 {
     public const string CountWrites = $"""
-        SELECT coalesce(sum(pg_stat_get_tuples_inserted(c.oid) + pg_stat_get_tuples_updated(c.oid) + pg_stat_get_tuples_deleted(c.oid)), 0)::bigint
+        SELECT coalesce(sum(pg_stat_get_tuples_inserted(c.oid) + pg_stat_get_tuples_updated(c.oid)
+            + pg_stat_get_tuples_deleted(c.oid)), 0)::bigint
         FROM {Scope.Relations} WHERE relkind = 'r' AND {Scope.UserRelation}
         """;
 
@@ -73,7 +74,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     {
         foreach (var database in Databases)
         {
-            database.SourceLock = await run.Source.Server.InSessionAsync(database.Name, c => Holds.OfSourceAsync(c, cancellation), cancellation);
+            database.SourceLock =
+                await run.Source.Server.InSessionAsync(database.Name, c => Holds.OfSourceAsync(c, cancellation), cancellation);
         }
 
         run.Record.LockedAtMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -142,7 +144,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
                 await Sessions.EndAsync(source, [database.Name], await Sessions.NowAsync(source, cancellation), cancellation);
             }
         }, cancellation);
-        await EachAsync(run.Target, (database, target) => target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation), cancellation);
+        await EachAsync(
+            run.Target, (database, target) => target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation), cancellation);
         Databases.ForEach(database => database.SourceLock = []);
         await run.SaveAsync(Stage.Following, cancellation);
     }
@@ -242,7 +245,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await target.ExecuteAsync(
             "SELECT count(pg_drop_replication_slot(slot_name)::text) FROM pg_replication_slots WHERE slot_name = $1",
             cancellation, ReverseName(database));
-        await target.ExecuteAsync("SELECT FROM pg_create_logical_replication_slot($1::name, 'pgoutput')", cancellation, ReverseName(database));
+        await target.ExecuteAsync(
+            "SELECT FROM pg_create_logical_replication_slot($1::name, 'pgoutput')", cancellation, ReverseName(database));
     }
 
     private static async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> wait, CancellationToken cancellation)
@@ -255,7 +259,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new MigrationException("The last transactions did not reach the target in time; repeat the cutover when the source is quieter.");
+            throw new MigrationException(
+                "The last transactions did not reach the target in time; repeat the cutover when the source is quieter.");
         }
     }
 

@@ -100,7 +100,8 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         await unreplicated.CopyEarlyAsync(database, cancellation);
         run.Message = $"Analyzing database \"{database.Name}\".";
         var tables = await target.TextsAsync(
-            $"SELECT c.oid::regclass::text FROM {Scope.Relations} WHERE relkind IN ('r', 'p', 'm') AND NOT relispartition AND {Scope.UserRelation}",
+            $"SELECT c.oid::regclass::text FROM {Scope.Relations} "
+            + $"WHERE relkind IN ('r', 'p', 'm') AND NOT relispartition AND {Scope.UserRelation}",
             cancellation);
         foreach (string[] some in tables.Chunk(100))
         {
@@ -178,12 +179,15 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         run.Progress = new CopyProgress();
         var queue = new ConcurrentQueue<TableCopy>(tables);
         await Parallel.ForAsync(
-            0, Math.Min(TablesAtOnce, tables.Count), new ParallelOptions { MaxDegreeOfParallelism = TablesAtOnce, CancellationToken = cancellation },
+            0, Math.Min(TablesAtOnce, tables.Count),
+            new ParallelOptions { MaxDegreeOfParallelism = TablesAtOnce, CancellationToken = cancellation },
             async (_, token) => await CopyTablesAsync(database, snapshot, queue, token));
         _indexes = (database.Slot, dumps[1]);
     }
 
-    /// <summary>Publishes, creates the slot, and leaves the session in a transaction that sees exactly what the slot does not send.</summary>
+    /// <summary>
+    /// Publishes, creates the slot, and leaves the session in a transaction that sees exactly what the slot does not send.
+    /// </summary>
     /// <returns>The name of that transaction's snapshot.</returns>
     private async Task<string> BeginAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
     {
@@ -210,7 +214,8 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         return await beginning;
     }
 
-    private async Task CopyTablesAsync(DatabaseRecord database, string snapshot, ConcurrentQueue<TableCopy> queue, CancellationToken cancellation)
+    private async Task CopyTablesAsync(
+        DatabaseRecord database, string snapshot, ConcurrentQueue<TableCopy> queue, CancellationToken cancellation)
     {
         await using var source = await run.Source.OpenAsync(database.Name, cancellation);
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);

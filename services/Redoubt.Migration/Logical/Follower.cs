@@ -87,7 +87,8 @@ internal sealed class Follower(ImportRun run)
         // Taken first, so that each slot that is expected has been created before the source is asked.
         var record = run.Record;
         var filled = record.Databases.FindAll(database => database.Copy >= Copy.Filled);
-        var slots = await source.RowsAsync(Slots, row => (Name: row.GetString(0), IsLost: row.GetBoolean(1), Lag: row.GetInt64(2)), cancellation);
+        var slots = await source.RowsAsync(
+            Slots, row => (Name: row.GetString(0), IsLost: row.GetBoolean(1), Lag: row.GetInt64(2)), cancellation);
         var workers = (await target.RowsAsync(
             "SELECT subname::text, coalesce(min(pid), 0) FROM pg_stat_subscription GROUP BY 1",
             row => (row.GetString(0), row.GetInt32(1)), cancellation)).ToDictionary();

@@ -3,7 +3,9 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Finds what must be different in a database while it is a target, or a locked source. The sessions are in that database.</summary>
+/// <summary>
+/// Finds what must be different in a database while it is a target, or a locked source. The sessions are in that database.
+/// </summary>
 internal static class Holds
 {
     /// <summary>
@@ -93,11 +95,13 @@ internal static class Holds
     public static async Task<List<Hold>> OfSourceAsync(NpgsqlConnection source, CancellationToken cancellation)
     {
         List<Hold> holds = [await ReadOnlyAsync(source, cancellation), .. await ReadAsync(source, Connect, cancellation)];
-        if (await source.ScalarAsync<bool>("SELECT to_regclass('cron.job') IS NOT NULL AND to_regproc('cron.alter_job') IS NOT NULL", cancellation))
+        if (await source.ScalarAsync<bool>(
+            "SELECT to_regclass('cron.job') IS NOT NULL AND to_regproc('cron.alter_job') IS NOT NULL", cancellation))
         {
             const string Call = "SELECT cron.alter_job(%s, active := %s)";
             holds.AddRange(await ReadAsync(
-                source, $"SELECT format('{Call}', jobid, 'false'), format('{Call}', jobid, 'true') FROM cron.job WHERE active", cancellation));
+                source, $"SELECT format('{Call}', jobid, 'false'), format('{Call}', jobid, 'true') FROM cron.job WHERE active",
+                cancellation));
         }
 
         return holds;

@@ -56,7 +56,8 @@ internal sealed partial class ImportRecord
     /// <summary>Null when the cluster has none.</summary>
     /// <exception cref="MigrationException">It is of a newer release.</exception>
     public static async Task<ImportRecord?> LoadAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
-        await ReadAsync(cluster, "pg_global", cancellation) is { } json ? JsonSerializer.Deserialize(json, Json.Default.ImportRecord) : null;
+        await ReadAsync(cluster, "pg_global", cancellation) is { } json
+            ? JsonSerializer.Deserialize(json, Json.Default.ImportRecord) : null;
 
     /// <summary>The source's schema digests by database. They are large and seldom change, so they are a comment of their own.</summary>
     public static async Task<Dictionary<string, string>> LoadDigestsAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>

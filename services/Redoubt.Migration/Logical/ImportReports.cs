@@ -89,7 +89,8 @@ internal static class ImportReports
             : record.HasReverse;
         string forward = database.Slot, back = Cutover.ReverseName(database), published = record.ClusterIsSource ? back : forward;
         List<string> statements = [.. !record.ClusterIsSource && record.Stage == Stage.Locked ? Holds.Release(database.SourceLock) : []];
-        statements.AddRange(publishes ? [$"DROP PUBLICATION IF EXISTS {published}", $"SELECT pg_drop_replication_slot('{published}')"] : []);
+        statements.AddRange(
+            publishes ? [$"DROP PUBLICATION IF EXISTS {published}", $"SELECT pg_drop_replication_slot('{published}')"] : []);
         statements.AddRange(subscribes ? Subscriber.DropStatements(record.ClusterIsSource ? forward : back) : []);
         return statements.Count == 0 ? [] : [$"In database \"{database.Name}\": {string.Join("; ", statements)};"];
     }

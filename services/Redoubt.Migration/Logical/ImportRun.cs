@@ -107,7 +107,8 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         }
     }
 
-    private static ImportRecord New(ImportOrder order) => new() { Id = order.Id, ClusterIsSource = order.Direction == ImportDirection.Export };
+    private static ImportRecord New(ImportOrder order) =>
+        new() { Id = order.Id, ClusterIsSource = order.Direction == ImportDirection.Export };
 
     private Endpoint EndpointOf(string role, bool isCluster) => isCluster ? new Endpoint(role, host.ConnectionString, null)
         : Uri is { } uri ? new Endpoint(role, uri.ToConnectionString(), uri)

@@ -3,7 +3,9 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Carries out the logical imports and exports that a host is ordered, while one PostgreSQL runs (docs/internals/import.md).</summary>
+/// <summary>
+/// Carries out the logical imports and exports that a host is ordered, while one PostgreSQL runs (docs/internals/import.md).
+/// </summary>
 public sealed class ImportRunner(IImportHost host)
 {
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromMilliseconds(500);

@@ -174,14 +174,16 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     {
         string name = $"{Endpoint.ApplicationName}_{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
         _run.Record.Databases =
-            [.. _check!.Databases.Select((database, i) => new DatabaseRecord { Name = database, Prefix = FormattableString.Invariant($"{name}_{i}_") })];
+            [.. _check!.Databases.Select((database, i) =>
+                new DatabaseRecord { Name = database, Prefix = FormattableString.Invariant($"{name}_{i}_") })];
         _run.Record.BytesTotal = 0;
         foreach (string database in _check.Databases)
         {
             _run.Record.BytesTotal += await _run.Source.Server.InSessionAsync(
                 database,
                 source => source.ScalarAsync<long>(
-                    $"SELECT coalesce(sum(pg_table_size(c.oid)), 0)::bigint FROM {Scope.Relations} WHERE {Scope.ReplicatedTable}", cancellation),
+                    $"SELECT coalesce(sum(pg_table_size(c.oid)), 0)::bigint FROM {Scope.Relations} WHERE {Scope.ReplicatedTable}",
+                    cancellation),
                 cancellation);
         }
 
@@ -228,7 +230,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             await Subscriber.RemoveAsync(_run.Target, database, cancellation);
             if (!_run.Record.IsReversed)
             {
-                await Publisher.RemoveAsync(_run.Target, database, cancellation); // a slot of the reverse replication would prevent the drop
+                await Publisher.RemoveAsync(_run.Target, database, cancellation); // a reverse slot prevents the drop
                 await _copy.DropAsync(database, cancellation);
                 database.Copy = Copy.New;
                 await _run.SaveAsync(cancellation);

@@ -20,7 +20,8 @@ internal sealed class LargeObjects
                  WHERE classoid = 'pg_largeobject'::regclass AND objoid = m.oid)
         """;
 
-    private const string ByVersion = "(SELECT md5(string_agg(pageno || ' ' || xmin, ' ' ORDER BY pageno)) FROM pg_largeobject WHERE loid = m.oid)";
+    private const string ByVersion =
+        "(SELECT md5(string_agg(pageno || ' ' || xmin, ' ' ORDER BY pageno)) FROM pg_largeobject WHERE loid = m.oid)";
 
     /// <summary>Only a superuser can read <c>pg_largeobject</c>.</summary>
     private const string ByContent = """
@@ -47,7 +48,8 @@ internal sealed class LargeObjects
             await target.ExecuteAsync("SELECT count(lo_unlink(o::oid)) FROM unnest($1) o", cancellation, gone);
         }
 
-        foreach (var some in objects.Where(o => !present.Contains(o.Oid) || _copied.GetValueOrDefault(o.Oid) != o.State).Chunk(ObjectsPerCommit))
+        foreach (var some in objects.Where(o => !present.Contains(o.Oid) || _copied.GetValueOrDefault(o.Oid) != o.State)
+            .Chunk(ObjectsPerCommit))
         {
             await target.ExecuteAsync("BEGIN", cancellation);
             foreach (var item in some)
@@ -63,7 +65,8 @@ internal sealed class LargeObjects
         await source.ExecuteAsync("COMMIT", cancellation);
     }
 
-    private static async Task CopyAsync(NpgsqlConnection source, NpgsqlConnection target, Item item, bool exists, CancellationToken cancellation)
+    private static async Task CopyAsync(
+        NpgsqlConnection source, NpgsqlConnection target, Item item, bool exists, CancellationToken cancellation)
     {
         await target.ExecuteAsync($"SELECT {(exists ? "lo_unlink($1::oid), " : "")}lo_create($1::oid)", cancellation, item.Oid);
         for (long at = 0; ; at += ChunkBytes)

@@ -34,7 +34,8 @@ internal static class Publisher
         await publisher.RunAsync($"CREATE PUBLICATION {name}", cancellation);
         foreach (var some in tables.Chunk(TablesAtOnce))
         {
-            await publisher.RunAsync($"ALTER PUBLICATION {name} ADD TABLE ONLY {string.Join(", ONLY ", some.Select(t => t.Name))}", cancellation);
+            await publisher.RunAsync(
+                $"ALTER PUBLICATION {name} ADD TABLE ONLY {string.Join(", ONLY ", some.Select(t => t.Name))}", cancellation);
         }
     }
 
@@ -54,7 +55,9 @@ internal static class Publisher
         }
     }
 
-    /// <summary>The connection string of a subscription. The cluster gets a role for it, whose password only the subscription knows.</summary>
+    /// <summary>
+    /// The connection string of a subscription. The cluster gets a role for it, whose password only the subscription knows.
+    /// </summary>
     public static async Task<string> ConninfoAsync(
         ImportRun run, Endpoint side, NpgsqlConnection publisher, string name, CancellationToken cancellation)
     {

@@ -4,7 +4,7 @@ using Redoubt.Migration.Servers;
 namespace Redoubt.Migration.Logical;
 
 /// <summary>
-/// Copies roles with their attributes, passwords, memberships and settings. A role that the target had before is changed only at the cutover
+/// Copies roles with their attributes, passwords, memberships and settings. A role that the target had is changed only at the cutover
 /// of an import, and keeps its password: the cluster's manifest may own that.
 /// </summary>
 internal sealed class RoleCopy(ImportRun run)
@@ -52,13 +52,15 @@ internal sealed class RoleCopy(ImportRun run)
         await using var source = await run.Source.OpenAsync(null, cancellation);
         await using var target = await run.Target.OpenAsync(null, cancellation);
         var roles = await ReadAsync(source, cancellation);
-        await CopyAsync(source, target, roles.FindAll(r => !run.Record.ClusterIsSource || run.Record.Roles!.Contains(r.Name)), cancellation);
+        await CopyAsync(
+            source, target, roles.FindAll(r => !run.Record.ClusterIsSource || run.Record.Roles!.Contains(r.Name)), cancellation);
         foreach (string setting in await source.TextsAsync(
             "SELECT unnest(setconfig) FROM pg_db_role_setting WHERE setdatabase = 0 AND setrole = 0", cancellation))
         {
             if (run.Record.ClusterIsSource)
             {
-                run.Warn($"The setting {setting.Split('=')[0]} for all roles is not copied, as it would change the target's other databases.");
+                run.Warn(
+                    $"The setting {setting.Split('=')[0]} for all roles is not copied, as it would change the target's other databases.");
             }
             else
             {
@@ -147,7 +149,8 @@ internal sealed class RoleCopy(ImportRun run)
     {
         // Before 16 the member's INHERIT decides, which is the default of a grant from then on.
         string options = source.PostgreSqlVersion.Major >= 16 && target.PostgreSqlVersion.Major >= 16
-            ? "format(' WITH ADMIN %s, INHERIT %s, SET %s', bool_or(admin_option)::text, bool_or(inherit_option)::text, bool_or(set_option)::text)"
+            ? "format(' WITH ADMIN %s, INHERIT %s, SET %s', "
+                + "bool_or(admin_option)::text, bool_or(inherit_option)::text, bool_or(set_option)::text)"
             : "CASE WHEN bool_or(admin_option) THEN ' WITH ADMIN OPTION' END";
         string parameters = source.PostgreSqlVersion.Major < 15 ? "" : """
             UNION ALL SELECT format('GRANT %s ON PARAMETER %I TO %I%s', privilege_type, parname, rolname,

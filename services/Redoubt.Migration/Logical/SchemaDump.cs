@@ -19,7 +19,8 @@ internal sealed partial class SchemaDump(ImportRun run, List<string> statements)
 
     /// <summary>Indexes, constraints, triggers and policies; without a snapshot, as they are now.</summary>
     public static Task<SchemaDump> IndexesAsync(ImportRun run, DatabaseRecord database, string? snapshot, CancellationToken cancellation) =>
-        ReadAsync(run, database, snapshot is null ? ["--section=post-data"] : ["--section=post-data", $"--snapshot={snapshot}"], cancellation);
+        ReadAsync(
+            run, database, snapshot is null ? ["--section=post-data"] : ["--section=post-data", $"--snapshot={snapshot}"], cancellation);
 
     /// <summary>Commits each statement by itself, because one transaction could not lock all tables of a large schema.</summary>
     /// <param name="target">In the new database. Its settings are those of a restore afterwards.</param>
@@ -46,7 +47,8 @@ internal sealed partial class SchemaDump(ImportRun run, List<string> statements)
             }
             catch (PostgresException e) when (!e.IsTransient)
             {
-                throw new MigrationException($"\"{Start(statement)}\" fails in database \"{target.Database}\" of the target: {e.MessageText}.", e);
+                throw new MigrationException(
+                    $"\"{Start(statement)}\" fails in database \"{target.Database}\" of the target: {e.MessageText}.", e);
             }
 
             if (pins.Count > 0 && statement.StartsWith("CREATE FUNCTION ", StringComparison.Ordinal))
@@ -67,13 +69,17 @@ internal sealed partial class SchemaDump(ImportRun run, List<string> statements)
     /// <summary>It ends before any string: that of a user mapping is a password.</summary>
     private static string Start(string statement) => string.Concat(statement.TakeWhile(c => c is not ('\n' or '\'')).Take(120)).TrimEnd();
 
-    private static async Task<SchemaDump> ReadAsync(ImportRun run, DatabaseRecord database, string[] section, CancellationToken cancellation)
+    private static async Task<SchemaDump> ReadAsync(
+        ImportRun run, DatabaseRecord database, string[] section, CancellationToken cancellation)
     {
         var source = run.Source;
         string conninfo = $"{source.Conninfo(database.Name)} application_name={Endpoint.ApplicationName} connect_timeout=15 "
             + "options='-c standard_conforming_strings=on -c role=none -c statement_timeout=0 -c idle_session_timeout=0'";
         string[] arguments =
-            [.. section, "--schema-only", "--no-blobs", "--no-subscriptions", "--no-tablespaces", "--encoding=UTF8", "--no-password", conninfo];
+        [
+            .. section, "--schema-only", "--no-blobs", "--no-subscriptions", "--no-tablespaces", "--encoding=UTF8", "--no-password",
+            conninfo,
+        ];
         var (status, error, output) = await run.Host.DumpAsync(arguments, source.Uri?.Password, cancellation);
         return status == 0
             ? new SchemaDump(run, [.. ScriptText.SplitDump(output).Where(statement => !Own().IsMatch(statement))])

@@ -44,7 +44,9 @@ internal static class Sessions
         }
     }
 
-    /// <summary>Ends the sessions that began before a time of that server and that the user may end, and waits until they are gone.</summary>
+    /// <summary>
+    /// Ends the sessions that began before a time of that server and that the user may end, and waits until they are gone.
+    /// </summary>
     /// <returns>Whether one was of a role that can connect again.</returns>
     public static async Task<bool> EndAsync(NpgsqlConnection server, string[] databases, string before, CancellationToken cancellation)
     {

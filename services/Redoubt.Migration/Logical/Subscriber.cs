@@ -24,7 +24,9 @@ internal static class Subscriber
             cancellation);
     }
 
-    /// <summary>The statements that drop the subscriptions with a prefix without contacting their publisher; none when there is none.</summary>
+    /// <summary>
+    /// The statements that drop the subscriptions with a prefix without contacting their publisher; none when there is none.
+    /// </summary>
     public static async Task<List<string>> DropStatementsAsync(NpgsqlConnection subscriber, string prefix, CancellationToken cancellation)
     {
         var names = await subscriber.TextsAsync(
@@ -79,7 +81,8 @@ internal static class Subscriber
 
     /// <summary>The sentence for a worker that does not stay up.</summary>
     public static string Stalled(ImportRun run, DatabaseRecord database) =>
-        $"The target does not apply the changes of database \"{database.Name}\"" + (run.Record.ClusterIsSource ? "; its server log says why."
+        $"The target does not apply the changes of database \"{database.Name}\""
+            + (run.Record.ClusterIsSource ? "; its server log says why."
             : run.Host.WorkerError is { } error ? $": {error.TrimEnd('.')}."
             : $"; check that subscription {database.Slot} is enabled, and that max_logical_replication_workers has a worker for it.");
 }

@@ -8,7 +8,9 @@ namespace Redoubt.Migration.Logical;
 /// <param name="Columns">Those that are not generated, quoted; empty when there are none.</param>
 /// <param name="Bytes">Its size without indexes.</param>
 /// <param name="Rows">Estimated; not positive when that is unknown.</param>
-/// <param name="Filter">For a table of an extension, the <c>WHERE</c> clause of the user's rows, which may be empty; otherwise null.</param>
+/// <param name="Filter">
+/// For a table of an extension, the <c>WHERE</c> clause of the user's rows, which may be empty; otherwise null.
+/// </param>
 internal sealed record TableCopy(string Name, string Columns, long Bytes, double Rows, string? Filter)
 {
     /// <summary>The configuration tables of extensions, of which <c>pg_dump</c> copies the user's rows.</summary>

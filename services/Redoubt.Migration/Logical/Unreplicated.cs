@@ -41,7 +41,8 @@ internal sealed class Unreplicated(ImportRun run)
     private readonly ConcurrentDictionary<(string Slot, string View), string> _refreshed = [];
 
     /// <summary>Replaces the rows of the tables that meet a condition on <see cref="Scope.Relations"/>, in one transaction.</summary>
-    public static async Task ReplaceAsync(NpgsqlConnection source, NpgsqlConnection target, string condition, CancellationToken cancellation)
+    public static async Task ReplaceAsync(
+        NpgsqlConnection source, NpgsqlConnection target, string condition, CancellationToken cancellation)
     {
         if (await TableCopy.ListAsync(source, condition, cancellation) is not [_, ..] tables)
         {
@@ -56,11 +57,13 @@ internal sealed class Unreplicated(ImportRun run)
             if (refusal is not null && await target.ScalarAsync<bool>(
                 "SELECT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = $1::regclass)", cancellation, table.Name))
             {
-                throw new MigrationException($"Table {table.Name} has triggers or foreign keys, which cannot be held on the target: {refusal}.");
+                throw new MigrationException(
+                    $"Table {table.Name} has triggers or foreign keys, which cannot be held on the target: {refusal}.");
             }
 
             // A user who is no superuser cannot write to most tables of extensions, and has no rows of his own there.
-            if (refusal is null || await source.ScalarAsync<bool>($"SELECT EXISTS (SELECT FROM ONLY {table.Name} {table.Filter})", cancellation)
+            if (refusal is null
+                || await source.ScalarAsync<bool>($"SELECT EXISTS (SELECT FROM ONLY {table.Name} {table.Filter})", cancellation)
                 || await target.ScalarAsync<bool>("SELECT has_table_privilege($1, 'DELETE')", cancellation, table.Name))
             {
                 await target.RunAsync($"DELETE FROM ONLY {table.Name} {table.Filter}", cancellation);
@@ -101,7 +104,8 @@ internal sealed class Unreplicated(ImportRun run)
     }
 
     /// <summary>When the source is locked, and the target has applied all its commits.</summary>
-    public async Task CopyLastAsync(DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)
+    public async Task CopyLastAsync(
+        DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)
     {
         await ReplaceAsync(source, target, $"{TableCopy.OfExtension} OR {TableCopy.Unlogged}", cancellation);
         await LargeObjectsOf(database).CopyAsync(source, target, cancellation);

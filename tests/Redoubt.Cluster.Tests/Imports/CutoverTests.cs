@@ -85,7 +85,8 @@ public sealed class CutoverTests
         await import.FollowAsync();
 
         await source.ExecuteAsync("CREATE INDEX late ON ledger (token)");
-        await import.UntilAsync("a warning", r => r.Warnings!.Any(w => w.Contains("table public.ledger was changed", StringComparison.Ordinal)));
+        await import.UntilAsync(
+            "a warning", r => r.Warnings!.Any(w => w.Contains("table public.ledger was changed", StringComparison.Ordinal)));
         await RefusedAsync("schema has changed");
         await source.ExecuteAsync("DROP INDEX late");
 

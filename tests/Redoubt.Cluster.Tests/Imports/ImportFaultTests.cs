@@ -58,9 +58,11 @@ public sealed class ImportFaultTests
         async Task BreakAtAsync(string gate)
         {
             const string Waits = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep')";
-            string phase = gate switch { "copy_gate" => ImportPhases.Copying, "index_gate" => ImportPhases.Indexing, _ => ImportPhases.CuttingOver };
+            string phase = gate
+                switch { "copy_gate" => ImportPhases.Copying, "index_gate" => ImportPhases.Indexing, _ => ImportPhases.CuttingOver };
             await import.UntilAsync(phase, report => report.Phase == phase || report.Refusal is not null);
-            await Wait.UntilAsync(gate, () => cluster.QueryAsync<bool>(Waits, "template1"), describe: () => Task.FromResult(cluster.LogOf("compute")));
+            await Wait.UntilAsync(
+                gate, () => cluster.QueryAsync<bool>(Waits, "template1"), describe: () => Task.FromResult(cluster.LogOf("compute")));
             await BreakAsync();
             await cluster.ExecuteAsync($"DROP ROLE {gate}", "template1");
         }
@@ -80,7 +82,8 @@ public sealed class ImportFaultTests
         await source.ExecuteAsync("CREATE TABLE t (id int PRIMARY KEY)");
         var import = new ClusterImport(cluster, source.Uri());
         await import.FollowAsync();
-        Assert.DoesNotContain("s3cret", await cluster.QueryAsync<string>("SELECT subconninfo FROM pg_subscription"), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "s3cret", await cluster.QueryAsync<string>("SELECT subconninfo FROM pg_subscription"), StringComparison.Ordinal);
 
         await cluster.ExecuteAsync("BEGIN READ WRITE; INSERT INTO t VALUES (1); COMMIT");
         await source.ExecuteAsync("INSERT INTO t VALUES (1)");
@@ -102,7 +105,8 @@ public sealed class ImportFaultTests
             try
             {
                 string? metrics = (await cluster.StatusAsync()).Processes.FirstOrDefault(p => p.Role == ProcessRoles.Primary)?.Metrics;
-                return metrics is null ? null : (await Http.GetFromJsonAsync(new Uri(new Uri(metrics), "/status"), StatusJson.Compute))?.Import;
+                return metrics is null ? null
+                    : (await Http.GetFromJsonAsync(new Uri(new Uri(metrics), "/status"), StatusJson.Compute))?.Import;
             }
             catch (HttpRequestException)
             {

@@ -35,7 +35,8 @@ public sealed class LogicalCopyTests
         var report = await import.UntilAsync("the report", _ => true);
         if (user == Admin)
         {
-            Assert.Contains(report.Warnings!, warning => warning.Contains("hides its passwords; set those of \"reader\"", StringComparison.Ordinal));
+            Assert.Contains(
+                report.Warnings!, warning => warning.Contains("hides its passwords; set those of \"reader\"", StringComparison.Ordinal));
         }
         else
         {
@@ -115,7 +116,9 @@ public sealed class LogicalCopyTests
         Assert.Equal("e9ff", await import.Cluster.QueryAsync<string>("SELECT encode(word::bytea, 'hex') FROM t WHERE q = 2", Odd));
     }
 
-    /// <summary>The extension has the table and the function of pg_cron that an import uses. No package has pg_cron for these servers.</summary>
+    /// <summary>
+    /// The extension has the table and the function of pg_cron that an import uses. No package has pg_cron for these servers.
+    /// </summary>
     [Fact]
     public async Task Tables_of_extensions_import_and_jobs_run_on_one_side_only()
     {
@@ -125,7 +128,8 @@ public sealed class LogicalCopyTests
         await File.WriteAllTextAsync(Path.Combine(control, "jobs--1.sql"), """
             CREATE SCHEMA cron;
             CREATE TABLE cron.job (jobid bigserial PRIMARY KEY, active bool DEFAULT true);
-            CREATE FUNCTION cron.alter_job(bigint, active bool) RETURNS void LANGUAGE sql AS 'UPDATE cron.job SET active = $2 WHERE jobid = $1';
+            CREATE FUNCTION cron.alter_job(bigint, active bool) RETURNS void LANGUAGE sql
+                AS 'UPDATE cron.job SET active = $2 WHERE jobid = $1';
             CREATE TABLE units (name text PRIMARY KEY);
             INSERT INTO units VALUES ('m'), ('s');
             SELECT pg_extension_config_dump(t, '') FROM unnest('{cron.job, cron.job_jobid_seq, units}'::regclass[]) t;
@@ -170,6 +174,7 @@ public sealed class LogicalCopyTests
         Assert.Equal(3, await target.QueryAsync<long>("SELECT count FROM later", Database));
         await target.ExecuteAsync(Everything.Write, Database, Admin);
 
-        static List<string> Rows(List<string> dump) => dump.FindAll(line => line.Contains('\t') || line.StartsWith("SELECT ", StringComparison.Ordinal));
+        static List<string> Rows(List<string> dump) =>
+            dump.FindAll(line => line.Contains('\t') || line.StartsWith("SELECT ", StringComparison.Ordinal));
     }
 }

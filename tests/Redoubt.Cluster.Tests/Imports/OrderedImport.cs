@@ -25,7 +25,8 @@ internal abstract class OrderedImport
     public async Task<string> RefusalAsync()
     {
         Ask(ImportGoal.Cutover);
-        var report = await UntilAsync("a refusal", r => r.Refusal is not null || r.Phase is ImportPhases.Complete or ImportPhases.Reversing);
+        var report = await UntilAsync(
+            "a refusal", r => r.Refusal is not null || r.Phase is ImportPhases.Complete or ImportPhases.Reversing);
         return report.Refusal ?? throw new InvalidOperationException("The cutover has succeeded.");
     }
 

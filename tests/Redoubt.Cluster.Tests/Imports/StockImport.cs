@@ -46,7 +46,7 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
     public string? WorkerError => null;
 
     public static async Task<StockImport> StartAsync(int otherMajor, string user = "postgres", int clusterMajor = 17) =>
-        new(await SourceServer.StartAsync(otherMajor), await SourceServer.StartAsync(clusterMajor, "wal_retrieve_retry_interval=200"), user);
+        new(await SourceServer.StartAsync(otherMajor), await SourceServer.StartAsync(clusterMajor), user);
 
     /// <summary>Fails if a server has a slot, publication, subscription or role of an import.</summary>
     public static async Task AssertCleanAsync(SourceServer server, string database = "postgres") =>
@@ -60,7 +60,8 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
             await Task.Delay(Timeout.Infinite, cancellation);
         }
 
-        var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(ConnectionString) { Database = "template1" }.ConnectionString);
+        var connection = new NpgsqlConnection(
+            new NpgsqlConnectionStringBuilder(ConnectionString) { Database = "template1" }.ConnectionString);
         await connection.OpenAsync(cancellation);
         return connection;
     }
