@@ -20,8 +20,8 @@ internal static class DatabaseChecks
     [
         (Severity.Blocker, "database-owner", $"""
             SELECT format('User %s does not own the database, so it cannot publish it or lock writers out at the cutover.', {Me}),
-              CASE WHEN rolsuper THEN format('Run as a superuser: ALTER DATABASE %I OWNER TO %s;', datname, {Me})
-                ELSE format('Run: GRANT %I TO %s;', rolname, {Me}) END
+              'Leave it out by naming the other databases, or run as a superuser: ' || CASE WHEN rolsuper
+                THEN format('ALTER DATABASE %I OWNER TO %s;', datname, {Me}) ELSE format('GRANT %I TO %s;', rolname, {Me}) END
             FROM pg_database JOIN pg_roles r ON r.oid = datdba WHERE datname = current_database() AND NOT pg_has_role(datdba, 'USAGE')
             """),
         (Severity.Blocker, "create-right", $"""
@@ -87,9 +87,15 @@ internal static class DatabaseChecks
               'Nothing, unless the application relies on its old contents.'
             FROM {Scope.Relations} WHERE relkind = 'm' AND relispopulated AND {Scope.UserRelation} ORDER BY 1
             """),
+        (Severity.Warning, "truncate", $"""
+            SELECT DISTINCT format('TRUNCATE of table %s would stall the import, because a partitioned or unlogged table refers to it.',
+              confrelid::regclass), 'Use DELETE on it until the cutover.'
+            FROM {Scope.Relations} JOIN pg_constraint ON conrelid = c.oid JOIN pg_class referred ON referred.oid = confrelid
+            WHERE (c.relkind = 'p' OR c.relpersistence = 'u') AND referred.relpersistence = 'p' AND conparentid = 0 ORDER BY 1
+            """),
         (Severity.Warning, "scheduled-jobs", """
-            SELECT 'The jobs of pg_cron are held on the target until the cutover, and go on running on the source after it.',
-              'Unschedule them on the source after the cutover.' FROM pg_extension WHERE extname = 'pg_cron'
+            SELECT 'The jobs of pg_cron run on the source until the cutover, which stops them there and starts them on the target.',
+              'Check that they can run on the target.' FROM pg_extension WHERE extname = 'pg_cron'
             """),
         (Severity.Warning, "subscription", $"""
             SELECT format('Subscription %I writes into the source, and is not moved.', subname),

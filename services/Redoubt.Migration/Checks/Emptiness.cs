@@ -19,11 +19,27 @@ public static class Emptiness
         ORDER BY rank, id LIMIT 1
         """;
 
+    /// <summary>Selects a description of each configuration table of an extension, and a statement that finds a user's row in it.</summary>
+    private const string Configuration = """
+        SELECT format('the rows of table %s', relid::regclass),
+          CASE WHEN has_table_privilege(relid, 'SELECT') AND NOT row_security_active(relid)
+            THEN format('SELECT EXISTS (SELECT FROM ONLY %s %s)', relid::regclass, filter) ELSE 'SELECT true' END
+        FROM pg_extension, unnest(extconfig, extcondition) u (relid, filter) JOIN pg_class c ON c.oid = relid WHERE relkind = 'r'
+        """;
+
     /// <summary>Such as <c>table public.orders</c>; null in a database that has only schemas and extensions.</summary>
     /// <param name="connection">From <see cref="Server.OpenAsync"/>.</param>
     /// <param name="cancellation">Ends the statement.</param>
-    public static Task<string?> FirstObjectAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
-        connection.ScalarAsync<string>(FirstObject, cancellation);
+    public static async Task<string?> FirstObjectAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        string? first = await connection.ScalarAsync<string>(FirstObject, cancellation);
+        foreach (var (rows, exist) in await connection.RowsAsync(Configuration, row => (row.GetString(0), row.GetString(1)), cancellation))
+        {
+            first ??= await connection.ScalarAsync<bool>(exist, cancellation) ? rows : null;
+        }
+
+        return first;
+    }
 
     /// <summary>An import needs a whole empty cluster. An export needs only the databases that it writes.</summary>
     internal static async Task<Obstacle?> CheckAsync(Server target, string[] databases, bool export, CancellationToken cancellation)
@@ -40,6 +56,12 @@ public static class Emptiness
             }
         }
 
-        return null;
+        const string Foreign = "SELECT min(datname::text) FROM pg_database WHERE datname = ANY ($1) AND NOT pg_has_role(datdba, 'USAGE')";
+        return await target.InSessionAsync(null, session => session.ScalarAsync<string>(Foreign, cancellation, [databases]), cancellation)
+            is { } foreign
+            ? new Obstacle(
+                Severity.Blocker, "drop-right", null, $"The target's empty database \"{foreign}\" belongs to another user.",
+                "Drop it there, or connect as its owner.")
+            : null;
     }
 }

@@ -106,7 +106,13 @@ public static class Preflight
                 await session.RowsAsync(
                     Connectable, row => (Name: row.GetString(0), Open: row.GetBoolean(1), Quoted: row.GetString(2)), cancellation)),
             cancellation);
-        string[] wanted = [.. request.Databases.Count == 0 ? usual : request.Databases.Distinct()];
+
+        // Monitoring and failover managers connect to an empty database postgres, which a cutover would lock for nothing.
+        bool skipsPostgres = request.Databases.Count == 0 && usual.Count > 1
+            && existing.Exists(one => one is { Name: "postgres", Open: true })
+            && await request.Source.InSessionAsync(
+                "postgres", session => Emptiness.FirstObjectAsync(session, cancellation), cancellation) is null;
+        string[] wanted = [.. request.Databases.Count > 0 ? request.Databases.Distinct() : usual.Except(skipsPostgres ? ["postgres"] : [])];
         foreach (string name in wanted)
         {
             found.Add(existing.Find(database => database.Name == name) switch

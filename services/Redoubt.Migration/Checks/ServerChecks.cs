@@ -156,6 +156,10 @@ internal static partial class ServerChecks
                     "Check that its disk has that space, and that it writes less during the copy.");
         }
 
+        yield return Warning("schema-change",
+            "A schema change on the source refuses the cutover, a table that loses its key can no longer be updated, "
+            + "and ALTER TABLE and TRUNCATE wait while their table is copied or compared.",
+            "Pause schema migrations until the cutover.");
         if (source.Number("standbys") > 0)
         {
             yield return Warning("source-failover",

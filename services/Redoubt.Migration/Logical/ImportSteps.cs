@@ -129,7 +129,8 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     public void Interrupt() => (_prepared, _drained) = (null, null);
 
     private static ImportFinding Finding(Obstacle obstacle, bool reverse) => new(
-        obstacle.Severity == Severity.Blocker || (reverse && obstacle.Severity == Severity.ReverseBlocker), obstacle.Problem, obstacle.Fix);
+        obstacle.Severity == Severity.Blocker || (reverse && obstacle.Severity == Severity.ReverseBlocker),
+        obstacle.Sentence, obstacle.Fix);
 
     private static void RequireNoObstacle(IReadOnlyList<ImportFinding> findings)
     {

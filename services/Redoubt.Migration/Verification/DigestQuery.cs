@@ -11,16 +11,12 @@ internal static class DigestQuery
     /// <summary>FirstNormalObjectId (access/transam.h).</summary>
     private const string Created = "x.oid >= 16384";
 
-    /// <summary>
-    /// A column counts by its catalog row's xmin too: ALTER COLUMN TYPE … USING can rewrite every value and leave the definition as it
-    /// was, and logical replication sends none of that.
-    /// </summary>
     private const string RelationParts = $"""
-        SELECT c.oid, ROW(c.oid, relowner, relam, relkind, relpersistence, relrowsecurity, relforcerowsecurity, relreplident, relacl,
-          reloptions, relpartbound)::text FROM pg_class c
-        UNION ALL SELECT attrelid, ROW(attnum, attname, atttypid, atttypmod, attnotnull, attacl,
-          CASE relkind WHEN 'r' THEN a.xmin END)::text
-          FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid WHERE attnum > 0
+        SELECT c.oid, ROW(c.oid, relowner, relam, relkind, relpersistence, relrowsecurity, relforcerowsecurity, relreplident, reloptions,
+          coalesce(relacl, acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::"char", relowner)), relpartbound)::text FROM pg_class c
+        UNION ALL SELECT attrelid, ROW(attnum, attname, atttypid, atttypmod, attcollation, attnotnull, attidentity, attgenerated,
+          attstorage, attcompression, attstattarget, attoptions, attfdwoptions, attacl)::text
+          FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped AND attrelid >= 16384
         UNION ALL SELECT indrelid, ROW(relname, relam, reloptions, indisunique, indisprimary, indimmediate, indisreplident, indkey,
           indcollation, indclass, indoption, indexprs, indpred)::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indisvalid
         UNION ALL SELECT conrelid, ROW(conname, contype, condeferrable, condeferred, convalidated, confrelid, confupdtype, confdeltype,
@@ -74,7 +70,7 @@ internal static class DigestQuery
         ("pg_transform", null), ("pg_am", null), ("pg_amop", null), ("pg_amproc", null),
     ];
 
-    /// <summary>Each row is 16 hexadecimal digits, a space and an object's name.</summary>
+    /// <summary>Selects the lines of a digest.</summary>
     public static string Text { get; } = $"""
         WITH schemas AS (SELECT oid FROM pg_namespace n WHERE {Scope.UserSchema} OR nspname = 'pg_catalog'),
         types AS (SELECT x.tableoid, x.* FROM pg_type x
@@ -85,12 +81,15 @@ internal static class DigestQuery
             WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f', 'c') AND {Scope.UserSchema}
           UNION ALL {OtherParts}
           {string.Concat(Catalogs.Select(WholeRows))}),
-        objects (name, body) AS (
-          SELECT coalesce(pg_describe_object(class, id, 0), 'object ' || id), string_agg(body, ' ' ORDER BY body COLLATE "C")
+        objects (name, body, storage) AS (
+          SELECT coalesce(pg_describe_object(class, id, 0), 'object ' || id), string_agg(body, ' ' ORDER BY body COLLATE "C"), (
+              SELECT relfilenode || ' ' || (SELECT coalesce(sum(a.xmin::text::int8), 0) FROM pg_attribute a
+                WHERE attrelid = id AND attnum > 0 AND NOT attisdropped)
+              FROM pg_class c WHERE c.tableoid = class AND c.oid = id AND relkind = 'r')
             FROM parts GROUP BY class, id
-          UNION ALL {NamedParts})
-        SELECT left(encode(sha256(textsend(string_agg(body, ' ' ORDER BY body COLLATE "C"))), 'hex'), 16)
-          || ' ' || translate(name, E'\n', ' ')
+          UNION ALL SELECT *, NULL FROM ({NamedParts}) named)
+        SELECT concat_ws(' ', left(encode(sha256(textsend(string_agg(body, ' ' ORDER BY body COLLATE "C"))), 'hex'), 16),
+            coalesce(min(storage), '0 0'), translate(name, E'\n', ' '))
           FROM objects WHERE name IS NOT NULL GROUP BY translate(name, E'\n', ' ')
         """;
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Npgsql;
 using Redoubt.Migration.Servers;
 
@@ -10,12 +9,10 @@ namespace Redoubt.Migration.Verification;
 /// </summary>
 public sealed class SchemaDigest
 {
-    private const int HashLength = 16;
-
-    private readonly Dictionary<string, string> _hashes;
+    private readonly Dictionary<string, Entry> _entries;
 
     private SchemaDigest(IEnumerable<string> lines) =>
-        _hashes = lines.ToDictionary(line => line[(HashLength + 1)..], line => line[..HashLength]);
+        _entries = lines.Select(line => line.Split(' ', 4)).ToDictionary(f => f[3], f => new Entry(f[0], f[1], f[2]));
 
     /// <summary>Reads the catalogs in one statement, which locks no table and writes nothing.</summary>
     /// <param name="connection">From <see cref="Server.OpenAsync"/>. It may be in a transaction with an imported snapshot.</param>
@@ -29,13 +26,28 @@ public sealed class SchemaDigest
     /// <summary>Phrases such as <c>table public.orders was changed</c>, sorted; empty when the schema is the same.</summary>
     public IReadOnlyList<string> ChangesSince(SchemaDigest earlier) =>
     [
-        .. _hashes.Keys.Union(earlier._hashes.Keys).Order(StringComparer.Ordinal)
-            .Where(name => _hashes.GetValueOrDefault(name) != earlier._hashes.GetValueOrDefault(name))
-            .Select(name => !_hashes.ContainsKey(name) ? $"{name} was dropped"
-                : earlier._hashes.ContainsKey(name) ? $"{name} was changed" : $"{name} was created"),
+        .. _entries.Keys.Union(earlier._entries.Keys).Order(StringComparer.Ordinal)
+            .Select(name => (earlier._entries.GetValueOrDefault(name), _entries.GetValueOrDefault(name)) switch
+            {
+                (null, _) => $"{name} was created",
+                (_, null) => $"{name} was dropped",
+                var (then, now) when then.Hash != now.Hash => $"{name} was changed",
+                var (then, now) when then.File != now.File && then.Columns != now.Columns => $"{name} was rewritten",
+                _ => null,
+            })
+            .OfType<string>(),
     ];
 
-    /// <summary>One line for each object, about 50 bytes long.</summary>
+    /// <summary>One line for each object, about 60 bytes long.</summary>
     public override string ToString() =>
-        _hashes.Aggregate(new StringBuilder(), (text, one) => text.Append(one.Value).Append(' ').Append(one.Key).Append('\n')).ToString();
+        string.Concat(_entries.Select(one => $"{one.Value.Hash} {one.Value.File} {one.Value.Columns} {one.Key}\n"));
+
+    /// <summary>
+    /// ALTER COLUMN TYPE … USING can change every value and keep the definition, and replication sends none of that. It gives the table a
+    /// new file and new catalog rows for columns. TRUNCATE does only the first, and a change that was undone only the second.
+    /// </summary>
+    /// <param name="Hash">Of the definition.</param>
+    /// <param name="File">A table's <c>relfilenode</c>.</param>
+    /// <param name="Columns">The sum of the xmins of its columns' catalog rows.</param>
+    private sealed record Entry(string Hash, string File, string Columns);
 }

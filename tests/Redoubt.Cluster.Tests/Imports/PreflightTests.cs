@@ -25,9 +25,9 @@ public sealed class PreflightTests
         Assert.Empty(Codes(result, Severity.Blocker));
         Assert.Equal(major >= 16 ? [] : ["subscription-right"], Codes(result, Severity.ReverseBlocker));
         Assert.Equal(
-            ["materialized-view", "passwords", "superuser-session", "wal-retention"],
+            ["materialized-view", "passwords", "schema-change", "superuser-session", "truncate", "wal-retention"],
             Codes(result, Severity.Warning).Except(["extension-version"]));
-        Assert.Equal([Everything.Database, "postgres"], result.Databases);
+        Assert.Equal([Everything.Database], result.Databases);
         Assert.Equal(15, result.Tables);
         Assert.InRange(result.Bytes, 100_000, 10_000_000);
     }
@@ -84,7 +84,7 @@ public sealed class PreflightTests
                 "synchronous-standby", "version", "wal-level",
             ],
             Codes(result, Severity.Blocker));
-        Assert.Equal(["prepared-transaction", "source-failover", "wal-retention"], Codes(result, Severity.Warning));
+        Assert.Equal(["prepared-transaction", "schema-change", "source-failover", "wal-retention"], Codes(result, Severity.Warning));
         Assert.Equal("Set max_replication_slots = 2 on the source, and restart it.", Fix(result, "max-replication-slots"));
         Assert.Contains("spec.postgres.parameters", Fix(result, "max-worker-processes"), StringComparison.Ordinal);
 
@@ -116,9 +116,10 @@ public sealed class PreflightTests
         Assert.Contains("extension-version", Codes(result, Severity.Warning));
 
         await pair.Target.ExecuteAsync("ALTER ROLE admin NOCREATEROLE NOREPLICATION; REVOKE pg_create_subscription FROM admin");
+        await pair.Target.ExecuteAsync("ALTER DATABASE postgres OWNER TO postgres");
         result = await Preflight.RunAsync(pair.Request(targetUser: SourceServer.Admin) with { Export = true }, default);
         Assert.Equal(
-            ["collation", "create-right", "extension", "extension-right", "hash-partition", "subscription-right"],
+            ["collation", "create-right", "drop-right", "extension", "extension-right", "hash-partition", "subscription-right"],
             Codes(result, Severity.Blocker));
         Assert.Equal(["replication-right"], Codes(result, Severity.ReverseBlocker));
     }
@@ -148,7 +149,13 @@ public sealed class PreflightTests
             await pair.Target.ExecuteAsync(drop, "other");
         }
 
-        await pair.Target.ExecuteAsync("CREATE TABLE t ()");
+        // The rows of an extension's configuration table are the user's too, as the jobs of pg_cron are.
+        await pair.Target.ExecuteAsync("""
+            CREATE EXTENSION hstore; CREATE TABLE jobs (id int); ALTER EXTENSION hstore ADD TABLE jobs; INSERT INTO jobs VALUES (0);
+            UPDATE pg_extension SET extconfig = ARRAY['jobs'::regclass], extcondition = '{WHERE id > 0}' WHERE extname = 'hstore'
+            """);
+        Assert.True((await Preflight.RunAsync(pair.Request() with { Export = true }, default)).CanStart);
+        await pair.Target.ExecuteAsync("INSERT INTO jobs VALUES (1)");
         Assert.False((await Preflight.RunAsync(pair.Request() with { Export = true }, default)).CanStart);
         Assert.True((await Preflight.RunAsync(pair.Request() with { Started = true }, default)).CanReverse);
     }

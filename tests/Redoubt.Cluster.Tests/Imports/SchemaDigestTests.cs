@@ -14,6 +14,8 @@ public sealed class SchemaDigestTests
         CREATE TEMP TABLE t (id serial PRIMARY KEY); COMMENT ON TABLE t IS 'temporary'; CREATE TYPE pg_temp.e AS ENUM ('a');
         CREATE FUNCTION pg_temp.f() RETURNS int LANGUAGE sql AS 'SELECT 1'
         """,
+        "ALTER TABLE tally ADD x int; ALTER TABLE tally DROP x", "ALTER TABLE tally RENAME n TO m; ALTER TABLE tally RENAME m TO n",
+        "GRANT ALL ON tally, tickets TO reader; REVOKE ALL ON tally, tickets FROM reader",
         "CREATE PUBLICATION redoubt_import_1 FOR TABLE customers; CREATE ROLE redoubt_import_1",
         "REVOKE CONNECT ON DATABASE everything FROM PUBLIC; ALTER DATABASE everything SET default_transaction_read_only = on",
     ];
@@ -21,8 +23,8 @@ public sealed class SchemaDigestTests
     private static readonly (string Sql, string Change)[] Changes =
     [
         ("ALTER TABLE counters ADD note text", "table public.counters was changed"),
-        ("ALTER TABLE counters ALTER n TYPE bigint USING n + 1", "table public.counters was changed"),
-        ("ALTER TABLE tally ADD x int; ALTER TABLE tally DROP x", "table public.tally was changed"),
+        ("ALTER TABLE counters ALTER n TYPE bigint USING n + 1", "table public.counters was rewritten"),
+        ("ALTER TABLE counters DROP note; ALTER TABLE counters ADD note text", "table public.counters was changed"),
         ("ALTER TABLE tally REPLICA IDENTITY NOTHING", "table public.tally was changed"),
         ("ALTER TABLE tally RENAME TO score", "table public.score was created"),
         ("CREATE TABLE plain ()", "table public.plain was created"),
@@ -55,7 +57,7 @@ public sealed class SchemaDigestTests
     [Theory]
     [InlineData(14)]
     [InlineData(18)]
-    public async Task Each_schema_change_is_named_and_writes_and_maintenance_are_none(int major)
+    public async Task Each_schema_change_is_named_and_writes_maintenance_and_undone_changes_are_none(int major)
     {
         await using var source = await SourceServer.StartAsync(major);
         await Everything.CreateAsync(source);
