@@ -177,4 +177,9 @@ internal static class Everything
 
         return lines;
     }
+
+    /// <summary>The dump of a source as it was before the cutover locked it.</summary>
+    public static async Task<List<string>> DumpUnlockedAsync(string bin, string uri) => (await DumpAsync(bin, uri)).FindAll(
+        line => !line.Contains(" ON DATABASE ", StringComparison.Ordinal)
+            && !line.Contains("default_transaction_read_only", StringComparison.Ordinal));
 }

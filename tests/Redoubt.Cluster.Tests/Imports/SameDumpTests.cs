@@ -1,0 +1,62 @@
+using Redoubt.Local.Toolchain;
+using static Redoubt.Cluster.Tests.Commands;
+
+namespace Redoubt.Cluster.Tests.Imports;
+
+/// <summary>The commands move a database with every kind of object from a stock server into a real cluster.</summary>
+public sealed class SameDumpTests
+{
+    private const string Name = "moved", Database = Everything.Database;
+
+    /// <summary>Whatever DDL an import runs on the target must not add rows there.</summary>
+    private const string Audit = """
+        CREATE TABLE audit (id serial PRIMARY KEY, tag text);
+        ALTER TABLE audit OWNER TO admin;
+        CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN
+          IF tg_tag <> ''DROP PUBLICATION'' THEN INSERT INTO public.audit (tag) VALUES (tg_tag); END IF; END';
+        CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
+        """;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_database_with_everything_dumps_the_same_on_both_sides(bool withPostGisAndVector)
+    {
+        await using var source = await (withPostGisAndVector ? SourceServer.StartExtendedAsync() : SourceServer.StartAsync(15));
+        await using var clusters = new CommandClusters();
+        string major = withPostGisAndVector ? "18" : "17";
+        string bin = withPostGisAndVector ? source.Postgres.BinFolder : await PostgresBinaries.EnsureAsync(17);
+        await Everything.CreateAsync(source);
+        await source.ExecuteAsync(Audit, Database);
+        await using (await BusyWriter.StartAsync(source, Everything.Write, Database))
+        {
+            var start = await Tool.RunAsync(
+                RepositoryLayout.DotnetHost,
+                [
+                    RepositoryLayout.Service("Redoubt.Cli") + ".dll", "import", "start", "--from", source.Uri(SourceServer.Admin),
+                    "--postgres", major, "--copies", "1", "--port", FreePort(), "--name", Name, "--dir", clusters.Dir(Name),
+                ],
+                environment: Variables(($"REDOUBT_PG_BIN_{major}", bin)));
+            Assert.True(start.ExitCode == 0, start.Error + start.Output);
+            Assert.Contains("No difference", await clusters.OnAsync(Name, "import", "verify"), StringComparison.Ordinal);
+        }
+
+        await clusters.OnAsync(Name, "import", "cutover");
+        var expected = await Everything.DumpUnlockedAsync(bin, source.Uri(database: Database));
+        Assert.Equal(withPostGisAndVector, expected.Exists(line => line.Contains("USING hnsw", StringComparison.Ordinal)));
+        string target = new UriBuilder(await UriAsync(clusters.Dir(Name))) { Path = Database }.ToString();
+        Assert.Equal(expected, await Everything.DumpAsync(bin, target));
+
+        // A dump shows neither that the indexes have the rows, nor that the policies hold.
+        await clusters.SqlAsync(Name, Everything.Write, Database);
+        Assert.Equal("shown", await clusters.SqlAsync(Name, "SET ROLE reader; SELECT string_agg(body, ' ') FROM secrets", Database));
+        await clusters.SqlAsync(
+            Name,
+            """
+            CREATE EXTENSION amcheck;
+            SELECT bt_index_check(c.oid, true) FROM pg_class c JOIN pg_am a ON a.oid = relam
+            WHERE amname = 'btree' AND relkind = 'i' AND c.oid > 16383
+            """,
+            Database);
+    }
+}
