@@ -16,7 +16,8 @@ public sealed class ServerUriTests
         var settings = new NpgsqlConnectionStringBuilder(uri.ToConnectionString());
 
         Assert.Equal(
-            (host, port, user, password, database), (settings.Host, settings.Port, settings.Username, settings.Password, settings.Database));
+            (host, port, user, password, database),
+            (settings.Host, settings.Port, settings.Username, settings.Password, settings.Database));
         Assert.DoesNotContain("s3cret", $"{uri} {uri.ToConninfo()}", StringComparison.Ordinal);
         Assert.Equal(uri.ToString(), ServerUri.Parse(uri.ToString()).ToString());
     }

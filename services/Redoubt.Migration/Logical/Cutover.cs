@@ -159,7 +159,6 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             if (await Subscriber.DropStatementsAsync(target, database.Slot, cancellation) is [_, ..] unsubscribe)
             {
-                await target.TryAsync("SET session_replication_role = replica", cancellation); // for event triggers
                 List<Hold> holds = [.. database.TargetLock.Where(h => !Holds.IsOfJob(h)), .. database.SourceLock.Where(Holds.IsOfJob)];
                 await target.CommitAsync(
                     [.. unsubscribe, .. Holds.Release(database.Holds), .. database.Unpin, .. Holds.Release(holds)], cancellation);
@@ -273,7 +272,6 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             await using var source = await run.Source.OpenAsync(database.Name, cancellation);
             await using var target = await run.Target.OpenAsync(database.Name, cancellation);
-            await target.TryAsync("SET session_replication_role = replica", cancellation); // for event triggers
             await Publisher.PublishAsync(target, ReverseName(database), cancellation);
             string conninfo = await Publisher.ConninfoAsync(run, run.Target, target, ReverseName(database), cancellation);
             await Subscriber.CreateAsync(source, ReverseName(database), conninfo, cancellation);

@@ -96,7 +96,6 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
         await target.TryAsync("SET session_replication_role = replica", cancellation); // event triggers are among the statements
         await dump.RestoreAsync(target, [], resumes: true, cancellation);
-        await target.TryAsync("RESET session_replication_role", cancellation);
         await unreplicated.CopyEarlyAsync(database, cancellation);
         run.Message = $"Analyzing database \"{database.Name}\".";
         var tables = await target.TextsAsync(
@@ -219,7 +218,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
     {
         await using var source = await run.Source.OpenAsync(database.Name, cancellation);
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
-        await source.ExecuteAsync($"{BeginSnapshot}; SET TRANSACTION SNAPSHOT {Sql.Literal(snapshot)}", cancellation);
+        await source.ExecuteAsync($"{BeginSnapshot}; SET TRANSACTION SNAPSHOT {Sql.Literal(snapshot)}; SAVEPOINT unlocked", cancellation);
         while (queue.TryDequeue(out var table))
         {
             try
@@ -227,6 +226,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
                 await target.ExecuteAsync($"BEGIN; TRUNCATE ONLY {table.Name}", cancellation);
                 await table.RunAsync(source, target, freeze: true, run.Progress, cancellation);
                 await target.ExecuteAsync("COMMIT", cancellation);
+                await source.ExecuteAsync("ROLLBACK TO unlocked", cancellation);
             }
             catch (PostgresException e)
             {

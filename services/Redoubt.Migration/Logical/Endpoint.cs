@@ -36,7 +36,22 @@ internal sealed class Endpoint
         "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 -c role=none "
         + "-c default_transaction_read_only=off -c lc_monetary=C" + (major >= 17 ? " -c transaction_timeout=0" : "");
 
-    public Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation) => Server.OpenAsync(database, cancellation);
+    /// <summary>A session whose DDL fires no event trigger, if the user has the right. The agent's own sessions fire none.</summary>
+    public async Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation)
+    {
+        const string Quiet = "SELECT set_config('session_replication_role', 'replica', false) FROM pg_event_trigger LIMIT 1";
+        var connection = await Server.OpenAsync(database, cancellation);
+        try
+        {
+            _ = Uri is null ? null : await connection.TryAsync(Quiet, cancellation);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
 
     /// <summary>A session in a database that is not this one, which is about to be dropped or may be missing.</summary>
     public Task<NpgsqlConnection> OpenBesideAsync(string database, CancellationToken cancellation) =>

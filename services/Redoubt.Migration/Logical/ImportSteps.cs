@@ -96,8 +96,8 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             Step.Check => CheckAsync(cancellation),
             Step.Begin => BeginAsync(cancellation),
             Step.CopyRoles => CopyRolesAsync(cancellation),
-            Step.Claim => ClaimAsync(_run.Next!, cancellation),
-            Step.CopyRows => _copy.CopyRowsAsync(_run.Next!, cancellation),
+            Step.Claim => _copy.ClaimAsync(_run.Next!, cancellation),
+            Step.CopyRows => CopyRowsAsync(_run.Next!, cancellation),
             Step.BuildIndexes => _copy.BuildIndexesAsync(_run.Next!, cancellation),
             Step.Subscribe => _copy.SubscribeAsync(_run.Next!, cancellation),
             Step.RecordFollowing => _run.SaveAsync(Stage.Following, cancellation),
@@ -199,7 +199,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         await _run.SaveAsync(cancellation);
     }
 
-    private async Task ClaimAsync(DatabaseRecord database, CancellationToken cancellation)
+    private async Task CopyRowsAsync(DatabaseRecord database, CancellationToken cancellation)
     {
         if (_checkedAt == 0 || Stopwatch.GetElapsedTime(_checkedAt) > CheckValidFor)
         {
@@ -207,7 +207,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             await RunCheckAsync([database.Name], reverse: false, cancellation);
         }
 
-        await _copy.ClaimAsync(database, cancellation);
+        await _copy.CopyRowsAsync(database, cancellation);
     }
 
     private async Task PrepareAsync(CancellationToken cancellation)
@@ -219,7 +219,27 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             await RunCheckAsync([.. _run.Record.Databases.Select(database => database.Name)], reverse, cancellation);
         }
 
+        if (_order.Databases is null or [])
+        {
+            await WarnOfOtherDatabasesAsync(cancellation);
+        }
+
         await _cutover.PrepareAsync(reverse, cancellation);
+    }
+
+    private async Task WarnOfOtherDatabasesAsync(CancellationToken cancellation)
+    {
+        var source = _run.Source.Server;
+        var names = await source.InSessionAsync(null, session => session.TextsAsync(Scope.Databases, cancellation), cancellation);
+        foreach (string name in names.Except(_run.Record.Databases.Select(database => database.Name)))
+        {
+            Task<string?> looking = source.InSessionAsync(name, session => Emptiness.FirstObjectAsync(session, cancellation), cancellation);
+            await ((Task)looking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (looking is not { IsCompletedSuccessfully: true, Result: null })
+            {
+                _run.Warn($"Database \"{name}\" was created or filled on the source after the start, and stays there; copy it with pg_dump.");
+            }
+        }
     }
 
     /// <summary>After a cutover the target is the old server. It keeps its data, and stays locked: the cluster has the writers.</summary>

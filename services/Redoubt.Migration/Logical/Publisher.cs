@@ -32,10 +32,33 @@ internal static class Publisher
         }
 
         await publisher.RunAsync($"CREATE PUBLICATION {name}", cancellation);
+
+        // It gives its locks up before an application's transaction could be chosen as the victim of a deadlock with it.
+        await publisher.ExecuteAsync("SET lock_timeout = '300ms'", cancellation);
         foreach (var some in tables.Chunk(TablesAtOnce))
         {
-            await publisher.RunAsync(
-                $"ALTER PUBLICATION {name} ADD TABLE ONLY {string.Join(", ONLY ", some.Select(t => t.Name))}", cancellation);
+            await AddAsync(some.Select(table => table.Name).ToArray());
+        }
+
+        await publisher.ExecuteAsync("SET lock_timeout = 0", cancellation);
+
+        async Task AddAsync(string[] names)
+        {
+            try
+            {
+                await publisher.RunAsync($"ALTER PUBLICATION {name} ADD TABLE ONLY {string.Join(", ONLY ", names)}", cancellation);
+            }
+            catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
+            {
+                // Waiting for one table holds no other, and makes autovacuum give way.
+                await publisher.ExecuteAsync("SET lock_timeout = 0", cancellation);
+                foreach (string table in names)
+                {
+                    await AddAsync([table]);
+                }
+
+                await publisher.ExecuteAsync("SET lock_timeout = '300ms'", cancellation);
+            }
         }
     }
 

@@ -71,7 +71,7 @@ internal sealed class Unreplicated(ImportRun run)
             }
         }
 
-        await target.ExecuteAsync(refusal is null ? "COMMIT; RESET session_replication_role" : "COMMIT", cancellation);
+        await target.ExecuteAsync("COMMIT", cancellation);
     }
 
     public static async Task CopySequencesAsync(NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)

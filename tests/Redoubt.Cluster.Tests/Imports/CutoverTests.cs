@@ -105,7 +105,10 @@ public sealed class CutoverTests
         await RefusedAsync("row (id)=(1) is missing");
         await target.ExecuteAsync("BEGIN READ WRITE; INSERT INTO ledger VALUES (1, '00000000-0000-0000-0000-000000000000'); COMMIT");
 
-        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        await source.ExecuteAsync("CREATE DATABASE newer");
+        await source.ExecuteAsync("CREATE TABLE t ()", "newer");
+        var complete = await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        Assert.Contains(complete.Warnings!, warning => warning.Contains("\"newer\" was created", StringComparison.Ordinal));
         Assert.Equal(6, await target.QueryAsync<long>("SELECT count(*) FROM ledger"));
 
         async Task RefusedAsync(string words)

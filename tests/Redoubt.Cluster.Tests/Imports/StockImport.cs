@@ -40,7 +40,7 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
         new NpgsqlConnectionStringBuilder(Cluster.ConnectionString(password: null))
         {
             Host = Cluster.Postgres.Folder,
-            Options = "-c default_transaction_read_only=off -c statement_timeout=0 -c transaction_timeout=0",
+            Options = "-c default_transaction_read_only=off -c statement_timeout=0 -c transaction_timeout=0 -c event_triggers=off",
         }.ConnectionString;
 
     public string? WorkerError => null;
