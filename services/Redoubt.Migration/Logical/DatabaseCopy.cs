@@ -156,7 +156,8 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         await run.SaveDigestAsync(database, await SchemaDigest.ReadAsync(source, cancellation), cancellation);
         var dumps = await Task.WhenAll(
             SchemaDump.TablesAsync(run, database, snapshot, cancellation), SchemaDump.IndexesAsync(run, database, snapshot, cancellation));
-        var pins = await Holds.PinsAsync(source, cancellation);
+        var defaults = await ServerDefaults.ReadAsync(run.Source, database.Name, cancellation);
+        var pins = await Holds.PinsAsync(source, defaults.GetValueOrDefault("search_path"), cancellation);
         database.Unpin = [.. pins.Select(pin => pin.Hold.Release)];
         database.Holds = null;
         await ReplaceAsync(database, dumps[0].CreateDatabase, cancellation);
@@ -166,6 +167,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
             var readOnly = await Holds.ReadOnlyAsync(source, cancellation);
             database.TargetLock = [readOnly];
             await target.RunAsync(readOnly.Apply, cancellation);
+            await ServerDefaults.CarryAsync(run, defaults, target, cancellation);
             await dumps[0].RestoreAsync(target, pins, resumes: false, cancellation);
             await target.RunAsync(readOnly.Apply, cancellation);
 

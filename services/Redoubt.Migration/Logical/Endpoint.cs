@@ -11,7 +11,10 @@ internal sealed class Endpoint
     /// <summary>Of the import's own sessions, which a cutover does not end.</summary>
     public const string ApplicationName = "redoubt_import";
 
-    private const string Options = "-c role=none -c synchronous_commit=local -c xmloption=content -c lc_monetary=C";
+    private const string Options = "-c role=none -c synchronous_commit=local -c xmloption=content" + Cents;
+
+    /// <summary>The text of a value of type money depends on the locale.</summary>
+    private const string Cents = " -c lc_monetary=C";
 
     private readonly NpgsqlConnectionStringBuilder _settings;
 
@@ -34,7 +37,7 @@ internal sealed class Endpoint
     /// <summary>What a WAL sender gets at its start, so that no timeout of a role or database ends it.</summary>
     public static string SenderOptions(int major) =>
         "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 -c role=none "
-        + "-c default_transaction_read_only=off -c lc_monetary=C" + (major >= 17 ? " -c transaction_timeout=0" : "");
+        + "-c default_transaction_read_only=off" + Cents + (major >= 17 ? " -c transaction_timeout=0" : "");
 
     /// <summary>A session whose DDL fires no event trigger, if the user has the right. The agent's own sessions fire none.</summary>
     public async Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation)
@@ -51,6 +54,20 @@ internal sealed class Endpoint
             await connection.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>A session that has the server's own defaults, except for timeouts.</summary>
+    public async Task<NpgsqlConnection> OpenAsApplicationAsync(string database, CancellationToken cancellation)
+    {
+        int major = await Server.InSessionAsync(database, session => Task.FromResult(session.PostgreSqlVersion.Major), cancellation);
+        var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(_settings.ConnectionString)
+        {
+            Database = database,
+            Pooling = false,
+            Options = SenderOptions(major).Replace(Cents, "", StringComparison.Ordinal),
+        }.ConnectionString);
+        await connection.OpenAsync(cancellation);
+        return connection;
     }
 
     /// <summary>A session in a database that is not this one, which is about to be dropped or may be missing.</summary>

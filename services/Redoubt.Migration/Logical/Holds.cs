@@ -32,7 +32,7 @@ internal static class Holds
             SELECT substr(setting, 13) FROM pg_db_role_setting, unnest(setconfig) setting
             WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) AND setrole IN (0, p.proowner)
               AND starts_with(setting, 'search_path=') ORDER BY setrole DESC, setdatabase DESC LIMIT 1),
-          quote_ident(pg_get_userbyid(p.proowner)) || ', public'), quote_ident(n.nspname))
+          replace($1, '"$user"', quote_ident(pg_get_userbyid(p.proowner)))), quote_ident(n.nspname))
         FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace JOIN pg_language l ON l.oid = prolang
         WHERE {Scope.UserSchema} AND prokind = 'f' AND lanname NOT IN ('c', 'internal') AND prosqlbody IS NULL
           AND pg_has_role(proowner, 'USAGE') AND NOT EXISTS (SELECT FROM unnest(proconfig) s WHERE starts_with(s, 'search_path='))
@@ -65,19 +65,20 @@ internal static class Holds
     /// Gives a <c>search_path</c> to the functions that constraints, indexes, generated columns and views call. A restore and a replication
     /// worker run without one, and such a function then fails for every row.
     /// </summary>
-    public static Task<List<(string Function, Hold Hold)>> PinsAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+    public static Task<List<(string Function, Hold Hold)>> PinsAsync(
+        NpgsqlConnection connection, string? serversPath, CancellationToken cancellation) =>
         connection.RowsAsync(
             Functions,
             row => (row.GetString(0), new Hold(
                 $"ALTER FUNCTION {row.GetString(0)} {Statements.Set($"search_path={row.GetString(1)}")}",
                 $"ALTER FUNCTION {row.GetString(0)} RESET search_path")),
-            cancellation);
+            cancellation, serversPath ?? "\"$user\", public");
 
     /// <summary>What the worker of a subscription of this user needs.</summary>
     public static async Task<List<Hold>> OfSubscriberAsync(NpgsqlConnection target, CancellationToken cancellation)
     {
         var holds = await ReadAsync(target, OfSchema, cancellation);
-        holds.AddRange((await PinsAsync(target, cancellation)).Select(pin => pin.Hold));
+        holds.AddRange((await PinsAsync(target, null, cancellation)).Select(pin => pin.Hold));
         string[] ofVersion = target.PostgreSqlVersion.Major >= 17 ? ["transaction_timeout=0"] : [];
         foreach (string setting in (string[])["lock_timeout=0", "lc_monetary=C", "xmloption=content", .. ofVersion])
         {

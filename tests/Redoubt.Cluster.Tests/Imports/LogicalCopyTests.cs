@@ -83,6 +83,27 @@ public sealed class LogicalCopyTests
     }
 
     [Fact]
+    public async Task Statements_mean_what_they_meant_under_the_sources_configuration()
+    {
+        const string Meaning = """
+            SELECT concat_ws(' ', timestamptz '2024-01-02 23:00Z'::date - date '01/02/2024', current_setting('transaction_isolation'),
+              current_setting('app.tenant'), (SELECT day FROM days) - date '2024-01-01')
+            """;
+        var source = await StartAsync(15, "timezone=Asia/Tokyo", "datestyle=ISO,DMY", "default_transaction_isolation=serializable");
+        await using var import = new StockImport(source, await StartAsync());
+        await File.AppendAllTextAsync(Path.Combine(source.Postgres.DataFolder, "postgresql.conf"), "app.tenant = 'acme'\n");
+        await source.RestartAsync();
+        await source.ExecuteAsync("""
+            CREATE TABLE t (at timestamptz PRIMARY KEY); INSERT INTO t VALUES ('2024-01-02 23:00Z');
+            CREATE MATERIALIZED VIEW days AS SELECT at::date AS day FROM t
+            """);
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+
+        Assert.Equal("-29 serializable acme 2", await source.QueryAsync<string>(Meaning));
+        Assert.Equal("-29 serializable acme 2", await import.Cluster.QueryAsync<string>(Meaning));
+    }
+
+    [Fact]
     public async Task Odd_schemas_and_encodings_import()
     {
         const string Odd = "a \"b\"; c='d'", Schema = """
