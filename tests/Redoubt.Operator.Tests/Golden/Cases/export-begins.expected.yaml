@@ -1,0 +1,103 @@
+steps:
+  - 'delete Pod demo-compute-1: the pod spec has changed (image, resources or placement)'
+  - 'create Pod demo-compute-2: it replaces demo-compute-1'
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - PersistentVolumeClaim demo-storage-0
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+events:
+  - 'Normal ImportChecking: The export is in the phase Checking'
+checkAgainAfterMs: 10000
+status:
+  phase: Recovering
+  message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement)'
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement)'
+      observedGeneration: 1
+      reason: Recovering
+      status: "False"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL has not validated the parameters yet
+      observedGeneration: 1
+      reason: NotJudged
+      status: Unknown
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: All segments are complete; there is one copy only
+      observedGeneration: 1
+      reason: AllComplete
+      status: "True"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement); Starting PostgreSQL in demo-compute-2; The export is in the phase Checking'
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement)'
+      observedGeneration: 1
+      reason: NotReady
+      status: "True"
+      type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The export is in the phase Checking
+      observedGeneration: 1
+      reason: Checking
+      status: "False"
+      type: CutOver
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement)'
+      observedGeneration: 1
+      reason: Recovering
+      status: "True"
+      type: Reconciling
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-2
+  computeGeneration: 2
+  computeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  import:
+    id: export//11111111-2222-3333-4444-555555555555
+    direction: Export
+    method: Logical
+    phase: Checking
+    request: //Follow/1
+    secretName: new
+    volumeId: 11111111-2222-3333-4444-555555555555
+    since: 2026-01-02T03:04:05Z
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/0
+  segmentsReady: 1/1
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
