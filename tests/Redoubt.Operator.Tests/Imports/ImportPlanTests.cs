@@ -171,7 +171,8 @@ public sealed class ImportPlanTests
         seen = seen.Reporting(r => r with { Compute = r.Compute! with { State = Control.Status.ProcessStates.AwaitingCutover } });
         seen = Answer(seen, OrderIn(seen.Reconcile())!, ImportPhases.Following) with { Now = seen.Now.AddDays(2) };
         var following = seen.Reconcile();
-        Assert.Equal(("Importing", "False"), (following.Status!.Phase, following.Condition(ConditionTypes.Stalled).Status));
+        Assert.Equal("Importing", following.Status!.Phase);
+        Assert.DoesNotContain(following.Status.Conditions!, c => c.Type == ConditionTypes.Stalled);
         Assert.Empty(following.Created());
 
         seen.Cluster.Spec.Promote = "Complete";
