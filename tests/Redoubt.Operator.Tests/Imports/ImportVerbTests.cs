@@ -5,14 +5,14 @@ using Redoubt.Operator.Tests.Runtime;
 
 namespace Redoubt.Operator.Tests.Imports;
 
-/// <summary>What <c>kubectl redoubt import</c> leaves in the API when the agent refuses or is silent.</summary>
+/// <summary>What <c>kubectl redoubt import</c> leaves in the API when the agent refuses.</summary>
 [Full]
 public sealed class ImportVerbTests
 {
-    private const string Uri = "postgresql://admin:hunter2@old.test/postgres";
+    private const string Uri = "postgresql://admin:hunter2@old.test/postgres", Refusal = "The schema has changed.";
 
     [Fact]
-    public async Task A_check_a_refused_start_and_a_late_cutover_leave_no_request_behind()
+    public async Task A_check_and_a_refused_start_or_cutover_leave_no_request_behind()
     {
         await using var harness = await OperatorHarness.StartAsync();
         using var plugin = await PluginRunner.OfAsync(harness);
@@ -34,7 +34,7 @@ public sealed class ImportVerbTests
         Assert.Null(harness.Cluster()!.Spec.Promote);
         Assert.DoesNotContain("hunter2", harness.Registry.Get(harness.ClusterType, "default", "demo").ToJsonString());
         Assert.Contains("unfinished import", await plugin.ErrorAsync(1, "export", "--to", "postgresql://u:p@new.test/postgres"));
-        Assert.Contains("is withdrawn", await plugin.ErrorAsync(1, "import", "cutover", "--reverse", "--timeout", "2s"));
+        Assert.Contains(Refusal, await AnsweredAsync(1, ImportPhases.Following, "import", "cutover", "--reverse"));
         Assert.True(harness.Cluster()!.Spec.Bootstrap.Import is { Goal: null, Reverse: null });
 
         Assert.Contains("cannot change under the same id", Change(spec => spec["bootstrap"]!["import"]!["databases"] = new JsonArray("a")));
@@ -60,6 +60,7 @@ public sealed class ImportVerbTests
                 Id = status?.Id ?? "",
                 Request = status?.Request,
                 Phase = phase,
+                Refusal = exitCode == 0 ? null : Refusal,
                 Findings = phase == ImportPhases.Refused ? [obstacle] : null,
             };
             harness.Node.More["*"] = new() { ["import"] = JsonSerializer.SerializeToNode(report, ImportJson.Default.ImportReport) };

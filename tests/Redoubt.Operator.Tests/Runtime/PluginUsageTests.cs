@@ -4,7 +4,7 @@ namespace Redoubt.Operator.Tests.Runtime;
 public sealed class PluginUsageTests
 {
     private const string Verbs =
-        "status psql switchover promote snapshot restore branch stream bench sleep wake restart-gateways logs report";
+        "status psql switchover promote snapshot restore branch stream import export bench sleep wake restart-gateways logs report";
 
     [Fact]
     public async Task Every_help_names_the_program_and_has_an_example()
