@@ -59,7 +59,7 @@ public sealed class LogicalCopyTests
     {
         await using var export = await StockImport.StartAsync(major, user);
         export.Change(order => order with { Direction = ImportDirection.Export, Databases = [Database] });
-        await MoveEverythingAsync(export, export.Cluster, export.Other, sameDump: major == 17);
+        await MoveEverythingAsync(export, export.Cluster, export.Other);
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class LogicalCopyTests
         Assert.Equal("kg m", await import.Cluster.QueryAsync<string>("SELECT string_agg(name, ' ' ORDER BY name) FROM units"));
     }
 
-    private static async Task MoveEverythingAsync(StockImport import, SourceServer source, SourceServer target, bool sameDump = true)
+    private static async Task MoveEverythingAsync(StockImport import, SourceServer source, SourceServer target)
     {
         await Everything.CreateAsync(source);
         await using (await BusyWriter.StartAsync(source, Everything.Write, Database))
@@ -188,14 +188,8 @@ public sealed class LogicalCopyTests
 
         await StockImport.AssertCleanAsync(source, Database);
         await StockImport.AssertCleanAsync(target, Database);
-        var (expected, actual) = (await import.DumpAsync(source, Database), await import.DumpAsync(target, Database));
-
-        // Only the schema's text depends on the server's version.
-        Assert.Equal(sameDump ? expected : Rows(expected), sameDump ? actual : Rows(actual));
+        Assert.Equal(await import.DumpAsync(source, Database), await import.DumpAsync(target, Database));
         Assert.Equal(3, await target.QueryAsync<long>("SELECT count FROM later", Database));
         await target.ExecuteAsync(Everything.Write, Database, Admin);
-
-        static List<string> Rows(List<string> dump) =>
-            dump.FindAll(line => line.Contains('\t') || line.StartsWith("SELECT ", StringComparison.Ordinal));
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Local.Toolchain;
@@ -90,11 +91,13 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
 
     public void Report(ImportReport? report) => _report = report;
 
-    /// <summary>The dump of a database, without what locks an old server.</summary>
-    public async Task<List<string>> DumpAsync(SourceServer server, string database, string? bin = null) =>
-        (await Everything.DumpAsync(bin ?? Cluster.Postgres.BinFolder, server.Uri(database: database)))
-        .FindAll(line => !line.Contains(" ON DATABASE ", StringComparison.Ordinal)
-            && !line.Contains("default_transaction_read_only", StringComparison.Ordinal));
+    /// <summary>The dump of a database, without what locks an old server. From 16 on a view's columns have no table's name.</summary>
+    public async Task<List<string>> DumpAsync(SourceServer server, string database) =>
+    [
+        .. from line in await Everything.DumpAsync(Cluster.Postgres.BinFolder, server.Uri(database: database))
+           where !Regex.IsMatch(line, " ON DATABASE |default_transaction_read_only")
+           select line.StartsWith(' ') ? Regex.Replace(line, @"(?<=[ (])(?:customers|codes)\.", "") : line,
+    ];
 
     public async ValueTask DisposeAsync()
     {
