@@ -117,6 +117,7 @@ public sealed class Server(string role, string connectionString)
         };
     }
 
+    /// <summary>The last sentence of the innermost error, which is the most specific.</summary>
     private static string Cause(Exception error) =>
-        error.GetBaseException() is TimeoutException ? "no answer" : error.GetBaseException().Message.TrimEnd('.');
+        error.GetBaseException() is TimeoutException ? "no answer" : error.GetBaseException().Message.Split(". ")[^1].TrimEnd('.');
 }

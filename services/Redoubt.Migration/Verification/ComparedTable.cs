@@ -16,7 +16,7 @@ internal sealed record ComparedTable(
         SELECT c.oid, format('%I.%I', nspname, relname),
           ARRAY(SELECT quote_ident(attname) FROM pg_attribute
             WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' ORDER BY attname),
-          greatest(reltuples, relpages * 20.0)::int8, relpages = 0
+          greatest(reltuples, pg_relation_size(c.oid) / 400)::int8
         FROM {Scope.Relations} WHERE {Scope.ReplicatedTable} ORDER BY 2
         """;
 
@@ -69,15 +69,13 @@ internal sealed record ComparedTable(
     /// <summary>The tables of a database whose rows are replicated, by name.</summary>
     public static async Task<List<ComparedTable>> ListAsync(NpgsqlConnection connection, string encoding, CancellationToken cancellation)
     {
-        const long NeverAnalyzed = 100_000;
         var keys = (await connection.RowsAsync(
             Keys, row => (Table: row.GetFieldValue<uint>(0), Column: new KeyColumn(row.GetString(1), row.GetString(2), row.GetString(3))),
             cancellation)).ToLookup(key => key.Table, key => key.Column);
         return await connection.RowsAsync(
             Tables,
             row => new ComparedTable(
-                row.GetString(1), row.GetFieldValue<string[]>(2), [.. keys[row.GetFieldValue<uint>(0)]],
-                row.GetBoolean(4) ? NeverAnalyzed : row.GetInt64(3), encoding),
+                row.GetString(1), row.GetFieldValue<string[]>(2), [.. keys[row.GetFieldValue<uint>(0)]], row.GetInt64(3), encoding),
             cancellation);
     }
 

@@ -9,9 +9,11 @@ namespace Redoubt.Migration.Verification;
 /// </summary>
 internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncDisposable
 {
-    /// <summary>Money prints by the locale. Parallel workers would take the CPU time of the source's clients.</summary>
+    /// <summary>
+    /// Money prints by the locale. Parallel workers would take the CPU time of the source's clients. A batch of keys fits into work_mem.
+    /// </summary>
     private const string Settings = "SET lc_monetary = 'C'; SET max_parallel_workers_per_gather = 0; SET enable_mergejoin = off; "
-        + "SET default_transaction_read_only = on";
+        + "SET work_mem = '32MB'; SET default_transaction_read_only = on";
 
     public static async Task<Side> OpenAsync(Server server, string database, CancellationToken cancellation)
     {

@@ -95,6 +95,24 @@ public sealed class ReplicaIdentityTests
         }
     }
 
+    [Fact]
+    public async Task The_truncate_that_is_warned_of_does_stall_a_subscriber()
+    {
+        await using var pair = await StockPair.StartAsync(17, 17);
+        await pair.OnBothAsync("""
+            CREATE TABLE referred (id int PRIMARY KEY);
+            CREATE TABLE parted (id int PRIMARY KEY REFERENCES referred) PARTITION BY LIST (id);
+            CREATE TABLE part PARTITION OF parted DEFAULT;
+            """);
+        var warning = Assert.Single((await Preflight.RunAsync(pair.Request(), default)).Obstacles, one => one.Code == "truncate");
+        Assert.StartsWith("Database \"postgres\": TRUNCATE of table public.referred", warning.Sentence, StringComparison.Ordinal);
+
+        await StockPair.SubscribeAsync(pair.Source, pair.Target, copy: false);
+        await pair.Source.ExecuteAsync("TRUNCATE referred CASCADE");
+        await Wait.UntilAsync(
+            "the worker's error", () => pair.Target.QueryAsync<bool>("SELECT apply_error_count > 0 FROM pg_stat_subscription_stats"));
+    }
+
     private static async Task<Dictionary<string, Obstacle>> IdentitiesAsync(StockPair pair) =>
         (await Preflight.RunAsync(pair.Request(), default)).Obstacles.Where(obstacle => obstacle.Code == "replica-identity")
         .ToDictionary(obstacle => obstacle.Problem.Split(' ', '.')[2]);
