@@ -65,7 +65,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         {
             await FillAsync(database, cancellation);
         }
-        catch (Exception e) when (e is MigrationException or NpgsqlException)
+        catch when (!cancellation.IsCancellationRequested)
         {
             // Without its snapshot the slot only fills the source's disk until the next attempt.
             await Publisher.RemoveAsync(run.Source, database, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

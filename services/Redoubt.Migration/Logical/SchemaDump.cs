@@ -32,9 +32,14 @@ internal sealed partial class SchemaDump(ImportRun run, List<string> statements)
     {
         foreach (string statement in statements.Where(s => !IsCreateDatabase(s)))
         {
+            if (target.PostgreSqlVersion.Major < 17 && statement == "SET transaction_timeout = 0")
+            {
+                continue;
+            }
+
             try
             {
-                await target.RunAsync(target.PostgreSqlVersion.Major < 17 ? Since17().Replace(statement, "") : statement, cancellation);
+                await target.RunAsync(target.PostgreSqlVersion.Major < 17 ? Maintain().Replace(statement, "") : statement, cancellation);
             }
             catch (PostgresException e) when (resumes && AlreadyThere.Contains(e.SqlState))
             {
@@ -92,8 +97,8 @@ internal sealed partial class SchemaDump(ImportRun run, List<string> statements)
     [GeneratedRegex(@"^ALTER (?:ROLE .* IN )?DATABASE .* SET ")]
     private static partial Regex Setting();
 
-    [GeneratedRegex("^SET transaction_timeout = 0$|(?<=^(?:GRANT|ALTER DEFAULT PRIVILEGES .* GRANT) [A-Z,]+),MAINTAIN")]
-    private static partial Regex Since17();
+    [GeneratedRegex("(?<=^(?:GRANT|ALTER DEFAULT PRIVILEGES .* GRANT) [A-Z,]+),MAINTAIN")]
+    private static partial Regex Maintain();
 
     [GeneratedRegex(@"^(?:COMMENT ON |ALTER .* OWNER TO )")]
     private static partial Regex OwnerOrComment();

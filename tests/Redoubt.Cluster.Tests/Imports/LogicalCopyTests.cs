@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Servers;
 using static Redoubt.Cluster.Tests.Imports.SourceServer;
 
 namespace Redoubt.Cluster.Tests.Imports;
@@ -77,9 +78,11 @@ public sealed class LogicalCopyTests
         await insert.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(200_000, (await import.VerifyAsync()).Rows);
+        var token = TestContext.Current.CancellationToken;
+        await using var cluster = await import.OpenAsync(token);
+        Assert.Equal(0, await cluster.ScalarAsync<long>("SELECT apply_error_count FROM pg_stat_subscription_stats", token));
         await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
-        Assert.DoesNotContain("timeout", await File.ReadAllTextAsync(import.Other.Postgres.LogFile), StringComparison.Ordinal);
-        Assert.Equal("20ms", await import.Cluster.QueryAsync<string>("SHOW statement_timeout"));
+        Assert.Contains("statement_timeout=20", await cluster.TextsAsync("SELECT unnest(rolconfig) FROM pg_roles", token));
     }
 
     [Fact]
@@ -153,7 +156,9 @@ public sealed class LogicalCopyTests
                 AS 'UPDATE cron.job SET active = $2 WHERE jobid = $1';
             CREATE TABLE units (name text PRIMARY KEY);
             INSERT INTO units VALUES ('m'), ('s');
-            SELECT pg_extension_config_dump(t, '') FROM unnest('{cron.job, cron.job_jobid_seq, units}'::regclass[]) t;
+            SELECT pg_extension_config_dump('cron.job', '');
+            SELECT pg_extension_config_dump('cron.job_jobid_seq', '');
+            SELECT pg_extension_config_dump('units', '');
             """);
         string path = $"extension_control_path=$system:{folder}";
         await using var import = new StockImport(await StartAsync(18, path), await StartAsync(18, path));
