@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Npgsql;
@@ -18,6 +19,13 @@ public sealed class Server(string role, string connectionString)
         + @"-c default_transaction_isolation=read\ committed -c standard_conforming_strings=on -c quote_all_identifiers=off "
         + "-c DateStyle=ISO,MDY -c IntervalStyle=postgres -c TimeZone=UTC -c extra_float_digits=3 -c bytea_output=hex";
 
+    private const string TransactionTimedOut = "25P04";
+
+    /// <summary>
+    /// By address. A short transaction_timeout can end even the SET that lifts it, but servers before 17 refuse it as an option.
+    /// </summary>
+    private static readonly ConcurrentDictionary<(string? Host, int Port), bool> KnowsTransactionTimeout = new();
+
     private readonly NpgsqlConnectionStringBuilder _settings = new(connectionString);
 
     /// <summary><c>source</c> or <c>target</c>.</summary>
@@ -29,42 +37,21 @@ public sealed class Server(string role, string connectionString)
     /// <exception cref="MigrationException">The server cannot be reached, or refuses the login.</exception>
     public async Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation)
     {
-        var settings = new NpgsqlConnectionStringBuilder(connectionString)
-        {
-            Database = database ?? _settings.Database,
-            Options = $"{_settings.Options} {Options}".Trim(),
-            ApplicationName = _settings.ApplicationName ?? "redoubt_import",
-            Pooling = false,
-            CommandTimeout = 0,
-
-            // Without a timeout, only these notice a peer that has vanished.
-            TcpKeepAlive = _settings.Host is not ['/' or '@', ..],
-            TcpKeepAliveTime = _settings.Host is ['/' or '@', ..] ? 0 : 15,
-            TcpKeepAliveInterval = _settings.Host is ['/' or '@', ..] ? 0 : 5,
-        };
-        var connection = new NpgsqlConnection(settings.ConnectionString);
+        bool isRecent = KnowsTransactionTimeout.GetValueOrDefault((_settings.Host, _settings.Port));
         try
         {
-            await connection.OpenAsync(cancellation);
-            await connection.ExecuteAsync(
-                connection.PostgreSqlVersion.Major switch
-                {
-                    >= 17 => "SET transaction_timeout = 0; SET idle_session_timeout = 0",
-                    >= 14 => "SET idle_session_timeout = 0",
-                    _ => "SELECT",
-                },
-                cancellation);
-            return connection;
-        }
-        catch (Exception e)
-        {
-            await connection.DisposeAsync();
-            if (e is NpgsqlException or SocketException or TimeoutException or IOException or AuthenticationException)
+            try
             {
-                throw new MigrationException(Refusal(e, settings.Database ?? settings.Username), e);
+                return await ConnectAsync(database, isRecent, cancellation);
             }
-
-            throw;
+            catch (PostgresException e) when (e.SqlState == (isRecent ? PostgresErrorCodes.UndefinedObject : TransactionTimedOut))
+            {
+                return await ConnectAsync(database, !isRecent, cancellation);
+            }
+        }
+        catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException or IOException or AuthenticationException)
+        {
+            throw new MigrationException(Refusal(e, database ?? _settings.Database ?? _settings.Username), e);
         }
     }
 
@@ -93,6 +80,43 @@ public sealed class Server(string role, string connectionString)
     /// <summary>Such as <c>the source at db.example.com:5432</c>.</summary>
     public override string ToString() => _settings.Host is ['/' or '@', ..] ? $"the {role}"
         : FormattableString.Invariant($"the {role} at {_settings.Host}:{_settings.Port}");
+
+    private async Task<NpgsqlConnection> ConnectAsync(string? database, bool isRecent, CancellationToken cancellation)
+    {
+        bool isTcp = _settings.Host is not ['/' or '@', ..];
+        var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(connectionString)
+        {
+            Database = database ?? _settings.Database,
+            Options = $"{_settings.Options} {Options}{(isRecent ? " -c transaction_timeout=0" : "")}".Trim(),
+            ApplicationName = _settings.ApplicationName ?? "redoubt_import",
+            Pooling = false,
+            CommandTimeout = 0,
+            ["Server Compatibility Mode"] = "NoTypeLoading",
+
+            // Without a timeout, only these notice a peer that has vanished.
+            TcpKeepAlive = isTcp,
+            TcpKeepAliveTime = isTcp ? 15 : 0,
+            TcpKeepAliveInterval = isTcp ? 5 : 0,
+        }.ConnectionString);
+        try
+        {
+            await connection.OpenAsync(cancellation);
+            int major = connection.PostgreSqlVersion.Major;
+            KnowsTransactionTimeout[(_settings.Host, _settings.Port)] = major >= 17;
+            if (major >= 14)
+            {
+                string more = major >= 17 ? "SET transaction_timeout = 0; " : "";
+                await connection.ExecuteAsync(more + "SET idle_session_timeout = 0", cancellation);
+            }
+
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
 
     private string Refusal(Exception error, string? database)
     {

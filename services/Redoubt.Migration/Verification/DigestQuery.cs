@@ -88,7 +88,8 @@ internal static class DigestQuery
               FROM pg_class c WHERE c.tableoid = class AND c.oid = id AND relkind = 'r')
             FROM parts GROUP BY class, id
           UNION ALL SELECT *, NULL FROM ({NamedParts}) named)
-        SELECT concat_ws(' ', left(encode(sha256(textsend(string_agg(body, ' ' ORDER BY body COLLATE "C"))), 'hex'), 16),
+        SELECT concat_ws(' ',
+            left(encode(sha256(convert_to(string_agg(body, ' ' ORDER BY body COLLATE "C"), getdatabaseencoding())), 'hex'), 16),
             coalesce(min(storage), '0 0'), translate(name, E'\n', ' '))
           FROM objects WHERE name IS NOT NULL GROUP BY translate(name, E'\n', ' ')
         """;

@@ -17,7 +17,7 @@ internal abstract class OrderedImport
     {
         Ask(goal);
         var report = await UntilAsync(phase, r => r.Phase == phase || r.Refusal is not null);
-        Assert.Null(report.Refusal);
+        Assert.True(report.Refusal is null, report.Refusal);
         return report;
     }
 
