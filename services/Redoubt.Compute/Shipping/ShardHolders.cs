@@ -61,6 +61,7 @@ internal sealed class ShardHolders(IReadOnlyList<SegmentStream> streams)
 
     private IEnumerable<SegmentStream> Of(Partitions shard) => streams.Where(s => Holds(s, shard));
 
-    private bool IsHeldBack(ulong vdl) => streams.Zip(_paces).Count(
-        s => s.Second.HoldsBack(vdl, Holds(s.First, Partitions.All) ? s.First.Applied : null, Environment.TickCount64)) > 0;
+    /// <remarks>Every pace is asked, because asking also updates it.</remarks>
+    private bool IsHeldBack(ulong vdl) => streams.Zip(_paces).Aggregate(false, (isHeld, s) =>
+        s.Second.HoldsBack(vdl, Holds(s.First, Partitions.All) ? s.First.Applied : null, Environment.TickCount64) || isHeld);
 }

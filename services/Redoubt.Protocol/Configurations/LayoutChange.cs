@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Protocol.Configurations;
@@ -34,7 +35,7 @@ internal sealed class LayoutChange(VolumeConfiguration record, PageLayout layout
     }
 
     /// <summary>Spreads each shard's holders over the most zones, then moves the fewest pages, then prefers the first copies.</summary>
-    private static Partitions[] Choose(IList<ConfigurationMember> members, PageLayout layout)
+    private static Partitions[] Choose(RepeatedField<ConfigurationMember> members, PageLayout layout)
     {
         if (layout == PageLayout.Full)
         {

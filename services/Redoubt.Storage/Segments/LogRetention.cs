@@ -56,12 +56,12 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
 
     /// <summary>The retention of a segment.</summary>
     public static LogRetention Of(
-        SegmentContext context, DiskSpace disk, SegmentLedger ledger, PeerSet peers, bool archives, Func<bool>? isBackedUp = null) => new(
-        context.Options, disk, () => Math.Min(peers.KnownScl(context.Group), archives ? ledger.Archived : ulong.MaxValue))
-    {
-        HoldersFlushed = () => new Holders(ledger.Configuration, context.Options.Index, peers.LastReport).Flushed(ledger.Pages.Held),
-        Unarchived = () => isBackedUp?.Invoke() == true ? ledger.Archived : ulong.MaxValue,
-    };
+        SegmentContext context, DiskSpace disk, SegmentLedger ledger, PeerSet peers, bool archives, Func<bool>? isBackedUp = null) =>
+        new(context.Options, disk, () => Math.Min(peers.KnownScl(context.Group), archives ? ledger.Archived : ulong.MaxValue))
+        {
+            HoldersFlushed = () => new Holders(ledger.Configuration, context.Options.Index, peers.LastReport).Flushed(ledger.Pages.Held),
+            Unarchived = () => isBackedUp?.Invoke() == true ? ledger.Archived : ulong.MaxValue,
+        };
 
     /// <summary>So much log is there that how far other copies are decides what goes.</summary>
     public static bool IsLong(StorageOptions options, long bytes) => bytes > (UsualFiles + 2L) * options.LogFileBytes;
