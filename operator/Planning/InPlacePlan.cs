@@ -118,7 +118,9 @@ internal static class InPlacePlan
 
     private static void Regroup(PlanDraft draft, int groups)
     {
-        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? Hindrance(draft) ?? TooFewNodes(draft)) is { } why)
+        // The new volume's copies hold all pages, on claims of the present size.
+        string? divided = draft.OldStatus.PageLayout is null ? null : "every copy must hold all pages first; see status.pageLayout";
+        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? divided ?? Hindrance(draft) ?? TooFewNodes(draft)) is { } why)
         {
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"The change to {Plural.Of(groups, "protection group")} is waiting, and the cluster keeps running with {draft.Groups}: {why}"));
             return;

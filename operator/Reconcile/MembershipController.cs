@@ -108,10 +108,11 @@ public sealed class MembershipController(
         return pauses.Min();
     }
 
-    /// <summary>Null: the pages stay where they are. So they do in a volume that the cluster has left, or is about to leave.</summary>
+    /// <summary>Null: the pages stay where they are. So they do in a volume that the cluster has left.</summary>
     private static PageLayout? WantedLayout(DatabaseCluster cluster, int generation, VolumeShape shape) =>
         cluster.Spec is { Paused: false, Storage: var spec } && generation == Names.StorageGeneration(cluster)
-        && shape.Groups == spec.Groups && PageLayoutPlan.Refusal(spec, spec.Groups) is null ? PageLayoutPlan.Wanted(spec) : null;
+        && (shape.Groups == spec.Groups || spec.Groups > 1)
+        && PageLayoutPlan.Refusal(spec, spec.Groups) is null ? PageLayoutPlan.Wanted(spec) : null;
 
     private bool IsHeld(ObjectKey key, IReadOnlyDictionary<string, PodReport> reports) =>
         PageLayoutPlan.Hold(caches.Pods.OwnedBy(key).Concat(caches.DependentPods(key)), reports) is not null;

@@ -209,6 +209,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             if (victim is "volume" or "node")
             {
                 await database.IsWholeAsync(); // one at a time: a volume that is gone takes its copy's promises along, a node two copies
+                await database.HasTwoShardsAsync();
             }
             var clock = Stopwatch.StartNew();
             var node = await KillAsync(victim);

@@ -38,6 +38,12 @@ public static class ScratchClusterBuilder
         (spec.Storage.Copies, spec.Replicas, spec.Paused, spec.DeletionPolicy) = (1, 0, false, "Delete");
         spec.Storage.StartAt(source.Status.StorageSize);
 
+        // Its only copy holds every shard.
+        int shards = Math.Max(spec.Storage.PageShards ?? 1, source.Status.PageLayout?.PageShards ?? 1);
+        (spec.Storage.PageCopies, spec.Storage.PageShards) = (null, null);
+        decimal bytes = new ResourceQuantity(spec.Storage.Size).ToDecimal() * shards;
+        spec.Storage.StartAt(new ResourceQuantity(bytes, 0, ResourceQuantity.SuffixFormat.BinarySI).ToString());
+
         // It has no clients, and its alerts would be noise.
         (spec.Roles, spec.Databases, spec.Postgres.PgHba) = (null, null, null);
         (spec.Tls, spec.Monitoring) = (new TlsSpec(), new MonitoringSpec());

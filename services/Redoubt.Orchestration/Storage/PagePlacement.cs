@@ -66,9 +66,10 @@ internal sealed class PagePlacement
             ? new(copies, newest.Shards!.Holders)
             : null;
 
-    /// <summary>True when a copy holds no shard that has fewer than two other holders which serve it.</summary>
-    public bool CanSpare(int copy) => !IsDivided || Shards.Where(shard => _holders[shard].Contains(copy) || _copies[copy].Serves(shard))
-        .All(shard => _copies.Index().Count(other => other.Index != copy && other.Item.Serves(shard)) >= PageLayouts.Holders - 1);
+    /// <summary>True when a copy holds no shard that has fewer than so many other holders which serve it.</summary>
+    public bool CanSpare(int copy, int others = PageLayouts.Holders - 1) => !IsDivided
+        || Shards.Where(shard => _holders[shard].Contains(copy) || _copies[copy].Serves(shard))
+            .All(shard => _copies.Index().Count(other => other.Index != copy && other.Item.Serves(shard)) >= others);
 
     /// <summary>True when a segment only copies pages for a change of the layout, and no shard lacks a holder.</summary>
     public bool IsChanging(SegmentReport? segment) => segment?.Shards is { IsCopying: true } && Shortage is null;

@@ -166,6 +166,10 @@ public sealed class VolumeGrowthTests
         Storage.AutoGrow!.Limit = "11Gi";
         var scratch = ScratchClusterBuilder.Build(_seen.Cluster, _seen.Options, _seen.Now).Spec.Storage;
         Assert.Equal(("13Gi", "13Gi"), (scratch.Size, scratch.AutoGrow!.Limit));
+
+        (Storage.PageCopies, Storage.PageShards) = (3, 2);
+        scratch = ScratchClusterBuilder.Build(_seen.Cluster, _seen.Options, _seen.Now).Spec.Storage;
+        Assert.Equal(("26Gi", null, null), (scratch.Size, scratch.PageCopies, scratch.PageShards));
     }
 
     [Theory]

@@ -1,0 +1,126 @@
+steps:
+  - 'delete PersistentVolumeClaim demo-storage-4: the volume of demo-storage-4 is on node w9, which is gone'
+  - 'delete Pod demo-storage-4: the volume of demo-storage-4 is being deleted; the copy is rebuilt on a new one'
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - PersistentVolumeClaim demo-storage-0
+  - PersistentVolumeClaim demo-storage-1
+  - PersistentVolumeClaim demo-storage-2
+  - PersistentVolumeClaim demo-storage-3
+  - PersistentVolumeClaim demo-storage-5
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+events:
+  - "Warning Unschedulable: Pod demo-storage-5 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity."
+status:
+  phase: 'Degraded: scheduling'
+  message: "Pod demo-storage-5 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity.; Shard 1 has 1 current holder of 3 (demo-storage-4, demo-storage-5: down)"
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL 17 in demo-compute-1 accepts connections and commits
+      observedGeneration: 1
+      reason: AcceptingConnections
+      status: "True"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL accepts all parameters
+      observedGeneration: 1
+      reason: Accepted
+      status: "True"
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Not complete: demo-storage-4 (starting), demo-storage-5 (starting)'
+      observedGeneration: 1
+      reason: SegmentsIncomplete
+      status: "False"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Replacing the volume of demo-storage-4; Waiting for storage (4 of 6 segments complete)
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: "Pod demo-storage-5 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity.; Shard 1 has 1 current holder of 3 (demo-storage-4, demo-storage-5: down)"
+      observedGeneration: 1
+      reason: Unschedulable
+      status: "True"
+      type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: "Pod demo-storage-5 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity."
+      observedGeneration: 1
+      reason: Unschedulable
+      status: "True"
+      type: Reconciling
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-1
+  computeGeneration: 1
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/0
+  pageLayout:
+    pageCopies: 3
+    pageShards: 2
+    currentHolders: 1
+    message: 3 page copies in 2 shards, 1 current holder
+  segmentsReady: 4/6
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-3
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-4
+      group: 0
+      zone: b
+      state: starting
+    - name: demo-storage-5
+      group: 0
+      zone: c
+      state: starting

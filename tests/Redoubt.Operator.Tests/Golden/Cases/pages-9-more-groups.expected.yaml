@@ -1,0 +1,133 @@
+steps:
+  - 'delete Pod demo-storage-0: demo-storage-0 is replaced to match the spec; all others are complete'
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - PersistentVolumeClaim demo-storage-0
+  - PersistentVolumeClaim demo-storage-1
+  - PersistentVolumeClaim demo-storage-2
+  - PersistentVolumeClaim demo-storage-3
+  - PersistentVolumeClaim demo-storage-4
+  - PersistentVolumeClaim demo-storage-5
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+events:
+  - 'Warning RestoreFailed: The change to 2 protection groups is waiting, and the cluster keeps running with 1: every copy must hold all pages first; see status.pageLayout'
+status:
+  phase: 'Degraded: restore'
+  message: 'The change to 2 protection groups is waiting, and the cluster keeps running with 1: every copy must hold all pages first; see status.pageLayout'
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL 17 in demo-compute-1 accepts connections and commits
+      observedGeneration: 1
+      reason: AcceptingConnections
+      status: "True"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL accepts all parameters
+      observedGeneration: 1
+      reason: Accepted
+      status: "True"
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: All segments are complete
+      observedGeneration: 1
+      reason: AllComplete
+      status: "True"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Upgrading storage (0 of 6 pods done); Waiting for storage before the compute pod is replaced; Changing to 6 page copies: waits for the next configuration'
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The change to 2 protection groups is waiting, and the cluster keeps running with 1: every copy must hold all pages first; see status.pageLayout'
+      observedGeneration: 1
+      reason: RestoreFailed
+      status: "True"
+      type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The change to 2 protection groups is waiting, and the cluster keeps running with 1: every copy must hold all pages first; see status.pageLayout'
+      observedGeneration: 1
+      reason: RestoreFailed
+      status: "True"
+      type: Stalled
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-1
+  computeGeneration: 1
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/0
+  pageLayout:
+    pageCopies: 3
+    pageShards: 2
+    currentHolders: 3
+    change: 'changing to 6 page copies: waits for the next configuration'
+    message: '3 page copies in 2 shards, 3 current holders; changing to 6 page copies: waits for the next configuration'
+  segmentsReady: 6/6
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-3
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-4
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-5
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
