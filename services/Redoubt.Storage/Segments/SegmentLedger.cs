@@ -121,8 +121,10 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     }
 
     /// <summary>True while there is a writer, or WAL to apply, or anything to repair.</summary>
-    public bool HasWork => Locked(() => _writers.Count > 0 || _applied < _core.GroupVdl || NeedLocked() != PeerNeed.None || !_heardOfOthers || _lags
-        || HasPartitionWork
+    public bool HasWork => HasLogWork || HasPartitionWork;
+
+    /// <summary>As <see cref="HasWork"/>, without shards to copy or delete, which may wait for other copies for long.</summary>
+    public bool HasLogWork => Locked(() => _writers.Count > 0 || _applied < _core.GroupVdl || NeedLocked() != PeerNeed.None || !_heardOfOthers || _lags
         || (OutOfService ?? _logFailure ?? _applyFailure ?? _repairing) is not null);
 
     /// <summary>Where pages can be read that are made from the log up to <paramref name="applied"/>.</summary>
@@ -257,6 +259,18 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         {
             _kick();
         }
+    }
+
+    /// <summary>Takes a position that a write quorum is known to have, when no writer is left to say so.</summary>
+    public void HearDurable(ulong epoch, GroupPosition position)
+    {
+        lock (_gate)
+        {
+            _core.HearVdl(epoch, position.At, position.GroupEnd);
+        }
+
+        PeersWanted.Set();
+        _kick();
     }
 
     /// <summary>What a peer says about the group; null: it is reachable and has nothing to say.</summary>

@@ -137,6 +137,26 @@ public sealed class BranchBackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_commit_whose_writer_died_before_it_reported_the_VDL_is_archived()
+    {
+        await using var volume = await TestVolume.StartAsync(3, change: Archived);
+        await using var root = await TestBranch.RootAsync(volume);
+        await using var branch = await root.BranchAsync("a");
+        await SetAsync(branch, isOn: true);
+        await branch.OpenAsync();
+        await branch.WriteAsync(0);
+        await UntilRestorableAsync(branch);
+        await branch.SendAsync(1);
+        ulong acknowledged = branch.Writer.End;
+        await branch.Writer.UntilAcked([0, 1, 2], acknowledged);
+        await branch.DisposeAsync();
+
+        await branch.DeleteAsync();
+        await CatalogVolume.Until(() => !Directory.Exists(branch.Folder(0)), "the branch is removed");
+        Assert.Equal(acknowledged, (await new RestorePlanner(await ArchiveAsync("a", branch.Id)).EndAsync(Token)).At);
+    }
+
+    [Fact]
     public async Task A_reset_begins_another_volume_and_a_time_finds_the_one_of_then_also_in_its_sleep()
     {
         await using var cluster = await CatalogVolume.StartAsync(3, groups: 2, Archived);

@@ -29,6 +29,9 @@ internal sealed class BackupGroup(int group)
     /// <summary>End of the group's WAL when the archive was last found complete; null: it was not, or has work again.</summary>
     public ulong? CompleteAt => _completed?.End;
 
+    /// <summary>The VDL at that time; 0 if there is none.</summary>
+    public ulong CompleteLsn => _completed?.At ?? 0;
+
     /// <summary>The pins of base backups that are under way.</summary>
     public static IEnumerable<SnapshotPin> BasePins(Segment segment) =>
         segment.Core.Ledger.Pins.Where(p => p.IsInForce() && p.NeededBy == BaseArchiver.NeededBy);
@@ -62,7 +65,7 @@ internal sealed class BackupGroup(int group)
         }
 
         var ledger = segment.Core.Ledger;
-        bool isQuiet = !ledger.HasWork && !BasePins(segment).Any();
+        bool isQuiet = !ledger.HasLogWork && !BasePins(segment).Any();
         var (durable, state) = (ledger.Durable(), segment.Archive!.State);
         Note(state, volume.Parts.Space.Room);
         bool isComplete = isQuiet && state is { IsWriter: true, Problem: null, Health.IsRestorable: true }

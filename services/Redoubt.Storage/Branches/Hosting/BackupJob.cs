@@ -1,6 +1,7 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Branches;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Branches.Catalog;
@@ -21,6 +22,7 @@ internal sealed class BackupJob : IDisposable
     private volatile Finish? _finished;
     private volatile bool _awaitsScripts;
     private volatile bool _hasScripts;
+    private volatile string _endProblem = "";
 
     /// <param name="root">The process's, which has an archive.</param>
     /// <param name="entry">The branch.</param>
@@ -46,14 +48,17 @@ internal sealed class BackupJob : IDisposable
     /// <summary>True once this copy has seen that the branch's scripts have not run yet.</summary>
     public bool AwaitsScripts => _awaitsScripts;
 
-    public bool IsFailing => Array.Exists(_groups, g => g.Report.Problem.Length > 0);
+    public bool IsFailing => _endProblem.Length > 0 || Array.Exists(_groups, g => g.Report.Problem.Length > 0);
 
     /// <summary>End of group 0's WAL when all of the archive was found complete; null: it was not, or has work again.</summary>
     public ulong? CompleteAt => _finished is null ? null : _groups[0].CompleteAt;
 
     /// <summary>By group.</summary>
-    public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => _groups.Select(g =>
-        new BranchBackup(g.Report) { AwaitsScripts = entry.Backup.LastScript.Length > 0 && !_hasScripts });
+    public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => _groups.Select(g => new BranchBackup(g.Report)
+    {
+        AwaitsScripts = entry.Backup.LastScript.Length > 0 && !_hasScripts,
+        Problem = g.Report.Problem is [_, ..] problem ? problem : _endProblem,
+    });
 
     /// <summary>True when a run has ended since the entry's setting changed, and since it was hidden.</summary>
     public bool IsFinished(BranchEntry entry) =>
@@ -91,7 +96,7 @@ internal sealed class BackupJob : IDisposable
                     looksAgain = false;
                 }
 
-                if (await TurnAsync(entry, volume).ConfigureAwait(false))
+                if (await TurnAsync(entry, volume, cancellation).ConfigureAwait(false))
                 {
                     _finished = new Finish(entry.Backup, entry.IsHidden, _time.GetTimestamp());
                     return;
@@ -132,14 +137,15 @@ internal sealed class BackupJob : IDisposable
         || (!entry.IsHidden && !_awaitsScripts && _finished is { } finished && _time.GetElapsedTime(finished.At) > _options.AuditEvery);
 
     /// <returns>True: nothing is left to do.</returns>
-    private async Task<bool> TurnAsync(BranchEntry entry, VolumeHost volume)
+    private async Task<bool> TurnAsync(BranchEntry entry, VolumeHost volume, CancellationToken cancellation)
     {
-        bool isQuiet = !volume.Segments.Exists(static s => s.Core.Ledger.HasWork);
+        ulong seen = volume.Segments[0].Core.Ledger.Durable().At;
+        bool isQuiet = !volume.Segments.Exists(static s => s.Core.Ledger.HasLogWork);
         _hasScripts = _hasScripts || HasScripts(entry, volume);
         _awaitsScripts = !_hasScripts;
         if (_awaitsScripts)
         {
-            return isQuiet;
+            return isQuiet && await IsEndAsync(volume, seen, cancellation).ConfigureAwait(false);
         }
 
         await Task.WhenAll(_groups.Select(g => g.TurnAsync(volume, Archive, _options))).ConfigureAwait(false);
@@ -149,7 +155,28 @@ internal sealed class BackupJob : IDisposable
             volume.Budget.Wake();
         }
 
-        return !Array.Exists(_groups, g => g.IsRunning);
+        return !Array.Exists(_groups, g => g.IsRunning)
+            && await IsEndAsync(volume, _groups.Min(g => g.CompleteLsn), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Whether nothing above an LSN was acknowledged. Only a quorum knows: this copy may have been away, and a writer that is killed
+    /// tells no copy that its last commits are durable.
+    /// </summary>
+    private async Task<bool> IsEndAsync(VolumeHost volume, ulong lsn, CancellationToken cancellation)
+    {
+        try
+        {
+            var (epoch, ends) = await volume.Snapshots.PinsOfNowAsync(_time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false);
+            volume.Segments.ForEach(s => s.Core.Ledger.HearDurable(epoch, new GroupPosition(ends[s.Group].At, ends[s.Group].GroupEnd)));
+            _endProblem = "";
+            return ends[0].At <= lsn;
+        }
+        catch (SnapshotException e)
+        {
+            _endProblem = $"the end of the branch's WAL is not known: {e.Message}";
+            return false;
+        }
     }
 
     private sealed record Finish(BackupSetting Setting, bool WasHidden, long At);
