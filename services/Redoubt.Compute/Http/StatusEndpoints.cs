@@ -100,7 +100,7 @@ public static class StatusEndpoints
                     Group = s.Segment.Group,
                     Scl = new Lsn(writer!.Scl(s.Segment.Group, s.Segment.Copy)).ToString(),
                     AppliedLsn = new Lsn(s.Applied).ToString(),
-                    Connected = s.IsConnected,
+                    Connected = s.IsReachable,
                 }),
             ],
         };

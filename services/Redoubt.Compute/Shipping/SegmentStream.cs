@@ -20,6 +20,7 @@ namespace Redoubt.Compute.Shipping;
 public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment segment, ILogger logger)
 {
     private const int LatencyWeight = 8;
+    private const int RegreetingMs = 2000;
     private const int AckBufferLength = 64 * LogStream.AckLength;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(20);
@@ -40,6 +41,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     private bool _wantsRoom;
     private long _cursor;
     private long _heardAt;
+    private long _regreetsUntil;
     private ulong _acknowledged;
     private ulong _sentEnd;
     private ulong _probedEnd;       // when this is acknowledged, _latency learns of it; 0: nothing is under way
@@ -52,6 +54,9 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
 
     /// <summary>True while its stream is open.</summary>
     public bool IsConnected { get; private set; }
+
+    /// <summary>For reports: also true while it is greeted again, because the configuration has changed.</summary>
+    public bool IsReachable => IsConnected || Environment.TickCount64 < Volatile.Read(ref _regreetsUntil);
 
     /// <summary>True when it has not acknowledged all that was sent to it.</summary>
     internal bool OwesAcknowledgement => _acknowledged < Volatile.Read(ref _sentEnd);
@@ -271,6 +276,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
 
         if (generation != greeted.Seat.Generation)
         {
+            NoteRegreeting();
             Break(greeted.Channel, "it has another configuration now");
             return;
         }
@@ -439,7 +445,16 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     {
         lock (_sendLock)
         {
+            NoteRegreeting();
             BreakLocked(why);
+        }
+    }
+
+    private void NoteRegreeting()
+    {
+        if (IsConnected)
+        {
+            Volatile.Write(ref _regreetsUntil, Environment.TickCount64 + RegreetingMs);
         }
     }
 
@@ -468,6 +483,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
             _channel = channel;
             _greeted = new Greeted(channel, _seat);
             IsConnected = true;
+            Volatile.Write(ref _regreetsUntil, 0);
         }
 
         logger.SegmentConnected(segment.Name, segment.Group);

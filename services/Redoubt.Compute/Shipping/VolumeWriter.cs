@@ -105,7 +105,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         {
             lock (_gate)
             {
-                return _streams.Index().All(g => _quorum.IsWriteQuorum(g.Index, [.. g.Item.Select(s => s.IsConnected ? 1UL : 0)]));
+                return _streams.Index().All(g => _quorum.IsWriteQuorum(g.Index, [.. g.Item.Select(s => s.IsReachable ? 1UL : 0)]));
             }
         }
     }
