@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Storage.Peers;
 
 namespace Redoubt.Storage.Segments;
 
@@ -6,7 +7,9 @@ namespace Redoubt.Storage.Segments;
 /// <param name="PeersLogFrom">Where the oldest log of the peers begins.</param>
 /// <param name="Needed">The copied store is refused without these partitions.</param>
 /// <param name="IsDivided">Other copies may need this one's log for their pages.</param>
-internal readonly record struct RebuildPlan(ulong PeersLogFrom, Partitions Needed = default, bool IsDivided = false)
+/// <param name="Holders">What they have flushed, they do not need; null: not known.</param>
+internal readonly record struct RebuildPlan(
+    ulong PeersLogFrom, Partitions Needed = default, bool IsDivided = false, Holders? Holders = null)
 {
     /// <summary>From where on the log is fetched.</summary>
     /// <param name="held">By the copied store.</param>
@@ -15,5 +18,6 @@ internal readonly record struct RebuildPlan(ulong PeersLogFrom, Partitions Neede
     /// <exception cref="Pages.StoreCorruptException">The source has given up a partition meanwhile.</exception>
     public ulong LogFrom(Partitions held, ulong at, bool slotsNeedLog) =>
         !held.Covers(Needed) ? throw new Pages.StoreCorruptException($"the copied store has {held}, and not {Needed}")
-        : slotsNeedLog || IsDivided ? PeersLogFrom : at;
+        : slotsNeedLog ? PeersLogFrom
+        : IsDivided ? Math.Max(PeersLogFrom, Math.Min(at, Holders?.Flushed(held).All ?? 0)) : at;
 }

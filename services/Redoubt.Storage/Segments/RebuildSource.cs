@@ -49,6 +49,8 @@ internal static class RebuildSource
         }
 
         ulong logFrom = states.Where(s => s.State.Joined).Min(s => s.State.LogStart);
-        return logFrom <= mine.Scl || holders.AllowLogFrom(logFrom) ? (source, new RebuildPlan(logFrom, needed, isDivided)) : null;
+        return logFrom <= mine.Scl || holders.AllowLogFrom(logFrom)
+            ? (source, new RebuildPlan(logFrom, needed, isDivided, holders))
+            : null;
     }
 }

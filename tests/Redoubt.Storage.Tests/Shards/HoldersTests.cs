@@ -105,5 +105,9 @@ public sealed class HoldersTests
         _states[4]!.LogStart = 300;
         Assert.True(Holders.AllowLogFrom(300));
         Assert.Equal(50UL, new RebuildPlan(50, Own, IsDivided: true).LogFrom(Own, at: 900, slotsNeedLog: false));
+        var plan = new RebuildPlan(50, Own, IsDivided: true, Holders);
+        Assert.Equal((200UL, 50UL), (plan.LogFrom(Own, at: 900, slotsNeedLog: false), plan.LogFrom(Own, at: 900, slotsNeedLog: true)));
+        _states[1] = null;
+        Assert.Equal(50UL, plan.LogFrom(Own, at: 900, slotsNeedLog: false));
     }
 }
