@@ -21,6 +21,7 @@ internal sealed partial class ApplyBatch : IDisposable
     private const int MaxSpareRunBytes = 64 << 10;
     private const int MaxSpareBytes = 8 << 20;
     private const int MaxSizes = 100_000;
+    private readonly RecentStripes _recent;
     private readonly PageStore _store;
     private readonly GroupRouter _router;
     private readonly int _group;
@@ -58,6 +59,7 @@ internal sealed partial class ApplyBatch : IDisposable
         _heat = heat;
         Applied = Position = _added = store.ReadApplied();
         Changed = new ChangeMarks(Applied);
+        _recent = new RecentStripes(Changed);
         _imagesAhead = store.Get(StoreKeys.ImagesAhead) is { Length: 8 } ahead ? BinaryPrimitives.ReadUInt64LittleEndian(ahead) : 0;
         if (store.Newest(StoreKeys.Control, [], Applied, out _) is { } control)
         {
@@ -147,6 +149,7 @@ internal sealed partial class ApplyBatch : IDisposable
         BinaryPrimitives.WriteUInt64LittleEndian(value, _added);
         Put(StoreKeys.Applied, value);
         Write();
+        _recent.Flush();
         Changed.Through = Applied = _added;
     }
 
@@ -176,7 +179,7 @@ internal sealed partial class ApplyBatch : IDisposable
             return;
         }
 
-        Changed.MarkPage(key, _lsn);
+        _recent.Mark(key, _lsn);
         if (!change.MakesPage && !(SizeOf(key.Rel, (byte)key.Fork) > key.Block))
         {
             return;

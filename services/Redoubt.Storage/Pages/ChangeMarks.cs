@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -51,12 +52,13 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
         : KeyRange.From(new PageKey(rel, (Fork)cut.Fork, cut.Blocks)),
         cut.Lsn);
 
-    /// <summary>Marks a range. LSNs do not descend from one call to the next.</summary>
+    /// <summary>Marks a range.</summary>
     public void Mark(in KeyRange range, ulong lsn)
     {
         lock (_gate)
         {
-            _marks[range] = lsn;
+            ref ulong last = ref CollectionsMarshal.GetValueRefOrAddDefault(_marks, range, out _);
+            last = Math.Max(last, lsn);
             if (_marks.Count > most)
             {
                 JoinOld();

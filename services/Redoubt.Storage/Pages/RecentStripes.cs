@@ -1,0 +1,40 @@
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Pages;
+
+/// <summary>
+/// Holds back the marks of the stripes that were changed last. A bulk change stays in a few stripes for thousands of records, and then
+/// needs no lock and no hashing for each. For one thread.
+/// </summary>
+internal sealed class RecentStripes(ChangeMarks marks)
+{
+    private readonly (PageKey Stripe, ulong Lsn)[] _recent = new (PageKey, ulong)[8];
+
+    /// <summary>As <see cref="ChangeMarks.MarkPage"/>, at the latest with <see cref="Flush"/>.</summary>
+    public void Mark(in PageKey key, ulong lsn)
+    {
+        uint number = key.Block / GroupRouter.StripeBlocks;
+        var stripe = key with { Block = number * GroupRouter.StripeBlocks };
+        ref var slot = ref _recent[(number + key.Rel.RelNumber) % _recent.Length];
+        if (slot.Lsn != 0 && slot.Stripe != stripe)
+        {
+            marks.MarkPage(slot.Stripe, slot.Lsn);
+        }
+
+        slot = (stripe, lsn);
+    }
+
+    public void Flush()
+    {
+        foreach (var (stripe, lsn) in _recent)
+        {
+            if (lsn != 0)
+            {
+                marks.MarkPage(stripe, lsn);
+            }
+        }
+
+        Array.Clear(_recent);
+    }
+}
