@@ -21,9 +21,6 @@ internal sealed class BaseArchiver(
     /// <summary>What the pins of bases say that they are needed by.</summary>
     public const string NeededBy = "the archive, until a base is written";
 
-    /// <summary>By so much the nice value of a cheap base is below the appliers': it gets three times the CPU time of each.</summary>
-    private const int CheapLead = 5;
-
     /// <summary>With a retention a base is made this often within it, also when there is little log: older log can go only behind one.</summary>
     private const int BasesInRetention = 4;
 
@@ -60,8 +57,8 @@ internal sealed class BaseArchiver(
 
     private BaseSchedule Schedule => field ??= new BaseSchedule(options.BaseBytes, ReadBytes);
 
-    /// <summary>Goes on until cancelled; on a thread of its own, which gives way once there is a base to restore from.</summary>
-    /// <param name="nice">Of the appliers, and from then on of base backups that are not cheap.</param>
+    /// <summary>Goes on until cancelled; on a thread of its own.</summary>
+    /// <param name="nice">Of the appliers, and of base backups that are neither the first nor cheap.</param>
     /// <param name="cancellation">Ends it.</param>
     public void Run(int nice, CancellationToken cancellation)
     {
@@ -69,11 +66,7 @@ internal sealed class BaseArchiver(
         while (context.Budget.Sleep(pause, _failures == 0 ? WhileIdle : pause, cancellation))
         {
             pause = TurnSafely(cancellation) ? options.Every : options.Every * 5;
-            if (_costlyNice is null && Newest > 0)
-            {
-                NativeIo.SetThreadNice(Math.Max(0, nice - CheapLead));
-                _costlyNice = nice;
-            }
+            _costlyNice = Newest > 0 ? nice : _costlyNice;
         }
     }
 
@@ -229,8 +222,10 @@ internal sealed class BaseArchiver(
     private BaseSchedule.Facts Facts()
     {
         var (bytes, rows) = source.Size();
-        long groups = context.Options.Shape.Groups;
-        return new(Newest, ledger.Durable().At, (_newest?.Pages ?? 0) * PageRedo.PageSize * groups, bytes * groups, rows);
+        long groups = context.Options.Shape.Groups, volume = (_newest?.Pages ?? 0) * PageRedo.PageSize * groups;
+
+        // A branch stores only what it has changed, but its base backup may read all that its ancestors have.
+        return new(Newest, ledger.Durable().At, volume, Math.Max(bytes * groups, context.Seat is null ? 0 : volume), rows);
     }
 
     /// <summary>The other groups are taken to be like this one. Every base reads all rows, of which the last object may be tiny.</summary>
