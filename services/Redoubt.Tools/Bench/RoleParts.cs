@@ -28,7 +28,8 @@ internal static class RoleParts
     {
         foreach (var (name, mine, peers) in Pairs)
         {
-            if (((mine.Length > 0 ? ours(mine) : null), theirs(peers)) is var (our, their) && (our ?? their) is not null)
+            // The baseline may be a Redoubt cluster too.
+            if (((mine.Length > 0 ? ours(mine) : null), theirs([.. peers.Union(mine)])) is var (our, their) && (our ?? their) is not null)
             {
                 string part = $"{what}: {name}", shown = $"{label ?? what}: {(name == Total ? "total" : name)}";
                 report.AddPart(of, part, unit, our, their, label: shown == part ? null : shown);
