@@ -34,6 +34,7 @@ internal sealed partial class ApplyBatch : IDisposable
     private readonly List<PageKey> _keys = [];
     private readonly Stack<ChangeRun> _spareRuns = [];
     private int _spareBytes;
+    private Partitions _taken;
     private readonly PageHeat _heat;
     private readonly ulong _imagesAhead;
     private readonly byte[] _image = new byte[RowValue.HeaderLength + PageRedo.PageSize];
@@ -159,6 +160,8 @@ internal sealed partial class ApplyBatch : IDisposable
     {
         _store.Held.Record();
         _store.FreeSpace.Write(_batch, _marks);
+        _store.Held.Written(_taken);
+        _taken = _runs.Count > 0 ? _taken : Partitions.None;
         _marks.Clear();
         _batch.Clear();
         _batchBytes = 0;
@@ -169,6 +172,13 @@ internal sealed partial class ApplyBatch : IDisposable
         Rows++;
         _batch.Put(key, value);
         _batchBytes += key.Length + value.Length + 16;
+    }
+
+    private bool Takes(in PageKey key)
+    {
+        var held = _store.Held.Now;
+        _taken |= held;
+        return held.Holds(key);
     }
 
     private void Block(in BlockChange change)
@@ -185,7 +195,7 @@ internal sealed partial class ApplyBatch : IDisposable
             return;
         }
 
-        if (!_store.Held.Now.Holds(key))
+        if (!Takes(key))
         {
             // Sizes are the same on all copies.
             Grow(key);
@@ -267,7 +277,7 @@ internal sealed partial class ApplyBatch : IDisposable
     /// <remarks>For pages of which this batch has no run.</remarks>
     private void PutImage(in PageKey key, ReadOnlySpan<byte> page)
     {
-        if (!_store.Held.Now.Holds(key))
+        if (!Takes(key))
         {
             return;
         }

@@ -22,6 +22,7 @@ internal sealed class HeldPartitions
     private ulong _bits = Partitions.All.Bits;
     private ulong _recorded = Partitions.All.Bits;
     private volatile bool _hasLeftovers;
+    private bool _hasLateRows;
 
     /// <param name="rows">Of the store.</param>
     /// <param name="folder">Gets the format's file; null: the store is not on the disk.</param>
@@ -65,12 +66,35 @@ internal sealed class HeldPartitions
         }
     }
 
-    /// <summary>No row outside these partitions is left.</summary>
+    /// <summary>Rows of these partitions were just written. Some may have been given up and cleaned meanwhile.</summary>
+    public void Written(Partitions partitions)
+    {
+        if (!Now.Covers(partitions))
+        {
+            lock (_recording)
+            {
+                _hasLateRows = true;
+                Write(Now, hasLeftovers: true);
+            }
+        }
+    }
+
+    /// <summary>As <see cref="Record"/>, before a search for leftovers.</summary>
+    public Partitions BeginCleaning()
+    {
+        lock (_recording)
+        {
+            _hasLateRows = false;
+            return Record();
+        }
+    }
+
+    /// <summary>No row outside these partitions is left, unless it came during the search.</summary>
     public void Cleaned(Partitions held)
     {
         lock (_recording)
         {
-            if (held.Bits == _recorded)
+            if (held.Bits == _recorded && !_hasLateRows)
             {
                 Write(held, hasLeftovers: false);
             }

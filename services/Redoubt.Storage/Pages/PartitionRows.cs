@@ -25,7 +25,7 @@ internal static class PartitionRows
     /// <returns>The partitions whose rows are left.</returns>
     public static Partitions DeleteLeftovers(PageStore store, Action<long> deleted)
     {
-        var held = store.Held.Record();
+        var held = store.Held.BeginCleaning();
         using var batch = new WriteBatch();
         for (byte[]? next = [0]; next is not null; batch.Clear())
         {

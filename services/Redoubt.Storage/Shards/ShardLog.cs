@@ -10,7 +10,7 @@ internal static partial class ShardLog
     [LoggerMessage(400, LogLevel.Information, "this copy holds {Held} now")]
     public static partial void PartitionsHeld(this ILogger log, Partitions held);
 
-    [LoggerMessage(401, LogLevel.Information, "deleted {Rows} rows that are not part of {Held}")]
+    [LoggerMessage(401, LogLevel.Information, "deleted {Rows} rows of other shards; this copy holds {Held}")]
     public static partial void PartitionsShed(this ILogger log, long rows, Partitions held);
 
     [LoggerMessage(402, LogLevel.Warning,

@@ -62,7 +62,7 @@ public sealed class LayoutTests
         await using var volume = await StartAsync();
         await using var root = await RootAsync(volume);
         await root.WriteAsync(0, 1024);
-        await volume.UntilAppliedAsync(Copies - 1, root.End);
+        await Task.WhenAll(Enumerable.Range(0, Copies).Select(copy => volume.UntilAppliedAsync(copy, root.End)));
         string pin = await SnapshotAsync(volume);
         await volume.ChangeLayoutAsync(PageLayout.ThreeCopies);
         var states = await Task.WhenAll(Enumerable.Range(0, Copies).Select(copy => volume.StateAsync(copy)));

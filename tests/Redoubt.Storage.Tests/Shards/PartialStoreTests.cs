@@ -45,6 +45,22 @@ public sealed class PartialStoreTests : IDisposable
     }
 
     [Fact]
+    public void Rows_that_are_written_during_the_cleaning_are_cleaned_next()
+    {
+        Root.Add(PageModel.Image(Foreign, 2));
+        Root.Store.Held.Narrow(Own);
+        var held = PartitionRows.DeleteLeftovers(Root.Store, _ => { });
+        Root.Commit();
+        Root.Store.Held.Cleaned(held);
+        Assert.True(Root.Store.Held.HasLeftovers);
+
+        Root.Store.Held.Cleaned(PartitionRows.DeleteLeftovers(Root.Store, _ => { }));
+        Root.Write(PageModel.Image(Foreign, 3));
+        Assert.False(Root.Store.Held.HasLeftovers);
+        Assert.Empty(Root.Rows(StoreKeys.Page));
+    }
+
+    [Fact]
     public void Sizes_do_not_depend_on_the_partitions()
     {
         using var full = new StoreTree();
