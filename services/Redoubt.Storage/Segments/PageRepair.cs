@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
@@ -10,6 +11,10 @@ namespace Redoubt.Storage.Segments;
 /// <summary>Pages whose rows do not read back, made good from peers.</summary>
 internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers)
 {
+    /// <summary>Several times the longest backoff of a peer's channel.</summary>
+    private static readonly TimeSpan ReconnectPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReconnectPoll = TimeSpan.FromMilliseconds(100);
+
     /// <summary>The same at pins.</summary>
     public PinRepair Pins { get; } = new(context, ledger, slot, peers);
 
@@ -35,35 +40,54 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
             }
         }
 
-        // The channel to a peer that has just come back fails calls until it reconnects: before the page counts as lost, that is waited for.
-        List<Peer> holders = [.. peers.AssignedAll(ledger.Configuration, Partitions.Of(key))];
-        foreach (var (peer, waits) in holders.Select(p => (p, false)).Concat(holders.Select(p => (p, true))))
+        var (peer, found) = await FetchAsync(key, at, page, cancellation).ConfigureAwait(false)
+            ?? throw new StoreCorruptException(error.Message + "; no peer could serve it");
+        if (error.IsParents)
         {
-            if (await AskAsync(peer, key, at, page, cancellation, waits).ConfigureAwait(false) is not { } found)
-            {
-                continue;
-            }
-
-            if (error.IsParents)
-            {
-                // The parent repairs its own store.
-                return found;
-            }
-
-            if (badRow)
-            {
-                await RestoreAsync(peer, key, at, cancellation).ConfigureAwait(false);
-            }
-            else
-            {
-                // A whole block of the store is unreadable: nothing can be put beside it.
-                ledger.SuspectStore();
-            }
-
+            // The parent repairs its own store.
             return found;
         }
 
-        throw new StoreCorruptException(error.Message + "; no peer could serve it");
+        if (badRow)
+        {
+            await RestoreAsync(peer, key, at, cancellation).ConfigureAwait(false);
+        }
+        else
+        {
+            // A whole block of the store is unreadable: nothing can be put beside it.
+            ledger.SuspectStore();
+        }
+
+        return found;
+    }
+
+    /// <summary>
+    /// Asks the other holders. The channel to one that has just come back fails calls until it reconnects, so those that are
+    /// unavailable are asked again before the page counts as lost.
+    /// </summary>
+    private async Task<(Peer Peer, bool Found)?> FetchAsync(PageKey key, ReadAt at, Memory<byte> page, CancellationToken cancellation)
+    {
+        List<Peer> holders = [.. peers.AssignedAll(ledger.Configuration, Partitions.Of(key))];
+        long began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            List<Peer>? unavailable = Stopwatch.GetElapsedTime(began) < ReconnectPatience ? [] : null;
+            foreach (var peer in holders)
+            {
+                if (await AskAsync(peer, key, at, page, cancellation, unavailable).ConfigureAwait(false) is { } found)
+                {
+                    return (peer, found);
+                }
+            }
+
+            if (unavailable is null or [])
+            {
+                return null;
+            }
+
+            holders = unavailable;
+            await Task.Delay(ReconnectPoll, cancellation).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Stores a peer's image of a page at the applied LSN, where no run of changes can be in its middle.</summary>
@@ -82,7 +106,8 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
     }
 
     /// <returns>Whether there is a version of the page; null when the peer does not say.</returns>
-    private async Task<bool?> AskAsync(Peer peer, PageKey key, ReadAt at, Memory<byte> page, CancellationToken cancellation, bool waitsForChannel = false)
+    private async Task<bool?> AskAsync(
+        Peer peer, PageKey key, ReadAt at, Memory<byte> page, CancellationToken cancellation, List<Peer>? unavailable = null)
     {
         var bytes = new byte[PageKey.EncodedLength];
         key.Write(bytes);
@@ -96,8 +121,8 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
         };
         try
         {
-            var options = new CallOptions(deadline: DateTime.UtcNow.AddSeconds(waitsForChannel ? 2 : 5), cancellationToken: cancellation);
-            var reply = await peer.Client.GetPagesAsync(ask, options.WithWaitForReady(waitsForChannel)).ConfigureAwait(false);
+            var options = new CallOptions(deadline: DateTime.UtcNow.AddSeconds(5), cancellationToken: cancellation);
+            var reply = await peer.Client.GetPagesAsync(ask, options).ConfigureAwait(false);
             if (reply.Pages.Length != PageRedo.PageSize || reply.Found.Length != 1)
             {
                 return null;
@@ -105,6 +130,11 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
 
             reply.Pages.Span.CopyTo(page.Span);
             return reply.Found[0] == 1;
+        }
+        catch (RpcException e) when (unavailable is not null && e.StatusCode == StatusCode.Unavailable)
+        {
+            unavailable.Add(peer);
+            return null;
         }
         catch (RpcException e)
         {
