@@ -154,6 +154,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     /// <summary>Flushes, as at an orderly stop.</summary>
     public void Dispose()
     {
+        _ = Store; // one that was never opened could not be seen afterwards
         _applier.Dispose();
         _slot.Dispose();
     }
