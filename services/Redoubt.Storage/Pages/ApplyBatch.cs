@@ -21,6 +21,7 @@ internal sealed partial class ApplyBatch : IDisposable
     private const int MaxSpareRunBytes = 64 << 10;
     private const int MaxSpareBytes = 8 << 20;
     private const int MaxSizes = 100_000;
+    private readonly RecentStripes _recent;
     private readonly PageStore _store;
     private readonly GroupRouter _router;
     private readonly int _group;
@@ -33,6 +34,7 @@ internal sealed partial class ApplyBatch : IDisposable
     private readonly List<PageKey> _keys = [];
     private readonly Stack<ChangeRun> _spareRuns = [];
     private int _spareBytes;
+    private Partitions _taken;
     private readonly PageHeat _heat;
     private readonly ulong _imagesAhead;
     private readonly byte[] _image = new byte[RowValue.HeaderLength + PageRedo.PageSize];
@@ -58,6 +60,7 @@ internal sealed partial class ApplyBatch : IDisposable
         _heat = heat;
         Applied = Position = _added = store.ReadApplied();
         Changed = new ChangeMarks(Applied);
+        _recent = new RecentStripes(Changed);
         _imagesAhead = store.Get(StoreKeys.ImagesAhead) is { Length: 8 } ahead ? BinaryPrimitives.ReadUInt64LittleEndian(ahead) : 0;
         if (store.Newest(StoreKeys.Control, [], Applied, out _) is { } control)
         {
@@ -147,6 +150,7 @@ internal sealed partial class ApplyBatch : IDisposable
         BinaryPrimitives.WriteUInt64LittleEndian(value, _added);
         Put(StoreKeys.Applied, value);
         Write();
+        _recent.Flush();
         Changed.Through = Applied = _added;
     }
 
@@ -156,6 +160,8 @@ internal sealed partial class ApplyBatch : IDisposable
     {
         _store.Held.Record();
         _store.FreeSpace.Write(_batch, _marks);
+        _store.Held.Written(_taken);
+        _taken = _runs.Count > 0 ? _taken : Partitions.None;
         _marks.Clear();
         _batch.Clear();
         _batchBytes = 0;
@@ -168,6 +174,13 @@ internal sealed partial class ApplyBatch : IDisposable
         _batchBytes += key.Length + value.Length + 16;
     }
 
+    private bool Takes(in PageKey key)
+    {
+        var held = _store.Held.Now;
+        _taken |= held;
+        return held.Holds(key);
+    }
+
     private void Block(in BlockChange change)
     {
         var key = change.Key;
@@ -176,13 +189,13 @@ internal sealed partial class ApplyBatch : IDisposable
             return;
         }
 
-        Changed.MarkPage(key, _lsn);
+        _recent.Mark(key, _lsn);
         if (!change.MakesPage && !(SizeOf(key.Rel, (byte)key.Fork) > key.Block))
         {
             return;
         }
 
-        if (!_store.Held.Now.Holds(key))
+        if (!Takes(key))
         {
             // Sizes are the same on all copies.
             Grow(key);
@@ -264,7 +277,7 @@ internal sealed partial class ApplyBatch : IDisposable
     /// <remarks>For pages of which this batch has no run.</remarks>
     private void PutImage(in PageKey key, ReadOnlySpan<byte> page)
     {
-        if (!_store.Held.Now.Holds(key))
+        if (!Takes(key))
         {
             return;
         }
