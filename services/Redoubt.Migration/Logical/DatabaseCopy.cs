@@ -240,7 +240,13 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
     private async Task ReplaceAsync(DatabaseRecord database, string? create, CancellationToken cancellation)
     {
         await using var target = await run.Target.OpenBesideAsync(database.Name, cancellation);
-        await target.TryAsync($"ALTER DATABASE {Sql.Identifier(database.Name)} IS_TEMPLATE false", cancellation);
+
+        // A drop that was interrupted leaves an invalid database, and altering that ends the session.
+        if (await target.ScalarAsync<bool>("SELECT datistemplate FROM pg_database WHERE datname = $1", cancellation, database.Name))
+        {
+            await target.RunAsync($"ALTER DATABASE {Sql.Identifier(database.Name)} IS_TEMPLATE false", cancellation);
+        }
+
         await target.RunAsync($"DROP DATABASE IF EXISTS {Sql.Identifier(database.Name)} WITH (FORCE)", cancellation);
         if (create is not null)
         {

@@ -151,6 +151,9 @@ public sealed class CutoverTests
         import.Ask(ImportGoal.Follow);
         await import.UntilAsync("the cause", r => r.Message?.Contains("prepared transaction 'old'", StringComparison.Ordinal) == true);
         Assert.Contains("not all copied", (await import.VerifyAsync()).Problem, StringComparison.Ordinal);
+
+        // What a kill during DROP DATABASE leaves.
+        await import.Cluster.ExecuteAsync("UPDATE pg_database SET datconnlimit = -2 WHERE datname = 'postgres'", "template1");
         await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Cancelled);
         await StockImport.AssertCleanAsync(import.Other);
 
