@@ -250,7 +250,9 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         await target.RunAsync($"DROP DATABASE IF EXISTS {Sql.Identifier(database.Name)} WITH (FORCE)", cancellation);
         if (create is not null)
         {
-            await target.RunAsync(create, cancellation);
+            // pg_dump names the provider, which PostgreSQL 14 does not know.
+            await target.RunAsync(
+                target.PostgreSqlVersion.Major < 15 ? create.Replace(" LOCALE_PROVIDER = libc", "") : create, cancellation);
         }
     }
 

@@ -204,6 +204,11 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         if (_checkedAt == 0 || Stopwatch.GetElapsedTime(_checkedAt) > CheckValidFor)
         {
             _run.Message = $"Checking database \"{database.Name}\" again.";
+            if (_run.Target.Uri?.Database == database.Name)
+            {
+                await _copy.DropAsync(database, cancellation); // the check connects to it, and an earlier attempt may have left none
+            }
+
             await RunCheckAsync([database.Name], reverse: false, cancellation);
         }
 

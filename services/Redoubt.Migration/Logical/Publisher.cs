@@ -14,6 +14,9 @@ internal static class Publisher
 
     private const int TablesAtOnce = 500;
 
+    /// <summary>Values keep their digits and their meaning as text. A subscriber asks for that itself only from PostgreSQL 15 on.</summary>
+    private const string ExactText = " -c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3";
+
     /// <summary>Lists the tables, because only a superuser may publish all, and a table that is created later may have no key.</summary>
     /// <exception cref="MigrationException">A table has no replica identity, so its UPDATE would fail from now on.</exception>
     public static async Task PublishAsync(NpgsqlConnection publisher, string name, CancellationToken cancellation)
@@ -84,7 +87,8 @@ internal static class Publisher
     public static async Task<string> ConninfoAsync(
         ImportRun run, Endpoint side, NpgsqlConnection publisher, string name, CancellationToken cancellation)
     {
-        (string, string)[] common = [("connect_timeout", "10"), ("options", Endpoint.SenderOptions(publisher.PostgreSqlVersion.Major))];
+        (string, string)[] common =
+            [("connect_timeout", "10"), ("options", Endpoint.SenderOptions(publisher.PostgreSqlVersion.Major) + ExactText)];
         if (side.Uri is { } uri)
         {
             return $"{uri.ToConninfo(publisher.Database)} {ServerUri.Conninfo([("passfile", PasswordFile), .. common])}";

@@ -64,6 +64,26 @@ public sealed class LogicalCopyTests
     }
 
     [Fact]
+    public async Task An_export_to_14_survives_a_kill_without_the_database_of_its_uri_and_keeps_every_digit()
+    {
+        await using var export = await StockImport.StartAsync(14);
+        await export.Cluster.ExecuteAsync("CREATE TABLE t (f float8 PRIMARY KEY); ALTER DATABASE postgres SET extra_float_digits = 0");
+        await export.Cluster.ExecuteAsync("BEGIN; INSERT INTO t VALUES (1); PREPARE TRANSACTION 'old'");
+        export.Change(order => order with { Id = "out", Direction = ImportDirection.Export });
+        export.Ask(ImportGoal.Follow);
+        await export.UntilAsync("the wait", r => r.Message?.Contains("prepared transaction 'old'", StringComparison.Ordinal) == true);
+        await export.Other.ExecuteAsync("DROP DATABASE postgres WITH (FORCE)", "template1");
+        int calls = 0;
+        export.IsKilled = () => ++calls == 1;
+        await export.Cluster.ExecuteAsync("COMMIT PREPARED 'old'");
+        await export.FollowAsync();
+
+        await export.Cluster.ExecuteAsync("INSERT INTO t VALUES (0.1::float8 + 0.2)");
+        await export.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        Assert.Equal(0.1 + 0.2, await export.Other.QueryAsync<double>("SELECT min(f) FROM t"));
+    }
+
+    [Fact]
     public async Task Timeouts_of_the_role_reach_neither_the_copy_nor_the_sender_nor_the_worker()
     {
         await using var import = await StockImport.StartAsync(17);
