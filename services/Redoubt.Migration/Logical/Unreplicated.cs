@@ -13,32 +13,43 @@ internal sealed class Unreplicated(ImportRun run)
 {
     /// <summary>
     /// The populated and the empty ones, each after those that it reads. A refresh changes the file, or with CONCURRENTLY the statistics,
-    /// which a session reports at the latest when it ends.
+    /// which a session reports at the latest when it ends. The last column tells those that read rows which arrive only in the pause.
     /// </summary>
     private const string Views = $"""
         WITH RECURSIVE depths (oid, depth) AS (
           SELECT oid, 0 FROM pg_class WHERE relkind = 'm'
           UNION SELECT ev_class, depth + 1 FROM depths d JOIN pg_depend ON refclassid = 'pg_class'::regclass AND refobjid = d.oid
-            JOIN pg_rewrite r ON classid = r.tableoid AND objid = r.oid WHERE ev_class <> d.oid AND ev_type = '1' AND depth < 100)
+            JOIN pg_rewrite r ON classid = r.tableoid AND objid = r.oid WHERE ev_class <> d.oid AND ev_type = '1' AND depth < 100),
+        late (oid) AS (
+          SELECT oid FROM pg_class WHERE relkind = 'r' AND relpersistence = 'u'
+          UNION SELECT ev_class FROM late l JOIN pg_depend ON refclassid = 'pg_class'::regclass AND refobjid = l.oid
+            JOIN pg_rewrite r ON classid = r.tableoid AND objid = r.oid WHERE ev_type = '1')
         SELECT c.oid::regclass::text, relispopulated,
-          concat_ws(' ', relfilenode, pg_stat_get_tuples_inserted(c.oid), pg_stat_get_tuples_deleted(c.oid))
+          concat_ws(' ', relfilenode, pg_stat_get_tuples_inserted(c.oid), pg_stat_get_tuples_deleted(c.oid)), c.oid IN (TABLE late)
         FROM {Scope.Relations} WHERE relkind = 'm' AND {Scope.UserRelation}
         ORDER BY (SELECT max(depth) FROM depths WHERE oid = c.oid), c.oid
         """;
 
     /// <summary>A view's query must see what it sees in an application's session.</summary>
     private const string AsApplication = """
-        SELECT set_config('row_security', 'on', true), set_config('search_path', '"$user", public', true);
+        SELECT set_config('row_security', 'on', true), set_config('search_path', '"$user", public', true)
+        """;
+
+    private const string OfDatabase = $"""
         SELECT set_config(split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1), true)
         FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
-        WHERE datname = current_database() AND setrole = 0 AND setting ~* '^(timezone|search_path|intervalstyle)='
+        WHERE datname = current_database() AND setrole = 0 AND setting ~* '^({Overridden})='
         """;
+
+    /// <summary>The parameters for which the import's sessions have values of their own.</summary>
+    private const string Overridden = "TimeZone|search_path|IntervalStyle|DateStyle|extra_float_digits|bytea_output";
 
     /// <summary>Views that take no longer are refreshed during the pause too, so that they show the last commits.</summary>
     private static readonly TimeSpan QuickRefresh = TimeSpan.FromMilliseconds(250);
 
     private readonly ConcurrentDictionary<string, LargeObjects> _largeObjects = [];
     private readonly ConcurrentDictionary<(string Slot, string View), string> _refreshed = [];
+    private readonly ConcurrentDictionary<string, string> _settings = [];
 
     /// <summary>Replaces the rows of the tables that meet a condition on <see cref="Scope.Relations"/>, in one transaction.</summary>
     public static async Task ReplaceAsync(
@@ -118,14 +129,23 @@ internal sealed class Unreplicated(ImportRun run)
     private async Task RefreshAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, bool all, CancellationToken cancellation)
     {
-        var views = await source.RowsAsync(Views, row => (row.GetString(0), row.GetBoolean(1), row.GetString(2)), cancellation);
-        long began = Stopwatch.GetTimestamp();
-        foreach (var (name, isPopulated, state) in views)
+        var views = await source.RowsAsync(
+            Views, row => (row.GetString(0), row.GetBoolean(1), row.GetString(2), row.GetBoolean(3)), cancellation);
+        if (views.Count > 0 && (all || !_settings.ContainsKey(database.Slot)))
         {
-            if (all || _refreshed.GetValueOrDefault((database.Slot, name)) != state)
+            var defaults = await ServerDefaults.ReadAsync(run.Target, database.Name, cancellation);
+            var ofServer = Overridden.Split('|').Where(defaults.ContainsKey)
+                .Select(name => $"SELECT set_config('{name}', {Sql.Literal(defaults[name])}, true); ");
+            _settings[database.Slot] = $"{AsApplication}; {string.Concat(ofServer)}{OfDatabase}";
+        }
+
+        long began = Stopwatch.GetTimestamp();
+        foreach (var (name, isPopulated, state, isLate) in views)
+        {
+            if (all || isLate || _refreshed.GetValueOrDefault((database.Slot, name)) != state)
             {
                 string refresh = $"REFRESH MATERIALIZED VIEW {name}{(isPopulated ? "" : " WITH NO DATA")}";
-                await target.ExecuteAsync($"BEGIN; {AsApplication}; {refresh}; COMMIT", cancellation);
+                await target.ExecuteAsync($"BEGIN; {_settings[database.Slot]}; {refresh}; COMMIT", cancellation);
                 _refreshed[(database.Slot, name)] = Stopwatch.GetElapsedTime(began) < QuickRefresh ? "" : state;
             }
         }

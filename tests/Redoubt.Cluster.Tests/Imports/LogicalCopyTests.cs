@@ -110,20 +110,23 @@ public sealed class LogicalCopyTests
     {
         const string Meaning = """
             SELECT concat_ws(' ', timestamptz '2024-01-02 23:00Z'::date - date '01/02/2024', current_setting('transaction_isolation'),
-              current_setting('app.tenant'), (SELECT day FROM days) - date '2024-01-01')
+              current_setting('app.tenant'), (SELECT day FROM days) - date '2024-01-01', (SELECT span FROM days), (SELECT n FROM slow))
             """;
-        var source = await StartAsync(15, "timezone=Asia/Tokyo", "datestyle=ISO,DMY", "default_transaction_isolation=serializable");
-        await using var import = new StockImport(source, await StartAsync());
+        const string OnBoth = "intervalstyle=iso_8601";
+        var source = await StartAsync(15, "timezone=Asia/Tokyo", "datestyle=ISO,DMY", "default_transaction_isolation=serializable", OnBoth);
+        await using var import = new StockImport(source, await StartAsync(17, OnBoth));
         await File.AppendAllTextAsync(Path.Combine(source.Postgres.DataFolder, "postgresql.conf"), "app.tenant = 'acme'\n");
         await source.RestartAsync();
         await source.ExecuteAsync("""
             CREATE TABLE t (at timestamptz PRIMARY KEY); INSERT INTO t VALUES ('2024-01-02 23:00Z');
-            CREATE MATERIALIZED VIEW days AS SELECT at::date AS day FROM t
+            CREATE MATERIALIZED VIEW days AS SELECT at::date AS day, (at - at + '1 day')::text AS span FROM t;
+            CREATE UNLOGGED TABLE staged AS SELECT 1 AS n;
+            CREATE MATERIALIZED VIEW slow AS SELECT count(*) AS n, pg_sleep(0.3)::text AS cost FROM staged
             """);
         await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
 
-        Assert.Equal("-29 serializable acme 2", await source.QueryAsync<string>(Meaning));
-        Assert.Equal("-29 serializable acme 2", await import.Cluster.QueryAsync<string>(Meaning));
+        Assert.Equal("-29 serializable acme 2 P1D 1", await source.QueryAsync<string>(Meaning));
+        Assert.Equal("-29 serializable acme 2 P1D 1", await import.Cluster.QueryAsync<string>(Meaning));
     }
 
     [Fact]
