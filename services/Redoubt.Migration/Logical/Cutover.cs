@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
 using static Redoubt.Orchestration.Imports.LogicalImport;
@@ -34,6 +35,9 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     private List<DatabaseRecord> Databases => run.Record.Databases;
 
     private string[] Names => [.. Databases.Select(database => database.Name)];
+
+    /// <summary>A cancel must reach the cluster's slots even if the other server never answers again.</summary>
+    private bool IsCancelled => run.Order.Goal == ImportGoal.Cancel;
 
     public static string LateCommit(DatabaseRecord database) =>
         $"Database \"{database.Name}\" of the old server took a write after the cutover, which the new server lacks; "
@@ -144,10 +148,14 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
                 await Sessions.EndAsync(source, [database.Name], await Sessions.NowAsync(source, cancellation), cancellation);
             }
         }, cancellation);
-        await EachAsync(
-            run.Target, (database, target) => target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation), cancellation);
+        var next = IsCancelled ? Stage.Cancelling : Stage.Following;
+        if (next == Stage.Following)
+        {
+            await EachAsync(run.Target, (d, target) => target.RunAsync($"ALTER SUBSCRIPTION {d.Slot} ENABLE", cancellation), cancellation);
+        }
+
         Databases.ForEach(database => database.SourceLock = []);
-        await run.SaveAsync(Stage.Following, cancellation);
+        await run.SaveAsync(next, cancellation);
     }
 
     /// <summary>The pause ends. A database whose subscription is gone is open already.</summary>
@@ -174,6 +182,11 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     public async Task ReleaseSourceAsync(CancellationToken cancellation)
     {
         run.Message = "The target takes writes. Removing the slots from the source.";
+        if (IsCancelled && !run.Record.ClusterIsSource)
+        {
+            await RemoveReverseAsync(cancellation);
+        }
+
         foreach (var database in Databases)
         {
             await using (var source = await run.Source.OpenIfThereAsync(database.Name, cancellation))
@@ -202,7 +215,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     public async Task ReverseAsync(CancellationToken cancellation)
     {
         run.Message = "The target takes writes. Starting the reverse replication.";
-        foreach (var database in Databases)
+        var next = IsCancelled ? Stage.Cancelling : Stage.Following;
+        foreach (var database in Databases.Where(_ => next == Stage.Following))
         {
             await using var old = await run.Source.OpenAsync(database.Name, cancellation);
             await DatabaseCopy.HoldAsync(run, database, old, cancellation);
@@ -214,7 +228,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         var record = run.Record;
         Databases.ForEach(d => (d.Slot, d.TargetLock, d.SourceLock, d.Marker) = (ReverseName(d), d.SourceLock, [], null));
         (record.ClusterIsSource, record.IsReversed, record.HasReverse) = (!record.ClusterIsSource, true, false);
-        await run.SaveAsync(Stage.Following, cancellation);
+        await run.SaveAsync(next, cancellation);
     }
 
     public async Task RemoveReverseAsync(CancellationToken cancellation)
@@ -224,6 +238,10 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             foreach (var database in Databases)
             {
                 await Publisher.RemoveAsync(run.Target, database, cancellation);
+            }
+
+            foreach (var database in Databases)
+            {
                 await Subscriber.RemoveAsync(run.Source, database, cancellation);
             }
 

@@ -179,6 +179,38 @@ public sealed class CutoverTests
     }
 
     [Fact]
+    public async Task A_cancel_frees_the_cluster_when_the_target_of_an_export_is_lost_during_the_cutover()
+    {
+        await using var export = await StockImport.StartAsync(15);
+        await export.Cluster.ExecuteAsync($"{MovingWriter.Table}; {Insert}");
+        export.Change(order => order with { Id = "out", Direction = ImportDirection.Export });
+        await export.FollowAsync();
+
+        // The runner dies once the lock is recorded, and the target with it.
+        export.IsKilled = () => Task.Run(async () =>
+        {
+            if (!(await StageAsync(export)).Contains("Locked", StringComparison.Ordinal))
+            {
+                return false;
+            }
+
+            export.IsKilled = null;
+            await export.Other.Postgres.StopAsync(fast: true, default);
+            return true;
+        }).GetAwaiter().GetResult();
+        export.Ask(ImportGoal.Cutover);
+        await export.UntilAsync("the outage", r => r.Problem is not null && export.IsKilled is null);
+        export.Ask(ImportGoal.Cancel);
+
+        await Wait.UntilAsync(
+            "the slot's end", () => export.Cluster.QueryAsync<bool>("SELECT count(*) = 0 FROM pg_replication_slots", "template1"));
+        await export.Cluster.ExecuteAsync(Insert);
+        await export.Other.RestartAsync();
+        await export.ReachAsync(ImportGoal.Cancel, ImportPhases.Cancelled);
+        await StockImport.AssertCleanAsync(export.Other);
+    }
+
+    [Fact]
     public async Task A_refused_start_changes_nothing_and_is_repeated_for_a_corrected_uri()
     {
         await using var import = await LedgerAsync(15, "postgres");
