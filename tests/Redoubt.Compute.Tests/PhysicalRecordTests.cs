@@ -37,5 +37,13 @@ public sealed class PhysicalRecordTests
     public void Wal_that_the_source_has_abandoned_fails_the_import(uint timeline, string at) =>
         Assert.Throws<ImportFailedException>(() => WalStream.Continuation(History, 5, timeline, Lsn.Parse(at)));
 
+    [Fact]
+    public void A_timeline_that_ends_within_the_base_backup_fails_the_import()
+    {
+        var at = Lsn.Parse("0/2000100");
+        Assert.Equal(1U, WalStream.Continuation(History, 5, 1, at, backupEnd: Lsn.Parse("0/3000000")).Timeline);
+        Assert.Throws<ImportFailedException>(() => WalStream.Continuation(History, 5, 1, at, backupEnd: Lsn.Parse("0/3000008")));
+    }
+
     private static PhysicalRecord? Find(string text) => PhysicalRecord.Find([(PhysicalRecord.Path, Encoding.UTF8.GetBytes(text))]);
 }

@@ -141,7 +141,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     private async Task ConnectAsync(CancellationToken cancellation)
     {
         var source = orders.Source();
-        _link = new Link(source, await source.OpenAsync(cancellation), new WalStream(source, options.PgVersion));
+        var stream = new WalStream(source, options.PgVersion, new Lsn(_volume.Record!.BackupEnd));
+        _link = new Link(source, await source.OpenAsync(cancellation), stream);
         await source.RequireSystemAsync(_link.Session, _volume.Control!.SystemIdentifier, cancellation);
         await source.EndOtherSessionsAsync(_link.Session, cancellation);
         _closure = await SourceClosure.FindAsync(source, _link.Session, cancellation);

@@ -11,7 +11,8 @@ namespace Redoubt.Migration.Physical;
 /// <summary>Reads the source's WAL record by record, along the history of its timelines.</summary>
 /// <param name="source">Its slot must exist.</param>
 /// <param name="version">The source's.</param>
-public sealed class WalStream(PhysicalSource source, PgVersion version)
+/// <param name="backupEnd">The copied pages can show any change before this position.</param>
+public sealed class WalStream(PhysicalSource source, PgVersion version, Lsn backupEnd)
 {
     private volatile PhysicalReplicationConnection? _connection;
 
@@ -24,14 +25,16 @@ public sealed class WalStream(PhysicalSource source, PgVersion version)
     /// <param name="present">That timeline.</param>
     /// <param name="timeline">On which the WAL before <paramref name="at"/> was written.</param>
     /// <param name="at">End of the last record that was read.</param>
+    /// <param name="backupEnd">The copied pages can show any change before this position, also one whose record was not read yet.</param>
     /// <exception cref="ImportFailedException">That WAL is not in the source's history.</exception>
-    public static (uint Timeline, Lsn? End) Continuation(string history, uint present, uint timeline, Lsn at)
+    public static (uint Timeline, Lsn? End) Continuation(string history, uint present, uint timeline, Lsn at, Lsn backupEnd = default)
     {
+        var held = at > backupEnd ? at : backupEnd;
         var ancestors = history.Split('\n').Select(line => line.Split('\t')).Where(fields => fields is [[>= '0' and <= '9', ..], _, ..])
             .Select(fields => (Timeline: uint.Parse(fields[0], CultureInfo.InvariantCulture), End: Lsn.Parse(fields[1]))).ToList();
-        if (timeline != present && !ancestors.Exists(ancestor => ancestor.Timeline == timeline && ancestor.End >= at))
+        if (timeline != present && !ancestors.Exists(ancestor => ancestor.Timeline == timeline && ancestor.End >= held))
         {
-            throw new ImportFailedException($"A failover or restore of the source has lost WAL before {at} that is imported already");
+            throw new ImportFailedException($"A failover or restore of the source has lost WAL before {held} that is imported already");
         }
 
         return ancestors.Find(ancestor => ancestor.Timeline >= timeline && ancestor.End > at) is { Timeline: > 0 } next
@@ -75,10 +78,11 @@ public sealed class WalStream(PhysicalSource source, PgVersion version)
 
         uint mine = control.ForeignTimeline!.Value;
         string history = system.Timeline == mine ? "" : await HistoryAsync(system.Timeline, cancellation);
-        var (timeline, end) = Continuation(history, system.Timeline, mine, control.Lsn);
-        if ((ulong)system.XLogPos < control.Lsn.Value)
+        var (timeline, end) = Continuation(history, system.Timeline, mine, control.Lsn, backupEnd);
+        ulong held = Math.Max(control.Lsn.Value, backupEnd.Value);
+        if ((ulong)system.XLogPos < held)
         {
-            throw new ImportFailedException($"The source has lost WAL before {control.Lsn} that is imported already");
+            throw new ImportFailedException($"The source has lost WAL before {new Lsn(held)} that is imported already");
         }
 
         using var reader = new WalStreamReader(version, control.Lsn);
