@@ -130,7 +130,10 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
     private static async Task<string?> StopWritersAsync(PhysicalSource source, NpgsqlConnection session, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
-        await session.ExecuteAsync("SET lock_timeout = '200ms'; SET synchronous_commit = on", cancellation);
+
+        // The lock also keeps the next agent out, so only the source can end the transaction of one that has vanished.
+        await session.ExecuteAsync(
+            "SET lock_timeout = '200ms'; SET synchronous_commit = on; SET idle_in_transaction_session_timeout = '10s'", cancellation);
         while (!await TryLockAsync(session, cancellation))
         {
             if (clock.Elapsed > Timeout)

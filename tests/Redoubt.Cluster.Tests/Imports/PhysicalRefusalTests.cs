@@ -104,6 +104,17 @@ public sealed class PhysicalRefusalTests
         Assert.Equal("", await rig.SqlAsync("CREATE TABLE mine (n int); SELECT to_regclass('t')::text"));
         await rig.SucceedAsync("import", "cancel");
         Assert.Equal("0", await rig.SqlAsync("SELECT count(*) FROM mine"));
+
+        // An agent that falls silent in the pause holds a login back only for a while.
+        var silent = new PhysicalSource(ServerUri.Parse(source.Uri()), "silent");
+        await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => SourceClosure.CloseAsync(silent, () => { }, LogInAsync, default));
+        Assert.Equal(2, await source.QueryAsync<long>("SELECT count(*) FROM t"));
+
+        async Task<string?> LogInAsync(SourceClosure closure, Wal.Lsn flushed)
+        {
+            await source.ExecuteAsync("INSERT INTO t VALUES (2)");
+            return null;
+        }
     }
 
     [Fact]
