@@ -14,6 +14,9 @@ namespace Redoubt.Compute.Physical;
 /// <summary>The volume during one epoch of a physical import: a base backup as import items, then the source's records.</summary>
 internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer)
 {
+    /// <summary>At most 512 MiB, which storage takes longer to apply than the second between two of its reports.</summary>
+    private const ulong MostUnappliedItems = 2048;
+
     private readonly GroupRouter _groups = new(options.Shape.Groups);
     private RecordRouter? _router;
     private volatile uint _closingXid;
@@ -33,6 +36,13 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
 
     /// <summary>How many unlogged relations the records of this epoch have created.</summary>
     public int UnloggedCreated => _unloggedCreated;
+
+    /// <summary>
+    /// Whether the base backup must wait for storage to apply it. Storage slows a writer by distances between LSNs, and an import item
+    /// takes only one, so the whole backup could pile up in the log.
+    /// </summary>
+    public bool IsAheadOfStorage =>
+        Enumerable.Range(0, options.Shape.Groups).Min(group => writer.PageReadPoint(group).At) + MostUnappliedItems < writer.Vdl;
 
     /// <summary>Reads how far earlier epochs have come.</summary>
     public async Task LoadAsync(ILogger logger, CancellationToken cancellation)

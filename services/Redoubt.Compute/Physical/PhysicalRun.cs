@@ -23,6 +23,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200), RetryInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5), DropTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StoragePollInterval = TimeSpan.FromMilliseconds(20);
     private readonly ImportedVolume _volume = new(options, writer);
     private Link? _link;
     private SourceClosure? _closure;
@@ -32,6 +33,9 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     private Stage Reached => _volume.Record?.Stage ?? Stage.Empty;
 
     private bool IsConsistent => writer.Vdl >= _volume.Record?.BackupEnd;
+
+    private string? RoomProblem => writer.MayGrow ? null
+        : "The cluster's storage is nearly full, and the source keeps its WAL while the import waits; expand the storage, or cancel.";
 
     /// <summary>Returns when the volume must be opened again: for PostgreSQL, or to be rid of an unfinished copy.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -125,16 +129,29 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         {
             copying ??= Stopwatch.StartNew();
             (_copied, _total) = (copied, total);
-            if (shown.Elapsed < PollInterval)
+            while (true)
             {
-                return true;
-            }
+                if (shown.Elapsed >= PollInterval)
+                {
+                    shown.Restart();
+                    _secondsLeft = (long)(copying.Elapsed.TotalSeconds * (total - copied) / copied);
+                    bool isCancelled = orders.Read()?.Goal == ImportGoal.Cancel;
+                    orders.Problem = RoomProblem;
+                    Show();
+                    if (isCancelled)
+                    {
+                        return false;
+                    }
+                }
 
-            shown.Restart();
-            _secondsLeft = (long)(copying.Elapsed.TotalSeconds * (total - copied) / copied);
-            bool isCancelled = orders.Read()?.Goal == ImportGoal.Cancel;
-            Show();
-            return !isCancelled;
+                if (writer.MayGrow && !_volume.IsAheadOfStorage)
+                {
+                    return true;
+                }
+
+                cancellation.WaitHandle.WaitOne(StoragePollInterval);
+                cancellation.ThrowIfCancellationRequested();
+            }
         }
     }
 
@@ -176,7 +193,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         var (firstLag, since) = link.FirstLag ??= (lag, Stopwatch.GetTimestamp());
         _secondsLeft = lag <= CaughtUpBytes ? 0
             : lag < firstLag ? (long)(Stopwatch.GetElapsedTime(since).TotalSeconds * lag / (firstLag - lag)) : null;
-        (_lag, orders.Problem) = (lag, null);
+        (_lag, orders.Problem) = (lag, RoomProblem);
     }
 
     private async Task CloseSourceAsync(Link link, CancellationToken cancellation)
