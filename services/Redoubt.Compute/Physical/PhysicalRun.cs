@@ -28,6 +28,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     private Link? _link;
     private SourceClosure? _closure;
     private string? _orderId;
+    private string[]? _warnings;
     private long? _copied, _total, _lag, _secondsLeft;
 
     private Stage Reached => _volume.Record?.Stage ?? Stage.Empty;
@@ -170,7 +171,12 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     {
         if (link.Streaming is null)
         {
-            await link.Source.EnsureSlotAsync(link.Session, cancellation);
+            if (await link.Source.EnsureSlotAsync(link.Session, cancellation))
+            {
+                _warnings = ["The import's slot was missing on the source. If an earlier primary still has it, it fills that server's "
+                    + $"disk; run this there: {PhysicalSource.DropSlotSql(options.Volume)}"];
+            }
+
             var end = link.End.Token;
             link.Streaming = Task.Run(() => link.Stream.RunAsync(_volume.Control!, _volume.Add, () => _volume.Ship(end), end), end);
         }
@@ -250,7 +256,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
 
     private Task RecordCutoverAsync(CancellationToken cancellation)
     {
-        var record = _volume.Record! with { Stage = Stage.CutOver, OrderId = _orderId, Warnings = [_closure!.Notice] };
+        var record = _volume.Record! with { Stage = Stage.CutOver, OrderId = _orderId, Warnings = [_closure!.Notice, .. _warnings ?? []] };
         return _volume.KeepAsync(record, cancellation);
     }
 
@@ -324,7 +330,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         orders.ShowRunning(report with
         {
             Problem = phase == ImportPhases.Cancelled ? null : report.Problem,
-            Warnings = _closure is null || orders.Failure is null ? null : [_closure.Notice],
+            Warnings = _closure is null || orders.Failure is null ? _warnings : [_closure.Notice],
             BytesTotal = _total ?? orders.Check?.Bytes,
             BytesCopied = _copied,
             LagBytes = _lag,

@@ -76,12 +76,13 @@ public sealed class PhysicalSource
     }
 
     /// <summary>Creates the slot if it is missing, as after a failover. The WAL stream fails if that has left a gap.</summary>
-    public async Task EnsureSlotAsync(NpgsqlConnection session, CancellationToken cancellation)
+    /// <returns>Whether it was missing.</returns>
+    public async Task<bool> EnsureSlotAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
         const string Slot = "FROM pg_replication_slots WHERE slot_name = $1";
         await session.ExecuteAsync($"SELECT pg_drop_replication_slot(slot_name) {Slot} AND wal_status = 'lost'", cancellation, Name);
-        await session.ExecuteAsync(
-            $"SELECT pg_create_physical_replication_slot($1::name, true) WHERE NOT EXISTS (SELECT {Slot})", cancellation, Name);
+        const string Create = $"SELECT pg_create_physical_replication_slot($1::name, true)::text WHERE NOT EXISTS (SELECT {Slot})";
+        return await session.ScalarAsync<string>(Create, cancellation, Name) is not null;
     }
 
     /// <summary>Removes all that the import has on the source.</summary>

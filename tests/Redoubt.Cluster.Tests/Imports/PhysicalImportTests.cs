@@ -129,6 +129,7 @@ public sealed partial class PhysicalImportTests
         await source.ExecuteAsync("DELETE FROM t WHERE id % 7 = 0");
         await rig.DrillAsync("start", "compute");
         await rig.CaughtUpAsync();
+        Assert.Contains("earlier primary", Assert.Single((await rig.UntilAsync("a warning", s => s.Warnings is [_, ..])).Warnings!));
 
         await PromoteAsync(source);
         await source.ExecuteAsync("UPDATE t SET n = n + 1 WHERE id % 5 = 0");
