@@ -139,6 +139,7 @@ internal sealed class PhysicalOrders(
             Parameters = ParametersFile.Read(parameters).Parameters,
             SetsSuperuserPassword = HasText(options.SuperuserPasswordFile),
             AppRole = HasText(options.AppPasswordFile) ? options.AppUser : null,
+            AppDatabase = options.AppDatabase,
         };
         try
         {

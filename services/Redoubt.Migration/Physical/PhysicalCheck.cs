@@ -201,5 +201,11 @@ public sealed class PhysicalCheck
             _findings.Add(new(false, $"The source has no role \"{app}\", which the cluster's credentials name.",
                 "Create it on the source, or set spec.database to a database and an owner that exist there."));
         }
+
+        if (target.AppDatabase is { } database && !Databases.Contains(database))
+        {
+            _findings.Add(new(false, $"The source has no open database \"{database}\", which the cluster's URIs name.",
+                "Create it on the source, or set spec.database to a database and an owner that exist there."));
+        }
     }
 }

@@ -15,4 +15,7 @@ public sealed record PhysicalTarget(int Major, Func<IReadOnlyList<string>, Cance
 
     /// <summary>The application's role, if it sets that one's password.</summary>
     public string? AppRole { get; init; }
+
+    /// <summary>The application's database, which its URIs name.</summary>
+    public string? AppDatabase { get; init; }
 }

@@ -74,6 +74,8 @@ public sealed class PhysicalRefusalTests
             (await PhysicalCheck.RunAsync(source, new PhysicalTarget(17, AskAsync), default)).Findings.Where(finding => finding.Blocks),
             build => Assert.Contains("built differently", build.Problem),
             collation => Assert.Matches("collation de has version .+ on the source and 1.0 in the cluster", collation.Problem));
+        var named = await PhysicalCheck.RunAsync(source, new PhysicalTarget(17, AskAsync) { AppDatabase = "absent" }, default);
+        Assert.Single(named.Findings, finding => finding.Problem.Contains("no open database \"absent\"", StringComparison.Ordinal));
     }
 
     [Fact]
