@@ -23,15 +23,20 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200), RetryInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5), DropTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StoragePollInterval = TimeSpan.FromMilliseconds(20);
     private readonly ImportedVolume _volume = new(options, writer);
     private Link? _link;
     private SourceClosure? _closure;
     private string? _orderId;
+    private string[]? _warnings;
     private long? _copied, _total, _lag, _secondsLeft;
 
     private Stage Reached => _volume.Record?.Stage ?? Stage.Empty;
 
     private bool IsConsistent => writer.Vdl >= _volume.Record?.BackupEnd;
+
+    private string? RoomProblem => writer.MayGrow ? null
+        : "The cluster's storage is nearly full, and the source keeps its WAL while the import waits; expand the storage, or cancel.";
 
     /// <summary>Returns when the volume must be opened again: for PostgreSQL, or to be rid of an unfinished copy.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -125,23 +130,37 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         {
             copying ??= Stopwatch.StartNew();
             (_copied, _total) = (copied, total);
-            if (shown.Elapsed < PollInterval)
+            while (true)
             {
-                return true;
-            }
+                if (shown.Elapsed >= PollInterval)
+                {
+                    shown.Restart();
+                    _secondsLeft = (long)(copying.Elapsed.TotalSeconds * (total - copied) / copied);
+                    bool isCancelled = orders.Read()?.Goal == ImportGoal.Cancel;
+                    orders.Problem = RoomProblem;
+                    Show();
+                    if (isCancelled)
+                    {
+                        return false;
+                    }
+                }
 
-            shown.Restart();
-            _secondsLeft = (long)(copying.Elapsed.TotalSeconds * (total - copied) / copied);
-            bool isCancelled = orders.Read()?.Goal == ImportGoal.Cancel;
-            Show();
-            return !isCancelled;
+                if (writer.MayGrow && !_volume.IsAheadOfStorage)
+                {
+                    return true;
+                }
+
+                cancellation.WaitHandle.WaitOne(StoragePollInterval);
+                cancellation.ThrowIfCancellationRequested();
+            }
         }
     }
 
     private async Task ConnectAsync(CancellationToken cancellation)
     {
         var source = orders.Source();
-        _link = new Link(source, await source.OpenAsync(cancellation), new WalStream(source, options.PgVersion));
+        var stream = new WalStream(source, options.PgVersion, new Lsn(_volume.Record!.BackupEnd));
+        _link = new Link(source, await source.OpenAsync(cancellation), stream);
         await source.RequireSystemAsync(_link.Session, _volume.Control!.SystemIdentifier, cancellation);
         await source.EndOtherSessionsAsync(_link.Session, cancellation);
         _closure = await SourceClosure.FindAsync(source, _link.Session, cancellation);
@@ -152,7 +171,12 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     {
         if (link.Streaming is null)
         {
-            await link.Source.EnsureSlotAsync(link.Session, cancellation);
+            if (await link.Source.EnsureSlotAsync(link.Session, cancellation))
+            {
+                _warnings = ["The import's slot was missing on the source. If an earlier primary still has it, it fills that server's "
+                    + $"disk; run this there: {PhysicalSource.DropSlotSql(options.Volume)}"];
+            }
+
             var end = link.End.Token;
             link.Streaming = Task.Run(() => link.Stream.RunAsync(_volume.Control!, _volume.Add, () => _volume.Ship(end), end), end);
         }
@@ -175,7 +199,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         var (firstLag, since) = link.FirstLag ??= (lag, Stopwatch.GetTimestamp());
         _secondsLeft = lag <= CaughtUpBytes ? 0
             : lag < firstLag ? (long)(Stopwatch.GetElapsedTime(since).TotalSeconds * lag / (firstLag - lag)) : null;
-        (_lag, orders.Problem) = (lag, null);
+        (_lag, orders.Problem) = (lag, RoomProblem);
     }
 
     private async Task CloseSourceAsync(Link link, CancellationToken cancellation)
@@ -232,7 +256,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
 
     private Task RecordCutoverAsync(CancellationToken cancellation)
     {
-        var record = _volume.Record! with { Stage = Stage.CutOver, OrderId = _orderId, Warnings = [_closure!.Notice] };
+        var record = _volume.Record! with { Stage = Stage.CutOver, OrderId = _orderId, Warnings = [_closure!.Notice, .. _warnings ?? []] };
         return _volume.KeepAsync(record, cancellation);
     }
 
@@ -306,7 +330,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         orders.ShowRunning(report with
         {
             Problem = phase == ImportPhases.Cancelled ? null : report.Problem,
-            Warnings = _closure is null || orders.Failure is null ? null : [_closure.Notice],
+            Warnings = _closure is null || orders.Failure is null ? _warnings : [_closure.Notice],
             BytesTotal = _total ?? orders.Check?.Bytes,
             BytesCopied = _copied,
             LagBytes = _lag,

@@ -74,6 +74,8 @@ public sealed class PhysicalRefusalTests
             (await PhysicalCheck.RunAsync(source, new PhysicalTarget(17, AskAsync), default)).Findings.Where(finding => finding.Blocks),
             build => Assert.Contains("built differently", build.Problem),
             collation => Assert.Matches("collation de has version .+ on the source and 1.0 in the cluster", collation.Problem));
+        var named = await PhysicalCheck.RunAsync(source, new PhysicalTarget(17, AskAsync) { AppDatabase = "absent" }, default);
+        Assert.Single(named.Findings, finding => finding.Problem.Contains("no open database \"absent\"", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -104,6 +106,17 @@ public sealed class PhysicalRefusalTests
         Assert.Equal("", await rig.SqlAsync("CREATE TABLE mine (n int); SELECT to_regclass('t')::text"));
         await rig.SucceedAsync("import", "cancel");
         Assert.Equal("0", await rig.SqlAsync("SELECT count(*) FROM mine"));
+
+        // An agent that falls silent in the pause holds a login back only for a while.
+        var silent = new PhysicalSource(ServerUri.Parse(source.Uri()), "silent");
+        await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => SourceClosure.CloseAsync(silent, () => { }, LogInAsync, default));
+        Assert.Equal(2, await source.QueryAsync<long>("SELECT count(*) FROM t"));
+
+        async Task<string?> LogInAsync(SourceClosure closure, Wal.Lsn flushed)
+        {
+            await source.ExecuteAsync("INSERT INTO t VALUES (2)");
+            return null;
+        }
     }
 
     [Fact]
