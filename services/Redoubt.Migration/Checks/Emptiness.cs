@@ -44,6 +44,15 @@ public static class Emptiness
     /// <summary>An import needs a whole empty cluster. An export needs only the databases that it writes.</summary>
     internal static async Task<Obstacle?> CheckAsync(Server target, string[] databases, bool export, CancellationToken cancellation)
     {
+        const string Closed = "SELECT min(datname::text) FROM pg_database WHERE datname = ANY ($1) AND NOT datallowconn";
+        if (await target.InSessionAsync(null, session => session.ScalarAsync<string>(Closed, cancellation, [databases]), cancellation)
+            is { } closed)
+        {
+            return new Obstacle(
+                Severity.Blocker, "not-empty", null, $"The target's database \"{closed}\" takes no connections, and may not be empty.",
+                "Drop or rename it there.");
+        }
+
         var existing = await target.InSessionAsync(null, session => session.TextsAsync(Scope.Databases, cancellation), cancellation);
         foreach (string database in export ? existing.Intersect(databases) : existing)
         {

@@ -10,6 +10,8 @@ public static class Preflight
         WHERE datallowconn AND datconnlimit <> -2
         """;
 
+    private const string Closed = "SELECT datname::text FROM pg_database WHERE NOT datallowconn AND NOT datistemplate ORDER BY 1";
+
     /// <summary>From the statistics: the functions that measure a table wait for its lock.</summary>
     private const string Size = $"""
         WITH tables AS (SELECT c.oid, reltoastrelid FROM {Scope.Relations} WHERE {Scope.ReplicatedTable})
@@ -99,13 +101,17 @@ public static class Preflight
     private static async Task<(string[] Chosen, string[] Readable)> ChooseAsync(
         CheckRequest request, ServerFacts source, List<Obstacle?> found, CancellationToken cancellation)
     {
-        var (usual, existing) = await request.Source.InSessionAsync(
+        var (usual, closed, existing) = await request.Source.InSessionAsync(
             null,
             async session => (
                 await session.TextsAsync(Scope.Databases, cancellation),
+                await session.TextsAsync(Closed, cancellation),
                 await session.RowsAsync(
                     Connectable, row => (Name: row.GetString(0), Open: row.GetBoolean(1), Quoted: row.GetString(2)), cancellation)),
             cancellation);
+        found.AddRange(closed.Where(_ => request.Databases.Count == 0).Select(name => new Obstacle(
+            Severity.Warning, "closed-database", null, $"The source's database \"{name}\" takes no connections, and is not moved.",
+            $"To move it, run: ALTER DATABASE {Sql.Identifier(name)} ALLOW_CONNECTIONS true;")));
 
         // Monitoring and failover managers connect to an empty database postgres, which a cutover would lock for nothing.
         bool skipsPostgres = request.Databases.Count == 0 && usual.Count > 1

@@ -149,6 +149,13 @@ public sealed class PreflightTests
             await pair.Target.ExecuteAsync(drop, "other");
         }
 
+        // A database that takes no connections cannot show that it is empty, and the copy would drop it.
+        await pair.Source.ExecuteAsync("CREATE DATABASE other");
+        await pair.Target.ExecuteAsync("ALTER DATABASE other ALLOW_CONNECTIONS false");
+        Assert.Equal(["not-empty"], Codes(await Preflight.RunAsync(pair.Request() with { Export = true }, default), Severity.Blocker));
+        await pair.Source.ExecuteAsync("ALTER DATABASE other ALLOW_CONNECTIONS false");
+        Assert.Contains("closed-database", Codes(await Preflight.RunAsync(pair.Request(), default), Severity.Warning));
+
         // The rows of an extension's configuration table are the user's too, as the jobs of pg_cron are.
         await pair.Target.ExecuteAsync("""
             CREATE EXTENSION hstore; CREATE TABLE jobs (id int); ALTER EXTENSION hstore ADD TABLE jobs; INSERT INTO jobs VALUES (0);
