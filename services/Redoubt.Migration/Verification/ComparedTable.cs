@@ -34,7 +34,9 @@ internal sealed record ComparedTable(
           SELECT format('OPERATOR(%s.%s)', oprnamespace::regnamespace, oprname)
           FROM pg_opclass k JOIN pg_am m ON m.oid = opcmethod JOIN pg_amop ON amopfamily = opcfamily JOIN pg_operator o ON o.oid = amopopr
           WHERE k.oid = indclass[i] AND amname = 'btree' AND amopstrategy = 3 AND amoplefttype = opcintype AND amoprighttype = opcintype),
-          '=')
+          '='),
+          coalesce((
+            SELECT format(' COLLATE %s.%I', collnamespace::regnamespace, collname) FROM pg_collation WHERE oid = indcollation[i]), '')
         FROM chosen CROSS JOIN generate_series(0, indnkeyatts - 1) i
           JOIN pg_attribute ON attrelid = indrelid AND attnum = indkey[i] JOIN base ON id = atttypid
         ORDER BY indrelid, i
@@ -55,7 +57,9 @@ internal sealed record ComparedTable(
         ? $"SELECT {Hash}, t.xmin::text::int8 FROM ONLY {Name} t WHERE {Hash} = ANY ($1)"
         : $"SELECT {Hash}, t.xmin::text::int8, k.i FROM ROWS FROM ({Each((_, i) => $"unnest(${i + 1})")}) "
             + $"WITH ORDINALITY k ({Each((_, i) => $"k{i}")}, i) JOIN ONLY {Name} t ON "
-            + Each((key, i) => $"t.{key.Name}::{key.Type} {key.Equality} convert_from(k.k{i}, '{Encoding}')::{key.Type}", " AND ");
+            + Each(
+                (key, i) => $"t.{key.Name}::{key.Type} {key.Equality} convert_from(k.k{i}, '{Encoding}')::{key.Type}{key.Collate}",
+                " AND ");
 
     /// <summary>Selects the hash and the start of the text of the distinct rows whose hashes are in $1.</summary>
     public string Texts => $"SELECT DISTINCT {Hash}, left({Text(Columns)}, 200) FROM ONLY {Name} t WHERE {Hash} = ANY ($1)";
@@ -70,7 +74,9 @@ internal sealed record ComparedTable(
     public static async Task<List<ComparedTable>> ListAsync(NpgsqlConnection connection, string encoding, CancellationToken cancellation)
     {
         var keys = (await connection.RowsAsync(
-            Keys, row => (Table: row.GetFieldValue<uint>(0), Column: new KeyColumn(row.GetString(1), row.GetString(2), row.GetString(3))),
+            Keys,
+            row => (Table: row.GetFieldValue<uint>(0),
+                Column: new KeyColumn(row.GetString(1), row.GetString(2), row.GetString(3), row.GetString(4))),
             cancellation)).ToLookup(key => key.Table, key => key.Column);
         return await connection.RowsAsync(
             Tables,
@@ -90,5 +96,6 @@ internal sealed record ComparedTable(
     /// <param name="Name">Quoted.</param>
     /// <param name="Type">Without domains and modifiers.</param>
     /// <param name="Equality">The operator that the key's index supports.</param>
-    internal sealed record KeyColumn(string Name, string Type, string Equality);
+    /// <param name="Collate">The index's <c>COLLATE</c> clause, or empty. It overrides the "C" of <c>convert_from</c>.</param>
+    internal sealed record KeyColumn(string Name, string Type, string Equality, string Collate);
 }

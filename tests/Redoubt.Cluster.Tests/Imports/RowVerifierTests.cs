@@ -127,6 +127,7 @@ public sealed class RowVerifierTests
             ("bit(3)", "101"), ("int[]", "{1,NULL}"), ("pair", "(1,)"), ("timestamptz", "2024-02-01 00:00:00+00"), ("bytea", @"\x00ff"),
             ("float8", "0.30000000000000004"), ("interval", "-1 days +02:00:00"), ("inet", "10.0.0.1"), ("int4range", "[1,3)"),
             ("money", "$1.50"), ("jsonb", "{\"a\": 1.0}"), ("regclass", "public.pair"), ("bool", "t"), ("name", "n"),
+            ("text COLLATE \"POSIX\"", "p"), ("text[] COLLATE ucs_basic", "{u}"),
         ];
         await using var pair = await StockPair.StartAsync(15, 18);
         await pair.Target.ExecuteAsync("CREATE TYPE shift_oids AS ENUM ()");
