@@ -62,7 +62,8 @@ internal sealed record ComparedTable(
                 " AND ");
 
     /// <summary>Selects the hash and the start of the text of the distinct rows whose hashes are in $1.</summary>
-    public string Texts => $"SELECT DISTINCT {Hash}, left({Text(Columns)}, 200) FROM ONLY {Name} t WHERE {Hash} = ANY ($1)";
+    public string Texts =>
+        $"SELECT DISTINCT {Hash}, {Bytes($"left({Text(Columns)}, 200)")} FROM ONLY {Name} t WHERE {Hash} = ANY ($1)";
 
     public string Count => $"SELECT count(*) FROM ONLY {Name}";
 

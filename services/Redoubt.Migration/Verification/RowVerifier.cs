@@ -29,7 +29,7 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
         {
             await using var from = await Side.OpenAsync(source, database, cancellation);
             await using var to = await Side.OpenAsync(target, database, cancellation);
-            string encoding = from.Encoding == "SQL_ASCII" && to.Encoding == "SQL_ASCII" ? "SQL_ASCII" : "UTF8";
+            string encoding = from.Encoding == to.Encoding ? from.Encoding : "UTF8"; // not every byte of WIN1252 has a character
             var copies = (await to.TablesAsync(encoding, cancellation)).ToDictionary(table => table.Name);
             await catchUp(database, cancellation);
             foreach (var table in (await from.TablesAsync(encoding, cancellation)).TakeWhile(_ => differences.Count <= Limit))

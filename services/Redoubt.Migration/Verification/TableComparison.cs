@@ -2,6 +2,7 @@ using System.Collections;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Redoubt.Migration.Verification;
 
@@ -228,13 +229,18 @@ internal sealed class TableComparison(
         foreach (var side in table.Key.Count == 0 ? [source, target] : Array.Empty<Side>())
         {
             await side.ReadAsync(
-                table.Texts, Columns([.. found.Select(one => one.Row)]), row => texts[Side.Hash(row, 0)] = row.GetString(1), cancellation);
+                table.Texts, Columns([.. found.Select(one => one.Row)]),
+                row => texts[Side.Hash(row, 0)] = Printable(row.GetFieldValue<byte[]>(1)), cancellation);
         }
 
         string Name(byte[][] key) => table.Key.Count == 0 ? texts.GetValueOrDefault(BitConverter.ToInt64(key[0]), "(since deleted)")
-            : $"({string.Join(", ", table.Key.Select(column => column.Name))})=({string.Join(", ", key.Select(Encoding.UTF8.GetString))})";
+            : $"({string.Join(", ", table.Key.Select(column => column.Name))})=({string.Join(", ", key.Select(Printable))})";
         return [.. found.Select(one => (Row: Name(one.Row.Key), one.Kind)).OrderBy(one => one.Row, StringComparer.Ordinal)];
     }
+
+    /// <summary>Text of another encoding than UTF-8 gets the escapes of a string constant, such as <c>\xe9</c>.</summary>
+    private static string Printable(byte[] text) => Utf8.IsValid(text) ? Encoding.UTF8.GetString(text)
+        : string.Concat(text.Select(one => one < 0x80 ? new string((char)one, 1) : @"\x" + Convert.ToHexStringLower([one])));
 
     /// <summary>An array of values for each column of the key.</summary>
     private static object[] Columns(List<Suspect> suspects) =>

@@ -149,6 +149,19 @@ public sealed class RowVerifierTests
         Assert.Equal(
             keys.Select((key, i) => $"t{i:00} (\"K k\", t)=({key.Value}, 1) Changed"),
             Names(await pair.VerifyAsync(() => Task.CompletedTask)));
+
+        // This byte has no equivalent in UTF-8.
+        const string Create = "CREATE DATABASE old ENCODING WIN1252 LOCALE 'C' TEMPLATE template0";
+        await pair.Source.ExecuteAsync(Create);
+        await pair.Target.ExecuteAsync(Create);
+        await pair.Target.ExecuteAsync("CREATE TABLE keyed (k text PRIMARY KEY); CREATE TABLE keyless (k text)", "old");
+        await pair.Source.ExecuteAsync(
+            "CREATE TABLE keyless AS SELECT chr(129) AS k; CREATE TABLE keyed AS TABLE keyless; ALTER TABLE keyed ADD PRIMARY KEY (k)",
+            "old");
+        var (from, to) = pair.Request();
+        Assert.Equal(
+            [@"keyed (k)=(\x81) Missing", @"keyless (\x81) Missing"],
+            Names(await new RowVerifier(from, to!, (_, _) => Task.CompletedTask).RunAsync(["old"], Wait.Token())));
     }
 
     [Fact]
