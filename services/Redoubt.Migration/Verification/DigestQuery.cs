@@ -11,6 +11,9 @@ internal static class DigestQuery
     /// <summary>FirstNormalObjectId (access/transam.h).</summary>
     private const string Created = "x.oid >= 16384";
 
+    /// <summary>Before PostgreSQL 17 an expression keeps its place in its statement, which REINDEX CONCURRENTLY erases.</summary>
+    private const string Places = "':(stmt_)?(location|len) -?[0-9]+'";
+
     private const string RelationParts = $"""
         SELECT c.oid, ROW(c.oid, relowner, relam, relkind, relpersistence, relrowsecurity, relforcerowsecurity, relreplident, reloptions,
           coalesce(relacl, acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::"char", relowner)), relpartbound)::text FROM pg_class c
@@ -27,6 +30,8 @@ internal static class DigestQuery
         UNION ALL SELECT polrelid, x::text FROM pg_policy x
         UNION ALL SELECT inhrelid, x::text FROM pg_inherits x
         UNION ALL SELECT seqrelid, x::text FROM pg_sequence x
+        UNION ALL SELECT objid, ROW(refobjid, refobjsubid)::text FROM pg_depend JOIN pg_sequence ON seqrelid = objid
+          WHERE classid = 'pg_class'::regclass AND refclassid = classid
         UNION ALL SELECT ftrelid, x::text FROM pg_foreign_table x
         """;
 
@@ -35,6 +40,8 @@ internal static class DigestQuery
         UNION ALL SELECT x.tableoid, x.oid, x::text FROM types x
         UNION ALL SELECT x.tableoid, x.oid, e::text FROM types x JOIN pg_enum e ON enumtypid = x.oid
         UNION ALL SELECT x.tableoid, x.oid, k::text FROM types x JOIN pg_constraint k ON contypid = x.oid
+        UNION ALL SELECT x.tableoid, x.oid, a::text FROM pg_proc x JOIN pg_aggregate a ON aggfnoid = x.oid
+          WHERE {Created} AND pronamespace IN (TABLE schemas)
         UNION ALL SELECT 'pg_ts_config'::regclass, mapcfg, x::text FROM pg_ts_config_map x WHERE mapcfg >= 16384
         UNION ALL SELECT x.tableoid, x.oid, x::text FROM publications x
         UNION ALL SELECT x.tableoid, x.oid, r::text FROM publications x JOIN pg_publication_rel r ON prpubid = x.oid
@@ -77,7 +84,8 @@ internal static class DigestQuery
           WHERE {Created} AND typrelid = 0 AND typarray <> 0 AND typnamespace IN (TABLE schemas)),
         publications AS (SELECT x.tableoid, x.* FROM pg_publication x WHERE pubname NOT LIKE {Scope.OwnNames}),
         parts (class, id, body) AS (
-          SELECT c.tableoid, id, body FROM ({RelationParts}) p (id, body) JOIN ({Scope.Relations}) ON c.oid = id
+          SELECT c.tableoid, id, regexp_replace(body, {Places}, '', 'g')
+            FROM ({RelationParts}) p (id, body) JOIN ({Scope.Relations}) ON c.oid = id
             WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f', 'c') AND {Scope.UserSchema}
           UNION ALL {OtherParts}
           {string.Concat(Catalogs.Select(WholeRows))}),
