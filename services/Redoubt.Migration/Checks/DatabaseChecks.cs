@@ -75,6 +75,15 @@ internal static class DatabaseChecks
               'Move this database with the extension''s own tools, and leave it out here.'
             FROM pg_extension WHERE extname IN ('timescaledb', 'citus')
             """),
+        (Severity.Warning, "extension-table", $"""
+            SELECT format('Extension %I owns %s, whose rows it does not mark for dumps, so they are not copied.', extname,
+                CASE count(*) WHEN 1 THEN 'table ' ELSE count(*) || ' tables, such as ' END || min({Table})),
+              format('If a table was added to it later and holds your data, release that with ALTER EXTENSION %I DROP TABLE.',
+                extname)
+            FROM {Scope.Relations} JOIN pg_depend ON classid = c.tableoid AND objid = c.oid AND deptype = 'e'
+              JOIN pg_extension x ON x.oid = refobjid
+            WHERE relkind = 'r' AND (c.oid = ANY (extconfig)) IS NOT TRUE GROUP BY extname ORDER BY 1
+            """),
         (Severity.Warning, "pause", $"""
             SELECT format('%s take %s, and are copied while writes are paused.', what, pg_size_pretty(bytes)),
               'Plan for a longer pause at the cutover, or delete what you do not need.'

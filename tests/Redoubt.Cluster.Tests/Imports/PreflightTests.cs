@@ -103,6 +103,7 @@ public sealed class PreflightTests
         await pair.Source.ExecuteAsync("""
             CREATE EXTENSION vector; CREATE EXTENSION pageinspect; CREATE EXTENSION hstore VERSION '1.7';
             CREATE TYPE mood AS ENUM (); CREATE TABLE moods (m mood) PARTITION BY HASH (m);
+            CREATE TABLE queue (id int); ALTER EXTENSION hstore ADD TABLE queue;
             CREATE COLLATION rare (locale = 'C.utf8');
             UPDATE pg_collation SET collcollate = 'xx_XX.utf8' WHERE collname = 'rare';
             """);
@@ -114,6 +115,7 @@ public sealed class PreflightTests
             ],
             result.Obstacles.Where(one => one.Severity == Severity.Blocker).Select(one => one.Problem));
         Assert.Contains("extension-version", Codes(result, Severity.Warning));
+        Assert.Contains("extension-table", Codes(result, Severity.Warning));
 
         await pair.Target.ExecuteAsync("ALTER ROLE admin NOCREATEROLE NOREPLICATION; REVOKE pg_create_subscription FROM admin");
         await pair.Target.ExecuteAsync("ALTER DATABASE postgres OWNER TO postgres");
