@@ -20,8 +20,6 @@ internal sealed class Requirements
           WHERE collprovider = 'c' AND oid >= 16384
         UNION SELECT 'name', collname::text FROM pg_collation JOIN used ON id = oid WHERE collprovider <> 'd' AND oid < 16384
         UNION SELECT 'lz4', '' FROM pg_attribute WHERE attcompression = 'l'
-        UNION SELECT 'money', current_setting('lc_monetary') FROM pg_attribute WHERE attrelid >= 16384
-          AND atttypid IN ('money'::regtype, 'money[]'::regtype)
         ORDER BY 1, 2
         """;
 
@@ -103,11 +101,6 @@ internal sealed class Requirements
             {
                 Add(Severity.Blocker, kind == "lz4" ? "compression" : "collation", $"The target lacks {lack}.", Install(lack));
             }
-            else if (kind == "money" && Plain(name) != Plain(target["lc_monetary"]))
-            {
-                Add(Severity.Blocker, "money", $"Values of type money are sent as lc_monetary = '{name}' prints them, and the target "
-                    + $"would read them as '{target["lc_monetary"]}' does.", target.Set("lc_monetary", $"'{name}'"));
-            }
         }
 
         foreach (var (kind, library) in new[] { ("c", "the C library"), ("i", "ICU") })
@@ -126,9 +119,6 @@ internal sealed class Requirements
     }
 
     private static bool IsBytewise(string locale) => locale is "C" or "POSIX" || locale.StartsWith("C.", StringComparison.Ordinal);
-
-    /// <summary>Money has the same text in the C locale and in that of the United States.</summary>
-    private static string Plain(string locale) => locale.Split('.')[0] is not ("C" or "POSIX" or "en_US") and var name ? name : "C";
 
     /// <summary>Asks the C library through a parameter that any user may set, for one statement.</summary>
     private static async Task<bool> HasLocaleAsync(NpgsqlConnection connection, string locale, CancellationToken cancellation)
