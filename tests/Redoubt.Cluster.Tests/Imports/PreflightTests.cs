@@ -103,6 +103,7 @@ public sealed class PreflightTests
         await pair.Source.ExecuteAsync("""
             CREATE EXTENSION vector; CREATE EXTENSION pageinspect; CREATE EXTENSION hstore VERSION '1.7';
             CREATE TYPE mood AS ENUM (); CREATE TABLE moods (m mood) PARTITION BY HASH (m);
+            CREATE TABLE queue (id int); ALTER EXTENSION hstore ADD TABLE queue;
             CREATE COLLATION rare (locale = 'C.utf8');
             UPDATE pg_collation SET collcollate = 'xx_XX.utf8' WHERE collname = 'rare';
             """);
@@ -114,6 +115,7 @@ public sealed class PreflightTests
             ],
             result.Obstacles.Where(one => one.Severity == Severity.Blocker).Select(one => one.Problem));
         Assert.Contains("extension-version", Codes(result, Severity.Warning));
+        Assert.Contains("extension-table", Codes(result, Severity.Warning));
 
         await pair.Target.ExecuteAsync("ALTER ROLE admin NOCREATEROLE NOREPLICATION; REVOKE pg_create_subscription FROM admin");
         await pair.Target.ExecuteAsync("ALTER DATABASE postgres OWNER TO postgres");
@@ -148,6 +150,13 @@ public sealed class PreflightTests
             Assert.True((await Preflight.RunAsync(pair.Request() with { Export = true }, default)).CanStart);
             await pair.Target.ExecuteAsync(drop, "other");
         }
+
+        // A database that takes no connections cannot show that it is empty, and the copy would drop it.
+        await pair.Source.ExecuteAsync("CREATE DATABASE other");
+        await pair.Target.ExecuteAsync("ALTER DATABASE other ALLOW_CONNECTIONS false");
+        Assert.Equal(["not-empty"], Codes(await Preflight.RunAsync(pair.Request() with { Export = true }, default), Severity.Blocker));
+        await pair.Source.ExecuteAsync("ALTER DATABASE other ALLOW_CONNECTIONS false");
+        Assert.Contains("closed-database", Codes(await Preflight.RunAsync(pair.Request(), default), Severity.Warning));
 
         // The rows of an extension's configuration table are the user's too, as the jobs of pg_cron are.
         await pair.Target.ExecuteAsync("""

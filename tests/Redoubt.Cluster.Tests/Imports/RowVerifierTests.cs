@@ -127,6 +127,7 @@ public sealed class RowVerifierTests
             ("bit(3)", "101"), ("int[]", "{1,NULL}"), ("pair", "(1,)"), ("timestamptz", "2024-02-01 00:00:00+00"), ("bytea", @"\x00ff"),
             ("float8", "0.30000000000000004"), ("interval", "-1 days +02:00:00"), ("inet", "10.0.0.1"), ("int4range", "[1,3)"),
             ("money", "$1.50"), ("jsonb", "{\"a\": 1.0}"), ("regclass", "public.pair"), ("bool", "t"), ("name", "n"),
+            ("text COLLATE \"POSIX\"", "p"), ("text[] COLLATE ucs_basic", "{u}"),
         ];
         await using var pair = await StockPair.StartAsync(15, 18);
         await pair.Target.ExecuteAsync("CREATE TYPE shift_oids AS ENUM ()");
@@ -148,6 +149,19 @@ public sealed class RowVerifierTests
         Assert.Equal(
             keys.Select((key, i) => $"t{i:00} (\"K k\", t)=({key.Value}, 1) Changed"),
             Names(await pair.VerifyAsync(() => Task.CompletedTask)));
+
+        // This byte has no equivalent in UTF-8.
+        const string Create = "CREATE DATABASE old ENCODING WIN1252 LOCALE 'C' TEMPLATE template0";
+        await pair.Source.ExecuteAsync(Create);
+        await pair.Target.ExecuteAsync(Create);
+        await pair.Target.ExecuteAsync("CREATE TABLE keyed (k text PRIMARY KEY); CREATE TABLE keyless (k text)", "old");
+        await pair.Source.ExecuteAsync(
+            "CREATE TABLE keyless AS SELECT chr(129) AS k; CREATE TABLE keyed AS TABLE keyless; ALTER TABLE keyed ADD PRIMARY KEY (k)",
+            "old");
+        var (from, to) = pair.Request();
+        Assert.Equal(
+            [@"keyed (k)=(\x81) Missing", @"keyless (\x81) Missing"],
+            Names(await new RowVerifier(from, to!, (_, _) => Task.CompletedTask).RunAsync(["old"], Wait.Token())));
     }
 
     [Fact]
