@@ -39,7 +39,12 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
     /// <summary>As long as there is an order, so that no later goal needs a restart.</summary>
     public bool NeedsLogical => Order is { Method: ImportMethod.Logical };
 
-    private string Hash => PodParts.Hash(Order?.ToJson() ?? "");
+    /// <summary>Whether the order stays out of the ConfigMap, because a pod would begin it with the server of another Secret.</summary>
+    private bool IsWithheld { get; init; }
+
+    private string? Handed => IsWithheld ? null : Order?.ToJson();
+
+    private string Hash => PodParts.Hash(Handed ?? "");
 
     /// <summary>Call it once for a plan: it may add an event.</summary>
     public static ImportPlan Of(PlanDraft draft)
@@ -91,9 +96,9 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
     /// <summary>Adds the order to the cluster's ConfigMap, and makes the kubelets renew the mounts of the pods that have another.</summary>
     public void Hand(PlanDraft draft, V1ConfigMap config)
     {
-        if (Order is not null)
+        if (Handed is { } order)
         {
-            config.Data[OrderKey] = Order.ToJson();
+            config.Data[OrderKey] = order;
         }
 
         draft.Apply(config);
@@ -138,6 +143,10 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         string own = $"{Names.ReadWriteService(draft.Name)}.{draft.Cluster.Metadata.NamespaceProperty}.svc:{Ports.Postgres}";
         return plan with
         {
+            // A new pod without the order of a physical import would create a database.
+            IsWithheld = old is { IsPhysical: false, Phase: ImportPhases.Checking or ImportPhases.Checked or ImportPhases.Refused }
+                && goal != ImportGoal.Cancel && draft.ComputePods.Concat(draft.Replicas)
+                    .Any(p => p.IsLiving() && ImportParts.IsMounted(p) && !ImportParts.IsMounted(p, spec.SecretName)),
             Order = plan.Order! with
             {
                 Databases = spec.Databases?.ToList(),

@@ -92,6 +92,19 @@ public sealed class ImportPlanTests
     }
 
     [Fact]
+    public void A_pod_with_the_Secret_of_another_server_never_sees_a_new_order()
+    {
+        var seen = Observations.Of(Following);
+        seen = Answer(seen, OrderIn(seen.Reconcile())!, ImportPhases.Checked);
+        Change(seen, spec => spec with { Id = "2", SecretName = "other" });
+        var replacing = seen.Reconcile();
+        Assert.Null(OrderIn(replacing));
+        Assert.Contains(Assert.Single(replacing.Created()).Spec.Volumes, v => v.Secret?.SecretName == "other");
+
+        Assert.Equal(ImportGoal.Follow, OrderIn(seen.Without(Primary).Reconcile())!.Goal);
+    }
+
+    [Fact]
     public void A_deletion_without_a_primary_names_the_slot()
     {
         var seen = Observations.Of(Following);
