@@ -59,7 +59,8 @@ internal static class ImportStart
             parsed.WarnNoEffect("on a cluster that exists", existing is null || existing.Port == spec.Port ? [] : [port]);
             var status = existing is null ? await CreateAsync(spec, paths, order, uri, cancel)
                 : await PhysicalStart.IsDueAsync(order, paths, cancel) ? await PhysicalStart.RunAsync(paths, order, uri, cancel)
-                : await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(order, uri, cancel));
+                : await RefusalAsync(paths, order, uri, cancel)
+                    ?? await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(order, uri, cancel));
             return Started(status, spec.Name, paths);
         });
     }
@@ -88,6 +89,19 @@ internal static class ImportStart
         int major = await OtherServer.MajorAsync(uri, ImportDirection.Import, cancellation);
         major = Math.Clamp(major, PostgresBinaries.SupportedMajors[0], PostgresBinaries.SupportedMajors[^1]);
         return existing is null && request.Postgres is null ? spec with { Postgres = major } : spec;
+    }
+
+    /// <summary>A start restarts PostgreSQL, so a cluster that may be in use is checked first. Null: the start may go on.</summary>
+    private static async Task<ImportStatus?> RefusalAsync(ClusterPaths paths, ImportOrder order, string uri, CancellationToken cancellation)
+    {
+        if (await ImportClient.ReadAsync(paths, cancellation) is { IsSettled: false })
+        {
+            return null;
+        }
+
+        var check = order with { Id = ImportClient.NewId(), Goal = ImportGoal.Check };
+        var status = await ImportProgress.ShowAsync(paths, isJson: false, client => client.CheckAsync(check, uri, cancellation));
+        return status.HasReached(ImportGoal.Check) == true ? null : status;
     }
 
     /// <summary>The order is there before the first start, so PostgreSQL needs no restart. A refusal leaves no cluster.</summary>
