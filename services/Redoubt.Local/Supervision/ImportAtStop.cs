@@ -11,10 +11,11 @@ internal static class ImportAtStop
     /// <summary>Says that the slot stays.</summary>
     public static async Task WarnAsync(ClusterStatus? status)
     {
-        if (status?.Import is { IsSettled: false, IsExport: false, IsCutOver: false } import)
+        if (status?.Import is { IsSettled: false } import && import.IsExport == import.IsCutOver)
         {
-            await Console.Error.WriteLineAsync($"Warning: {import.Server} keeps its WAL for the import while {status.Name} is stopped, "
-                + $"which fills its disk; start {status.Name} again soon, and finish or cancel the import.");
+            string noun = import.Noun();
+            await Console.Error.WriteLineAsync($"Warning: {import.Server} keeps its WAL for the {noun} while {status.Name} is stopped, "
+                + $"which fills its disk; start {status.Name} again soon, and finish or cancel the {noun}.");
         }
     }
 

@@ -53,9 +53,10 @@ public sealed class ImportCommandTests
 
         await clusters.OnAsync(Name, "export", "--to", target.Uri(), "--database", Name);
         Assert.Contains("unfinished export", await ErrorAsync(clusters, "import", "check", "--from", target.Uri()));
-        await clusters.OnAsync(Name, "import", "cutover");
+        await clusters.OnAsync(Name, "import", "cutover", "--reverse");
         await AddOrderAsync(target);
         Assert.Equal(2, await target.QueryAsync<long>(Count, Name));
+        Assert.Contains("fills its disk", (await RunAsync("down", "--dir", clusters.Dir(Name))).Error);
     }
 
     [Fact]
