@@ -9,6 +9,7 @@ public sealed class ServerUriTests
     [InlineData("postgres://ann:s3cret@db/shop\n", "db", 5432, "ann", "s3cret", "shop")]
     [InlineData("postgresql://a%40b:s3cret%2F%3B'%20:x@[::1]:6/a%20b?sslmode=verify-full", "::1", 6, "a@b", "s3cret/;' :x", "a b")]
     [InlineData("postgresql:///?host=%2Frun%2Fpg&user=a@b&password=s3cret", "/run/pg", 5432, "a@b", "s3cret", "postgres")]
+    [InlineData("postgresql://postgres:s3cret@old-rw.shop:5432/*", "old-rw.shop", 5432, "postgres", "s3cret", "postgres")]
     public void Npgsql_gets_every_part_and_nothing_else_shows_the_password(
         string text, string host, int port, string user, string password, string database)
     {
@@ -20,6 +21,14 @@ public sealed class ServerUriTests
             (settings.Host, settings.Port, settings.Username, settings.Password, settings.Database));
         Assert.DoesNotContain("s3cret", $"{uri} {uri.ToConninfo()}", StringComparison.Ordinal);
         Assert.Equal(uri.ToString(), ServerUri.Parse(uri.ToString()).ToString());
+    }
+
+    [Fact]
+    public void A_relative_CA_file_is_found_from_another_folder()
+    {
+        var uri = ServerUri.Parse(ServerUri.WithFullPaths("postgresql://ann@db/shop?sslrootcert=./ca.pem&sslmode=verify-full"));
+
+        Assert.Equal(Path.GetFullPath("ca.pem"), new NpgsqlConnectionStringBuilder(uri.ToConnectionString()).RootCertificate);
     }
 
     [Theory]

@@ -63,6 +63,8 @@ public sealed class ServerUri
             Set(name, value);
         }
 
+        // The URI in CloudNativePG's Secret of the superuser has this for "any database".
+        Set("dbname", values["dbname"] == "*" ? "postgres" : null);
         return Fault(values) is { } fault ? throw Wrong(fault) : new ServerUri(values);
 
         void Set(string name, string? value)
@@ -73,6 +75,12 @@ public sealed class ServerUri
             }
         }
     }
+
+    /// <summary>The text of a URI, with an absolute <c>sslrootcert</c>: the programs that read it run in other folders.</summary>
+    /// <exception cref="FormatException">It is no URI.</exception>
+    public static string WithFullPaths(string text) =>
+        Parse(text)._values.GetValueOrDefault("sslrootcert") is { } file and not "system" && !Path.IsPathRooted(file)
+            ? $"{text}&sslrootcert={Uri.EscapeDataString(Path.GetFullPath(file))}" : text;
 
     /// <summary>A libpq connection string without the password. Programs get that in <c>PGPASSWORD</c>, and servers in a file.</summary>
     public string ToConninfo(string? database = null) =>

@@ -56,7 +56,7 @@ internal sealed class ImportOptions
     {
         try
         {
-            string uri = UriArgument.Read(parsed.GetValue(option)!);
+            string uri = ServerUri.WithFullPaths(UriArgument.Read(parsed.GetValue(option)!));
             Environment.SetEnvironmentVariable("PGPASSWORD", null);
             return uri;
         }
