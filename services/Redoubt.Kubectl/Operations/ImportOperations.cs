@@ -53,7 +53,8 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             await RemoveAsync(spec);
             bool isList = status.Findings?.Count(f => f.Blocks) > 1;
             Print(isList ? status.FindingLines() : []);
-            throw new PluginException(isList ? status.CheckFailure() : status.Failure());
+            string next = status.IsPhysical ? $" A physical import needs a new cluster, so delete {_name} first." : "";
+            throw new PluginException((isList ? status.CheckFailure() : status.Failure()) + next);
         }
 
         Print([.. Reached(status, ImportGoal.Follow).FindingLines(), .. status.WarningLines()]);
@@ -153,7 +154,8 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         {
             // The same start again gives the Secret a new password.
             spec = SpecOf(cluster) is { Goal: null or nameof(ImportGoal.Follow) } same && same.SecretName == spec.SecretName
-                && (spec.Goal, spec.Databases) is (null, null) ? same with { Request = _request }
+                && spec.Goal is null && spec.Databases?.ToHashSet().SetEquals(same.Databases ?? []) != false
+                ? same with { Request = _request, Address = spec.Address ?? same.Address }
                 : throw new PluginException($"{_name} has an unfinished {open.Title()}; finish or cancel it first.");
         }
         else if (!isExport && cluster is { Status.Import.IsCutOver: true } or not { Spec.Bootstrap: { Restore: null, Snapshot: null } })

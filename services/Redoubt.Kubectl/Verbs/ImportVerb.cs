@@ -90,14 +90,18 @@ internal sealed class ImportVerb : Verb
             : int.TryParse(invocation.Value(Postgres), CultureInfo.InvariantCulture, out int given) ? given
             : throw PluginException.Usage("--postgres takes a major version, such as 18.");
         var api = await invocation.ApiAsync();
-        if (name is not null && await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, name) is null)
+        var existing = name is null ? null : await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, name);
+        if (name is not null && existing is null)
         {
             var spec = new DatabaseClusterSpec();
             spec.Postgres.Version = major ?? spec.Postgres.Version;
             return new DatabaseCluster { Metadata = new V1ObjectMeta { Name = name }, Spec = spec };
         }
 
-        return major is null && !invocation.Has(Physical) ? null
+        // The command that has created a cluster can be repeated, after a refusal or with a new password.
+        bool isPhysical = existing?.Spec.Bootstrap.Import?.Method == nameof(ImportMethod.Physical)
+            && existing?.Status?.Import is { IsSettled: false };
+        return (major is null || major == existing?.Spec.Postgres.Version) && (isPhysical || !invocation.Has(Physical)) ? null
             : throw PluginException.Usage("--postgres and --physical are for a new cluster; write a name that no cluster has.");
     }
 }

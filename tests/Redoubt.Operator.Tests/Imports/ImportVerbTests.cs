@@ -31,6 +31,8 @@ public sealed class ImportVerbTests
         }
 
         Assert.Contains("is under way", await AnsweredAsync(0, ImportPhases.Following, "import", "start", "demo", "--from", Uri));
+        string[] again = ["import", "start", "demo", "--from", Uri, "--postgres", "17"];
+        Assert.Contains("is under way", await AnsweredAsync(0, ImportPhases.Following, again));
         Assert.Null(harness.Cluster()!.Spec.Promote);
         Assert.DoesNotContain("hunter2", harness.Registry.Get(harness.ClusterType, "default", "demo").ToJsonString());
         Assert.Contains("unfinished import", await plugin.ErrorAsync(1, "export", "--to", "postgresql://u:p@new.test/postgres"));
