@@ -18,9 +18,10 @@ public sealed class ImportTests(InstalledFixture installed)
         await Target.MakeNamespaceAsync(shop.Namespace);
         try
         {
-            await shop.ApplyAsync(Source(await Target.PostgresImageAsync()));
-            await shop.ApplyAsync((await File.ReadAllTextAsync(Path.Combine(Repository.Root, "examples", "import.yaml")))
-                .Replace("copies: 3", "copies: 1").Replace("20Gi", "1Gi") + "  deletionPolicy: Delete\n");
+            Assert.Contains("pod/old created", await shop.ApplyAsync(Source(await Target.PostgresImageAsync())));
+            string example = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "examples", "import.yaml"));
+            Assert.Contains("shop created", await shop.ApplyAsync(
+                example.Replace("copies: 3", "copies: 1").Replace("20Gi", "1Gi") + "  deletionPolicy: Delete\n"));
             await ClusterWait.UntilAsync(
                 "the source",
                 async () => (await Target.Client.ReadNamespacedPodAsync("old", shop.Namespace)).Serves(),
@@ -35,6 +36,7 @@ public sealed class ImportTests(InstalledFixture installed)
                 null, "-n", shop.Namespace, "create", "secret", "generic", "old-server",
                 $"--from-literal=uri=postgresql://postgres:{Password}@old/postgres");
             await shop.UntilAsync("the copy", async () => (await shop.ConditionAsync("CutOver")).Reason == "Following");
+            await shop.UntilAsync("the phase", async () => (string?)(await shop.ReadAsync())["status"]!["phase"] == "Importing");
             Assert.Contains("shop: Importing", await shop.PluginAsync("status", "shop"));
 
             await Target.KillAsync(shop.Namespace, Assert.Single(await shop.PodsAsync("compute")).Name());
