@@ -46,7 +46,7 @@ public sealed class ImportCommandTests
         await clusters.SqlAsync(Name, "CREATE DATABASE shop");
         await clusters.SqlAsync(Name, "CREATE TABLE orders (id serial PRIMARY KEY); INSERT INTO orders DEFAULT VALUES", Name);
         const string Started = "SELECT pg_postmaster_start_time()";
-        string started = await clusters.SqlAsync(Name, Started);
+        string? started = await clusters.SqlAsync(Name, Started);
         Assert.Contains("empty", await ErrorAsync(clusters, "import", "start", "--from", target.Uri()));
         Assert.Equal(started, await clusters.SqlAsync(Name, Started));
         Assert.Null(new ImportFolder(new ClusterPaths(clusters.Dir(Name))).Uri);
