@@ -45,14 +45,18 @@ public sealed class ImportCommandTests
         await using var clusters = await UpAsync();
         await clusters.SqlAsync(Name, "CREATE DATABASE shop");
         await clusters.SqlAsync(Name, "CREATE TABLE orders (id serial PRIMARY KEY); INSERT INTO orders DEFAULT VALUES", Name);
+        const string Started = "SELECT pg_postmaster_start_time()";
+        string? started = await clusters.SqlAsync(Name, Started);
         Assert.Contains("empty", await ErrorAsync(clusters, "import", "start", "--from", target.Uri()));
+        Assert.Equal(started, await clusters.SqlAsync(Name, Started));
         Assert.Null(new ImportFolder(new ClusterPaths(clusters.Dir(Name))).Uri);
 
         await clusters.OnAsync(Name, "export", "--to", target.Uri(), "--database", Name);
         Assert.Contains("unfinished export", await ErrorAsync(clusters, "import", "check", "--from", target.Uri()));
-        await clusters.OnAsync(Name, "import", "cutover");
+        await clusters.OnAsync(Name, "import", "cutover", "--reverse");
         await AddOrderAsync(target);
         Assert.Equal(2, await target.QueryAsync<long>(Count, Name));
+        Assert.Contains("fills its disk", (await RunAsync("down", "--dir", clusters.Dir(Name))).Error);
     }
 
     [Fact]
