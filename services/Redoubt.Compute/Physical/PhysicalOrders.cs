@@ -198,7 +198,8 @@ internal sealed class PhysicalOrders(
                 await CheckAsync(isStart: false, cancellation);
                 string? problem = await OccupiedAsync(login, cancellation);
                 occupied = problem is null ? [] : [new(true, problem, "Import into a new cluster.")];
-                Refusal = occupied is [var one] ? $"{one.Problem} {one.Fix}" : Refusal;
+                bool hasFailed = Check is null;
+                Refusal = occupied is [var one] && !hasFailed ? $"{one.Problem} {one.Fix}" : Refusal;
             }
 
             Show(Order switch

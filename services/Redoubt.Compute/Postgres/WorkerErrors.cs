@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace Redoubt.Compute.Postgres;
@@ -6,10 +7,13 @@ namespace Redoubt.Compute.Postgres;
 internal sealed partial class WorkerErrors
 {
     private const int Kept = 32;
+    private static readonly TimeSpan Recent = TimeSpan.FromMinutes(1);
     private readonly Queue<(string Origin, string Message)> _errors = new();
+    private string? _last;
+    private long _lastAt;
 
-    /// <summary>Null before the first.</summary>
-    public string? Last { get; private set; }
+    /// <summary>Null when no worker has failed lately. One that keeps failing does so every few seconds.</summary>
+    public string? Last => Stopwatch.GetElapsedTime(_lastAt) < Recent ? _last : null;
 
     /// <summary>Takes one message. Calls take turns.</summary>
     /// <param name="severity">Such as <c>ERROR</c>.</param>
@@ -24,7 +28,9 @@ internal sealed partial class WorkerErrors
         }
         else if (severity == "LOG" && Exit().Match(message) is { Success: true } exit)
         {
-            Last = _errors.LastOrDefault(error => Number().Matches(error.Origin).Any(n => n.Value == exit.Groups[1].Value)).Message ?? Last;
+            string pid = exit.Groups[1].Value;
+            _last = _errors.LastOrDefault(error => Number().Matches(error.Origin).Any(n => n.Value == pid)).Message ?? Last;
+            _lastAt = Stopwatch.GetTimestamp();
         }
     }
 

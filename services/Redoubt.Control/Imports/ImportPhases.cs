@@ -9,7 +9,7 @@ public static class ImportPhases
     /// <summary>The answer to <see cref="ImportGoal.Check"/> when nothing blocks; there may be warnings.</summary>
     public const string Checked = "Checked";
 
-    /// <summary>The check found an obstacle, or could not log in; see <see cref="ImportReport.Refusal"/>. Nothing has been changed.</summary>
+    /// <summary>The check found an obstacle, or could not log in; see <see cref="ImportReport.Refusal"/>. Nothing is changed.</summary>
     public const string Refused = "Refused";
 
     /// <summary>Roles, schema and rows are being copied. From here on the import is under way.</summary>

@@ -246,9 +246,15 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         using var limit = new Deadline(CleanupLimit, CancellationToken.None);
         try
         {
+            // Taking "reverse" back would make spec.promote ask for a new cutover, one without the way back.
+            if (cluster.Spec.Promote is not null && !isExport)
+            {
+                _ = await PatchAsync(api.Until(limit), new JsonObject { ["goal"] = null });
+                return $"spec.promote still asks for the cutover; {SeeStatus}";
+            }
+
             _ = await PatchAsync(api.Until(limit), new JsonObject { ["goal"] = null, ["reverse"] = before.Reverse });
-            return cluster.Spec.Promote is not null && !isExport ? $"spec.promote still asks for the cutover; {SeeStatus}"
-                : $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}";
+            return $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}";
         }
         catch (PluginException)
         {

@@ -104,7 +104,8 @@ internal static class DatabaseChecks
             """),
         (Severity.Warning, "scheduled-jobs", """
             SELECT 'The jobs of pg_cron run on the source until the cutover, which stops them there and starts them on the target.',
-              'Check that they can run on the target.' FROM pg_extension WHERE extname = 'pg_cron'
+              'Check that they can run on the target, and correct nodename and nodeport in cron.job there.'
+              FROM pg_extension WHERE extname = 'pg_cron'
             """),
         (Severity.Warning, "subscription", $"""
             SELECT format('Subscription %I writes into the source, and is not moved.', subname),

@@ -10,12 +10,6 @@ namespace Redoubt.Migration.Logical;
 /// <summary>The steps from a target that follows to one that takes the writes (docs/decisions/0192).</summary>
 internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated unreplicated)
 {
-    public const string CountWrites = $"""
-        SELECT coalesce(sum(pg_stat_get_tuples_inserted(c.oid) + pg_stat_get_tuples_updated(c.oid)
-            + pg_stat_get_tuples_deleted(c.oid)), 0)::bigint
-        FROM {Scope.Relations} WHERE relkind = 'r' AND {Scope.UserRelation}
-        """;
-
     private const string NextXid = "SELECT pg_current_xact_id()::text::bigint";
 
     /// <summary>Nothing may keep the source locked by waiting for a lock.</summary>
@@ -126,7 +120,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             await EachAsync(run.Source, async (database, source) =>
             {
-                if (await Publisher.HasChangesAsync(source, database.Slot, database.Marker!, cancellation))
+                if (await HasLateWritesAsync(database, source, cancellation))
                 {
                     throw StillWrites($"A client of database \"{database.Name}\"");
                 }
@@ -162,6 +156,11 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     public async Task OpenAsync(CancellationToken cancellation)
     {
         run.Message = "Opening the target.";
+        if (IsCancelled && run.Record.ClusterIsSource)
+        {
+            await FreeClusterAsync(cancellation);
+        }
+
         await EndReadersAsync(cancellation);
         await EachAsync(run.Target, async (database, target) =>
         {
@@ -194,8 +193,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
                 if (source is not null && await source.ScalarAsync<bool>(
                     "SELECT wal_status <> 'lost' FROM pg_replication_slots WHERE slot_name = $1", cancellation, database.Slot))
                 {
-                    database.Writes = run.Record.HasReverse ? null : await source.ScalarAsync<long>(CountWrites, cancellation);
-                    if (await Publisher.HasChangesAsync(source, database.Slot, database.Marker!, cancellation))
+                    database.Writes = run.Record.HasReverse ? null : await SourceWrites.CountAsync(source, cancellation);
+                    if (await HasLateWritesAsync(database, source, cancellation))
                     {
                         run.Warn(LateCommit(database));
                     }
@@ -255,6 +254,10 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     private static MigrationException StillWrites(string who) =>
         new($"{who} goes on writing to the locked source, by overriding default_transaction_read_only; stop it, and repeat the cutover.");
 
+    private static async Task<bool> HasLateWritesAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation) =>
+        await SourceWrites.CountUnreplicatedAsync(source, cancellation) > database.UnreplicatedWrites
+        || await Publisher.HasChangesAsync(source, database.Slot, database.Marker!, cancellation);
+
     /// <summary>A slot of an earlier attempt would send back what the target has applied since.</summary>
     private static async Task CreateReverseSlotAsync(DatabaseRecord database, NpgsqlConnection target, CancellationToken cancellation)
     {
@@ -278,6 +281,17 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             throw new MigrationException(
                 "The last transactions did not reach the target in time; repeat the cutover when the source is quieter.");
+        }
+    }
+
+    /// <summary>The target may take writes already, so the cluster stays locked. Its slots have nothing left to send.</summary>
+    private async Task FreeClusterAsync(CancellationToken cancellation)
+    {
+        foreach (var database in Databases)
+        {
+            await Publisher.RemoveAsync(run.Source, database, cancellation);
+            run.Warn($"Database \"{database.Name}\" of the cluster stays locked; if the target is lost for good, run there: "
+                + string.Join("; ", Holds.Release(database.SourceLock)));
         }
     }
 
@@ -318,6 +332,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
         await source.ExecuteAsync(Impatient, cancellation);
         await target.ExecuteAsync($"{Impatient}; ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation);
+        database.UnreplicatedWrites = await SourceWrites.CountUnreplicatedAsync(source, cancellation);
         string marker = database.Marker = await Publisher.MarkAsync(source, cancellation);
         await WithinAsync(
             async token =>

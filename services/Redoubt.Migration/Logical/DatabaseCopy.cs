@@ -43,6 +43,11 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
     {
         await using (var target = await run.Target.OpenIfThereAsync(database.Name, cancellation))
         {
+            if (target is null && await IsClosedAsync(database, cancellation))
+            {
+                throw new MigrationException($"Database \"{database.Name}\" of the target takes no connections; drop it, or cancel.");
+            }
+
             if (target is not null && await Emptiness.FirstObjectAsync(target, cancellation) is { } content)
             {
                 throw new MigrationException($"Database \"{database.Name}\" of the target is no longer empty; drop {content}, or cancel.");
@@ -235,6 +240,12 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
                 throw new MigrationException($"Table {table.Name} of database \"{database.Name}\" cannot be copied: {e.MessageText}.", e);
             }
         }
+    }
+
+    private async Task<bool> IsClosedAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        await using var target = await run.Target.OpenBesideAsync(database.Name, cancellation);
+        return await target.ScalarAsync<bool>("SELECT NOT datallowconn FROM pg_database WHERE datname = $1", cancellation, database.Name);
     }
 
     private async Task ReplaceAsync(DatabaseRecord database, string? create, CancellationToken cancellation)

@@ -33,6 +33,9 @@ internal sealed class DatabaseRecord
     /// <summary>The source's LSN up to which the target has every commit, from the cutover on.</summary>
     public string? Marker { get; set; }
 
+    /// <summary><see cref="SourceWrites.CountUnreplicatedAsync"/> just before the marker.</summary>
+    public long? UnreplicatedWrites { get; set; }
+
     /// <summary>How many rows the source had written after the cutover, by its statistics; null when that is not watched.</summary>
     public long? Writes { get; set; }
 }

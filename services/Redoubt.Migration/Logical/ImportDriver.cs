@@ -101,7 +101,7 @@ internal sealed class ImportDriver(ImportRun run, ImportSteps steps)
             }
             else if (record.Stage == Stage.Released && database.Writes is { } writes && sinceCutover < LateWritesWatchedFor
                 && writes < await run.Source.Server.InSessionAsync(
-                    database.Name, source => source.ScalarAsync<long>(Cutover.CountWrites, cancellation), cancellation))
+                    database.Name, source => SourceWrites.CountAsync(source, cancellation), cancellation))
             {
                 database.Writes = null;
                 run.Warn(Cutover.LateCommit(database));

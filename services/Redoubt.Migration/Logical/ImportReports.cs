@@ -10,7 +10,10 @@ internal static class ImportReports
     {
         var (order, record) = (run.Order, run.Record);
         var view = steps.ViewOf(order);
-        string phase = Phase(view, follower.Failure is not null);
+
+        // Until the record is read, it is unknown whether a cancel has anything to remove.
+        string phase = !run.IsLoaded && order.Goal == ImportGoal.Cancel ? ImportPhases.Cancelling
+            : Phase(view, follower.Failure is not null);
         var watched = view.Stage is Stage.Copying or Stage.Following && order.Goal != ImportGoal.Cancel ? follower : null;
         bool isCopying = view.Stage == Stage.Copying, hasBytes = view.Stage is not (Stage.None or Stage.Cancelling or Stage.Cancelled);
         long copied = isCopying ? Math.Min(record.BytesTotal, record.BytesCopied + run.Progress.Bytes) : record.BytesTotal;

@@ -242,7 +242,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             await ((Task)looking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (looking is not { IsCompletedSuccessfully: true, Result: null })
             {
-                _run.Warn($"Database \"{name}\" was created or filled on the source after the start, and stays there; copy it with pg_dump.");
+                _run.Warn($"Database \"{name}\" was created or filled after the start, and stays on the source; copy it with pg_dump.");
             }
         }
     }

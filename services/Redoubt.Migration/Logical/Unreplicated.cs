@@ -42,7 +42,7 @@ internal sealed class Unreplicated(ImportRun run)
         """;
 
     /// <summary>The parameters for which the import's sessions have values of their own.</summary>
-    private const string Overridden = "TimeZone|search_path|IntervalStyle|DateStyle|extra_float_digits|bytea_output";
+    private const string Overridden = "TimeZone|search_path|IntervalStyle|DateStyle|extra_float_digits|bytea_output|lc_monetary";
 
     /// <summary>Views that take no longer are refreshed during the pause too, so that they show the last commits.</summary>
     private static readonly TimeSpan QuickRefresh = TimeSpan.FromMilliseconds(250);

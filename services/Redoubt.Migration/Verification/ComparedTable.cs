@@ -3,7 +3,7 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Verification;
 
-/// <summary>A table, and the statements that read its rows' hashes on either side.</summary>
+/// <summary>A table, and the statements that read its rows' hashes on either side, whatever the search path.</summary>
 /// <param name="Name">With its schema, quoted.</param>
 /// <param name="Columns">Quoted, in the order of their names. Virtual columns store nothing, and are left out.</param>
 /// <param name="Key">Empty when the table has none: a row's hash then identifies it, and equal rows are counted.</param>
@@ -34,7 +34,7 @@ internal sealed record ComparedTable(
           SELECT format('OPERATOR(%s.%s)', oprnamespace::regnamespace, oprname)
           FROM pg_opclass k JOIN pg_am m ON m.oid = opcmethod JOIN pg_amop ON amopfamily = opcfamily JOIN pg_operator o ON o.oid = amopopr
           WHERE k.oid = indclass[i] AND amname = 'btree' AND amopstrategy = 3 AND amoplefttype = opcintype AND amoprighttype = opcintype),
-          '='),
+          'OPERATOR(pg_catalog.=)'),
           coalesce((
             SELECT format(' COLLATE %s.%I', collnamespace::regnamespace, collname) FROM pg_collation WHERE oid = indcollation[i]), '')
         FROM chosen CROSS JOIN generate_series(0, indnkeyatts - 1) i
@@ -46,8 +46,8 @@ internal sealed record ComparedTable(
     public string Scan => $"SELECT {Bucket}, {Hash} FROM ONLY {Name} t";
 
     /// <summary>Selects the hash and the key's columns of the rows whose buckets are set in the bitmap $2.</summary>
-    public string Fetch => $"SELECT {Hash}{string.Concat(Key.Select(column => ", " + Bytes("t." + column.Name)))} FROM ONLY {Name} t "
-        + $"WHERE get_bit($2, {Bucket}) = 1";
+    public string Fetch => $"SELECT {Hash}{string.Concat(Key.Select(column => ", " + Bytes("t." + column.Name)))} "
+        + $"FROM ONLY {Name} t WHERE pg_catalog.get_bit($2, {Bucket}) = 1";
 
     /// <summary>
     /// Selects the hash and the xmin of some rows. With a key, each parameter is an array of one column's values, and the third column is
@@ -55,21 +55,23 @@ internal sealed record ComparedTable(
     /// </summary>
     public string Lookup => Key.Count == 0
         ? $"SELECT {Hash}, t.xmin::text::int8 FROM ONLY {Name} t WHERE {Hash} = ANY ($1)"
-        : $"SELECT {Hash}, t.xmin::text::int8, k.i FROM ROWS FROM ({Each((_, i) => $"unnest(${i + 1})")}) "
+        : $"SELECT {Hash}, t.xmin::text::int8, k.i "
+            + $"FROM ROWS FROM ({Each((_, i) => $"pg_catalog.unnest(${i + 1})")}) "
             + $"WITH ORDINALITY k ({Each((_, i) => $"k{i}")}, i) JOIN ONLY {Name} t ON "
             + Each(
-                (key, i) => $"t.{key.Name}::{key.Type} {key.Equality} convert_from(k.k{i}, '{Encoding}')::{key.Type}{key.Collate}",
+                (key, i) => $"t.{key.Name}::{key.Type} {key.Equality} "
+                    + $"pg_catalog.convert_from(k.k{i}, '{Encoding}')::{key.Type}{key.Collate}",
                 " AND ");
 
     /// <summary>Selects the hash and the start of the text of the distinct rows whose hashes are in $1.</summary>
     public string Texts =>
-        $"SELECT DISTINCT {Hash}, {Bytes($"left({Text(Columns)}, 200)")} FROM ONLY {Name} t WHERE {Hash} = ANY ($1)";
+        $"SELECT DISTINCT {Hash}, {Bytes($"pg_catalog.left({Text(Columns)}, 200)")} FROM ONLY {Name} t WHERE {Hash} = ANY ($1)";
 
-    public string Count => $"SELECT count(*) FROM ONLY {Name}";
+    public string Count => $"SELECT pg_catalog.count(*) FROM ONLY {Name}";
 
-    private string Hash => $"substr(sha256(convert_to({Text(Columns)}, '{Encoding}')), 1, 8)";
+    private string Hash => $"pg_catalog.substr(pg_catalog.sha256(pg_catalog.convert_to({Text(Columns)}, '{Encoding}')), 1, 8)";
 
-    private string Bucket => $"hashtext({Text(Key.Count == 0 ? Columns : Key.Select(column => column.Name))}) & $1";
+    private string Bucket => $"pg_catalog.hashtext({Text(Key.Count == 0 ? Columns : Key.Select(column => column.Name))}) & $1";
 
     /// <summary>The tables of a database whose rows are replicated, by name.</summary>
     public static async Task<List<ComparedTable>> ListAsync(NpgsqlConnection connection, string encoding, CancellationToken cancellation)
@@ -90,7 +92,7 @@ internal sealed record ComparedTable(
         $"ROW({string.Join(", ", columns.Select(column => "t." + column))})::text COLLATE \"C\"";
 
     /// <summary><c>format</c> gives the type's own output, which a cast to text does not for <c>char(n)</c> or <c>inet</c>.</summary>
-    private string Bytes(string column) => $"convert_to(format('%s', {column}), '{Encoding}')";
+    private string Bytes(string column) => $"pg_catalog.convert_to(pg_catalog.format('%s', {column}), '{Encoding}')";
 
     private string Each(Func<KeyColumn, int, string> text, string separator = ", ") => string.Join(separator, Key.Select(text));
 

@@ -45,6 +45,8 @@ internal static class DigestQuery
         UNION ALL SELECT 'pg_ts_config'::regclass, mapcfg, x::text FROM pg_ts_config_map x WHERE mapcfg >= 16384
         UNION ALL SELECT x.tableoid, x.oid, x::text FROM publications x
         UNION ALL SELECT x.tableoid, x.oid, r::text FROM publications x JOIN pg_publication_rel r ON prpubid = x.oid
+        UNION ALL SELECT x.tableoid, x.oid, d::text FROM publications x JOIN pg_depend d ON (refclassid, refobjid) = (x.tableoid, x.oid)
+          WHERE classid = to_regclass('pg_publication_namespace')
         UNION ALL SELECT 'pg_foreign_server'::regclass, srvid, x::text FROM pg_user_mappings x
         """;
 
@@ -56,6 +58,8 @@ internal static class DigestQuery
           FROM pg_description, pg_identify_object(classoid, objoid, 0) o
           WHERE objoid >= 16384 AND classoid <> 'pg_largeobject'::regclass AND o.type NOT IN ('publication', 'subscription')
             AND coalesce(o.schema, o.name, '') !~ '^(pg_temp|{Scope.OwnSchema}$)'
+        UNION ALL SELECT 'the security label on ' || pg_describe_object(classoid, objoid, objsubid), provider || ' ' || label
+          FROM pg_seclabel WHERE classoid <> 'pg_largeobject'::regclass
         UNION ALL SELECT 'the database', ROW(oid, datdba)::text FROM pg_database WHERE datname = current_database()
         UNION ALL SELECT 'the setting ' || split_part(setting, '=', 1), ROW(setdatabase, setrole, setting)::text
           FROM pg_db_role_setting, unnest(setconfig) setting

@@ -32,7 +32,9 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
             string encoding = from.Encoding == to.Encoding ? from.Encoding : "UTF8"; // not every byte of WIN1252 has a character
             var copies = (await to.TablesAsync(encoding, cancellation)).ToDictionary(table => table.Name);
             await catchUp(database, cancellation);
-            foreach (var table in (await from.TablesAsync(encoding, cancellation)).TakeWhile(_ => differences.Count <= Limit))
+            var originals = await from.TablesAsync(encoding, cancellation);
+            await from.ShareSearchPathAsync(to, cancellation);
+            foreach (var table in originals.TakeWhile(_ => differences.Count <= Limit))
             {
                 if (!copies.Remove(table.Name, out var copy) || !copy.Columns.SequenceEqual(table.Columns))
                 {

@@ -15,6 +15,19 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
     private const string Settings = "SET lc_monetary = 'C'; SET max_parallel_workers_per_gather = 0; SET enable_mergejoin = off; "
         + "SET work_mem = '32MB'; SET default_transaction_read_only = on";
 
+    /// <summary>
+    /// The planner inlines the functions of a table's indexes, and fails on a body that relies on the application's search path. Selects
+    /// a path that begins with their schemas, or null when no index calls a function of a user.
+    /// </summary>
+    private const string PathOfIndexes = $"""
+        WITH called AS (
+          SELECT pronamespace FROM pg_depend JOIN pg_proc p ON (p.tableoid, p.oid) = (refclassid, refobjid)
+            JOIN pg_language l ON l.oid = prolang
+          WHERE classid IN ('pg_class'::regclass, 'pg_statistic_ext'::regclass) AND lanname NOT IN ('c', 'internal'))
+        SELECT 'pg_catalog, ' || string_agg(quote_ident(nspname), ', ' ORDER BY oid NOT IN (TABLE called), nspname <> 'public', nspname)
+        FROM pg_namespace n WHERE EXISTS (TABLE called) AND {Scope.UserSchema} AND has_schema_privilege(oid, 'USAGE')
+        """;
+
     public static async Task<Side> OpenAsync(Server server, string database, CancellationToken cancellation)
     {
         var side = new Side(server, await server.OpenAsync(database, cancellation));
@@ -34,6 +47,18 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
 
     public Task<List<ComparedTable>> TablesAsync(string encoding, CancellationToken cancellation) =>
         GuardAsync(() => ComparedTable.ListAsync(connection, encoding, cancellation));
+
+    /// <summary>Gives both sides the same path, because it changes how a <c>regclass</c> prints. No catalog query may follow.</summary>
+    public async Task ShareSearchPathAsync(Side other, CancellationToken cancellation)
+    {
+        if (await GuardAsync(() => connection.ScalarAsync<string>(PathOfIndexes, cancellation)) is { } path)
+        {
+            foreach (var side in (Side[])[this, other])
+            {
+                await side.ReadAsync("SELECT set_config('search_path', $1, false)", [path], _ => { }, cancellation);
+            }
+        }
+    }
 
     public Task<long> CountAsync(ComparedTable table, CancellationToken cancellation) =>
         GuardAsync(() => connection.ScalarAsync<long>(table.Count, cancellation));

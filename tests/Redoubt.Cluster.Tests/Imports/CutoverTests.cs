@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Imports;
+
 using static Redoubt.Cluster.Tests.Imports.SourceServer;
 
 namespace Redoubt.Cluster.Tests.Imports;
@@ -143,6 +144,29 @@ public sealed class CutoverTests
         Assert.Contains("is missing", Assert.Single((await import.VerifyAsync()).Differences), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("INSERT INTO cache VALUES (1)")]
+    [InlineData("SELECT lo_create(0)")]
+    public async Task A_late_write_that_no_slot_shows_is_reported(string write)
+    {
+        await using var import = await StockImport.StartAsync(15);
+        await import.Other.ExecuteAsync("CREATE UNLOGGED TABLE cache (n int)");
+        await import.FollowAsync();
+        import.IsKilled = () => Task.Run(async () =>
+        {
+            if ((await StageAsync(import)).Contains("Switched", StringComparison.Ordinal))
+            {
+                import.IsKilled = null;
+                await import.Other.ExecuteAsync($"BEGIN READ WRITE; {write}; COMMIT; SELECT pg_stat_force_next_flush()");
+            }
+
+            return false;
+        }).GetAwaiter().GetResult();
+
+        var report = await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        Assert.Contains(report.Warnings!, warning => warning.Contains("after the cutover", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_wait_and_a_lost_slot_are_named_and_a_cancel_allows_a_new_start()
     {
@@ -178,8 +202,10 @@ public sealed class CutoverTests
         await import.Cluster.ExecuteAsync("CREATE TABLE writable ()");
     }
 
-    [Fact]
-    public async Task A_cancel_frees_the_cluster_when_the_target_of_an_export_is_lost_during_the_cutover()
+    [Theory]
+    [InlineData("Locked", ImportPhases.Cancelled)]
+    [InlineData("Switched", ImportPhases.Complete)]
+    public async Task A_cancel_frees_the_cluster_when_the_target_of_an_export_is_lost_during_the_cutover(string stage, string phase)
     {
         await using var export = await StockImport.StartAsync(15);
         await export.Cluster.ExecuteAsync($"{MovingWriter.Table}; {Insert}");
@@ -189,7 +215,7 @@ public sealed class CutoverTests
         // The runner dies once the lock is recorded, and the target with it.
         export.IsKilled = () => Task.Run(async () =>
         {
-            if (!(await StageAsync(export)).Contains("Locked", StringComparison.Ordinal))
+            if (!(await StageAsync(export)).Contains(stage, StringComparison.Ordinal))
             {
                 return false;
             }
@@ -204,9 +230,12 @@ public sealed class CutoverTests
 
         await Wait.UntilAsync(
             "the slot's end", () => export.Cluster.QueryAsync<bool>("SELECT count(*) = 0 FROM pg_replication_slots", "template1"));
-        await export.Cluster.ExecuteAsync(Insert);
+
+        // Past the point of no return, the target may have taken writes.
+        var refused = await Record.ExceptionAsync(() => export.Cluster.ExecuteAsync(Insert));
+        Assert.Equal(stage == "Switched" ? PostgresErrorCodes.ReadOnlySqlTransaction : null, (refused as PostgresException)?.SqlState);
         await export.Other.RestartAsync();
-        await export.ReachAsync(ImportGoal.Cancel, ImportPhases.Cancelled);
+        await export.ReachAsync(ImportGoal.Cancel, phase);
         await StockImport.AssertCleanAsync(export.Other);
     }
 

@@ -46,20 +46,13 @@ public sealed class LogicalCopyTests
         }
     }
 
-    [Fact]
-    public async Task PostGIS_and_pgvector_dump_the_same()
-    {
-        await using var import = new StockImport(await StartExtendedAsync(), await StartExtendedAsync());
-        await MoveEverythingAsync(import, import.Other, import.Cluster);
-    }
-
     [Theory]
     [InlineData(15, "postgres")]
     [InlineData(17, Admin)]
     public async Task Everything_dumps_the_same_after_an_export(int major, string user)
     {
         await using var export = await StockImport.StartAsync(major, user);
-        export.Change(order => order with { Direction = ImportDirection.Export, Databases = [Database] });
+        export.Change(order => order with { Id = "out", Direction = ImportDirection.Export, Databases = [Database] });
         await MoveEverythingAsync(export, export.Cluster, export.Other);
     }
 
@@ -135,6 +128,7 @@ public sealed class LogicalCopyTests
         const string Odd = "a \"b\"; c='d'", Schema = """
             CREATE FUNCTION half(n int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT n / 2';
             CREATE FUNCTION quarter(n int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT half(half(n))';
+            CREATE FUNCTION convert_to(text, text) RETURNS bytea LANGUAGE sql AS 'SELECT (1 / 0)::text::bytea';
             CREATE DOMAIN code AS int;
             CREATE TABLE t (id int PRIMARY KEY, c code, q int GENERATED ALWAYS AS (quarter(id)) STORED, word text);
             CREATE INDEX ON t (quarter(id));

@@ -16,11 +16,12 @@ public sealed partial class PhysicalImportTests
     private const int StopSignal = 19;
 
     [Theory]
-    [InlineData(17)]
-    [InlineData(18)]
-    public async Task A_server_under_pgbench_and_ddl_arrives_whole(int major)
+    [InlineData(17, "off", true)]
+    [InlineData(18, "zstd", false)]
+    public async Task A_server_under_pgbench_and_ddl_arrives_whole(int major, string compression, bool intoShards)
     {
-        await using var rig = await PhysicalRig.StartAsync(major, "max_connections=150", "track_commit_timestamp=on", "shared_buffers=2MB");
+        await using var rig = await PhysicalRig.StartAsync(
+            major, "max_connections=150", "track_commit_timestamp=on", "shared_buffers=2MB", $"wal_compression={compression}");
         var source = rig.Source;
         await Everything.CreateAsync(source);
         await source.ExecuteAsync("ALTER TABLE scratch SET LOGGED; CREATE UNLOGGED TABLE cache (k int PRIMARY KEY)", Everything.Database);
@@ -31,7 +32,10 @@ public sealed partial class PhysicalImportTests
         await source.ExecuteAsync("SELECT pg_replication_origin_create('feed'), pg_replication_origin_advance('feed', '1/23')");
         await source.ExecuteAsync("BEGIN; INSERT INTO counters VALUES (9, 9); PREPARE TRANSACTION 'early'", Everything.Database);
         var pgbench = rig.ProgramAsync("pgbench", "-n", "-c", "2", "-R", "200", "-T", "3600", bank);
-        await (major == 17 ? rig.UpAsync() : Task.CompletedTask);
+        if (intoShards)
+        {
+            await rig.SucceedAsync("up", "--page-copies", "3", "--page-shards", "2", "--port", Commands.FreePort(), "--detach");
+        }
 
         await rig.ImportAsync();
         await source.ExecuteAsync("COMMIT PREPARED 'early'", Everything.Database);

@@ -17,15 +17,12 @@ public sealed class SameDumpTests
         CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
         """;
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_database_with_everything_dumps_the_same_on_both_sides(bool withPostGisAndVector)
+    [Fact]
+    public async Task A_database_with_everything_and_PostGIS_and_pgvector_dumps_the_same_on_both_sides()
     {
-        await using var source = await (withPostGisAndVector ? SourceServer.StartExtendedAsync() : SourceServer.StartAsync(15));
+        await using var source = await SourceServer.StartExtendedAsync();
         await using var clusters = new CommandClusters();
-        string major = withPostGisAndVector ? "18" : "17";
-        string bin = withPostGisAndVector ? source.Postgres.BinFolder : await PostgresBinaries.EnsureAsync(17);
+        string bin = source.Postgres.BinFolder;
         await Everything.CreateAsync(source);
         await source.ExecuteAsync(Audit, Database);
         await using (await BusyWriter.StartAsync(source, Everything.Write, Database))
@@ -34,16 +31,16 @@ public sealed class SameDumpTests
                 RepositoryLayout.DotnetHost,
                 [
                     RepositoryLayout.Service("Redoubt.Cli") + ".dll", "import", "start", "--from", source.Uri(SourceServer.Admin),
-                    "--postgres", major, "--copies", "1", "--port", FreePort(), "--name", Name, "--dir", clusters.Dir(Name),
+                    "--postgres", "18", "--copies", "1", "--port", FreePort(), "--name", Name, "--dir", clusters.Dir(Name),
                 ],
-                environment: Variables(($"REDOUBT_PG_BIN_{major}", bin)));
+                environment: Variables(("REDOUBT_PG_BIN_18", bin)));
             Assert.True(start.ExitCode == 0, start.Error + start.Output);
             Assert.Contains("No difference", await clusters.OnAsync(Name, "import", "verify"), StringComparison.Ordinal);
         }
 
         await clusters.OnAsync(Name, "import", "cutover");
         var expected = await Everything.DumpUnlockedAsync(bin, source.Uri(database: Database));
-        Assert.Equal(withPostGisAndVector, expected.Exists(line => line.Contains("USING hnsw", StringComparison.Ordinal)));
+        Assert.Contains(expected, line => line.Contains("USING hnsw", StringComparison.Ordinal));
         string target = new UriBuilder(await UriAsync(clusters.Dir(Name))) { Path = Database }.ToString();
         Assert.Equal(expected, await Everything.DumpAsync(bin, target));
 
