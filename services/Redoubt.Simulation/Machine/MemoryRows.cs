@@ -15,12 +15,16 @@ internal sealed class MemoryRows : IRowStore
     private readonly string _folder;
     private List<Entry> _rows = [];     // copied on write: iterators keep the list that they began with
 
-    /// <summary>Opens what was flushed last to a folder.</summary>
-    public MemoryRows(SimulatedDisk disk, string folder)
+    /// <summary>Opens what was flushed last to a folder. An observer's does not touch the disk, and must not be flushed.</summary>
+    public MemoryRows(SimulatedDisk disk, string folder, bool isObserver = false)
     {
         (_disk, _folder) = (disk, folder);
-        disk.SyncFolder(folder);
-        using var file = new BinaryReader(new MemoryStream(disk.FileExists(PathIn(folder)) ? disk.ReadAll(PathIn(folder)) : []));
+        if (!isObserver)
+        {
+            disk.SyncFolder(folder);
+        }
+
+        using var file = new BinaryReader(new MemoryStream(disk.Peek(PathIn(folder))));
         while (file.BaseStream.Position < file.BaseStream.Length)
         {
             _rows.Add(new Entry(Read(file), Read(file)));

@@ -65,6 +65,9 @@ internal sealed class SimulatedDisk(DiskImage image, Random random) : IDisk
         return Find(path).Seen.ToArray();
     }
 
+    /// <summary>What a file holds, also after the process has died; nothing when there is none.</summary>
+    public byte[] Peek(string path) => image.Files.TryGetValue(path, out var file) ? file.Seen.ToArray() : [];
+
     public void WriteAll(string path, byte[] bytes)
     {
         using var file = Open(path, create: true);

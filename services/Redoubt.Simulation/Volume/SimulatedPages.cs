@@ -59,8 +59,8 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
     public StoreSlot Slot => _slot;
 
-    /// <summary>Also after an orderly stop.</summary>
-    public OpenPages Seen => _slot.Peek() ?? new OpenPages(Store.Held.Now, Flushed, HasLeftovers: false);
+    /// <summary>Opens nothing, so it also works after a stop or a crash.</summary>
+    public OpenPages Seen => _slot.Peek() ?? OnDisk();
 
     public Partitions Held => Seen.Held;
 
@@ -154,9 +154,15 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     /// <summary>Flushes, as at an orderly stop.</summary>
     public void Dispose()
     {
-        _ = Store; // one that was never opened could not be seen afterwards
         _applier.Dispose();
         _slot.Dispose();
+    }
+
+    private OpenPages OnDisk()
+    {
+        string folder = StoreFolders.Of(_context.Folder, _ledger.StoreGeneration);
+        var store = PageStore.Open(folder, new MemoryRows(_disk, folder, isObserver: true));
+        return new OpenPages(store.Held.Now, store.FlushedApplied, HasLeftovers: false);
     }
 
     private PageStore OpenRebuild(byte[] rows)
