@@ -196,10 +196,9 @@ internal sealed class PhysicalOrders(
             {
                 Show(Report(ImportPhases.Checking));
                 await CheckAsync(isStart: false, cancellation);
-                string? problem = await OccupiedAsync(login, cancellation);
+                string? problem = Check is null ? null : await OccupiedAsync(login, cancellation); // a failed check is told first
                 occupied = problem is null ? [] : [new(true, problem, "Import into a new cluster.")];
-                bool hasFailed = Check is null;
-                Refusal = occupied is [var one] && !hasFailed ? $"{one.Problem} {one.Fix}" : Refusal;
+                Refusal = occupied is [var one] ? $"{one.Problem} {one.Fix}" : Refusal;
             }
 
             Show(Order switch

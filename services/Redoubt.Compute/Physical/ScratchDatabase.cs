@@ -9,7 +9,7 @@ namespace Redoubt.Compute.Physical;
 internal sealed class ScratchDatabase(ComputeOptions options, OsAccount account)
 {
     private const string Ask = """
-        CREATE FUNCTION pg_temp.ask(query text) RETURNS text LANGUAGE plpgsql AS $$ DECLARE answer text; BEGIN
+        CREATE FUNCTION pg_temp.ask(query text) RETURNS text LANGUAGE plpgsql SET exit_on_error = off AS $$ DECLARE answer text; BEGIN
         EXECUTE convert_from(decode(query, 'hex'), 'UTF8') INTO answer; RETURN encode(convert_to(answer, 'UTF8'), 'hex');
         EXCEPTION WHEN OTHERS THEN RETURN NULL; END $$
         """;

@@ -26,7 +26,7 @@ public sealed class GuardedTableTests
         await target.ExecuteAsync($"ALTER ROLE {Admin} NOBYPASSRLS");
         await source.ExecuteAsync($"CREATE DATABASE {Database} OWNER {Admin}");
         await source.ExecuteAsync(Schema, Database, Admin);
-        export.Change(order => order with { Direction = ImportDirection.Export, Databases = [Database] });
+        export.Change(order => order with { Id = "out", Direction = ImportDirection.Export, Databases = [Database] });
         await using (var open = await source.OpenAsync(Database))
         {
             await open.ExecuteAsync("BEGIN; INSERT INTO events VALUES (1, 'old')", default);

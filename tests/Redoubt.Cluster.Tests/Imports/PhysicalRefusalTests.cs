@@ -35,7 +35,6 @@ public sealed class PhysicalRefusalTests
             "hstore 9.9", "extension absent", "library $libdir/absent", "locale xx_XX.utf8",
         ];
         string[] named = [.. said.Split('\n').Where(line => line.StartsWith("Obstacle", StringComparison.Ordinal))];
-        Assert.True(named.Length > 1, said);
         Assert.All(obstacles, obstacle => Assert.Single(named, line => line.Contains(obstacle, StringComparison.Ordinal)));
         Assert.Equal(obstacles.Length, named.Length);
         Assert.Contains("max_prepared_transactions = '7'", said);
