@@ -58,8 +58,10 @@ public sealed class CpuResizeTests
 
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-3", () => "a new replica has taken over");
         await SettledAsync(harness);
+
+        // Messages that differ only in a pod's number are one event.
         await harness.UntilAsync(
-            () => harness.Events("ResizeNotPossible").Count(e => e.Text("message")!.Contains(told ?? "")) == (told is null ? 0 : 2),
+            () => harness.Events("ResizeNotPossible").Count(e => e.Text("message")!.Contains(told ?? "")) == (told is null ? 0 : 1),
             () => $"the reasons, now {string.Join("; ", harness.Events("ResizeNotPossible").Select(e => e.Text("message")))}");
     }
 
