@@ -26,7 +26,7 @@ public sealed class PhysicalRecordTests
     [InlineData(5U, "0/6000000", 5U, null)]
     public void The_stream_goes_on_along_the_sources_history(uint timeline, string at, uint next, string? end)
     {
-        var found = WalStream.Continuation(History, 5, timeline, Lsn.Parse(at));
+        var found = SourceWal.Continuation(History, 5, timeline, Lsn.Parse(at));
         Assert.Equal((next, end), (found.Timeline, found.End?.ToString()));
     }
 
@@ -35,14 +35,14 @@ public sealed class PhysicalRecordTests
     [InlineData(3U, "0/3000000")]
     [InlineData(6U, "0/6000000")]
     public void Wal_that_the_source_has_abandoned_fails_the_import(uint timeline, string at) =>
-        Assert.Throws<ImportFailedException>(() => WalStream.Continuation(History, 5, timeline, Lsn.Parse(at)));
+        Assert.Throws<ImportFailedException>(() => SourceWal.Continuation(History, 5, timeline, Lsn.Parse(at)));
 
     [Fact]
     public void A_timeline_that_ends_within_the_base_backup_fails_the_import()
     {
         var at = Lsn.Parse("0/2000100");
-        Assert.Equal(1U, WalStream.Continuation(History, 5, 1, at, backupEnd: Lsn.Parse("0/3000000")).Timeline);
-        Assert.Throws<ImportFailedException>(() => WalStream.Continuation(History, 5, 1, at, backupEnd: Lsn.Parse("0/3000008")));
+        Assert.Equal(1U, SourceWal.Continuation(History, 5, 1, at, backupEnd: Lsn.Parse("0/3000000")).Timeline);
+        Assert.Throws<ImportFailedException>(() => SourceWal.Continuation(History, 5, 1, at, backupEnd: Lsn.Parse("0/3000008")));
     }
 
     private static PhysicalRecord? Find(string text) => PhysicalRecord.Find([(PhysicalRecord.Path, Encoding.UTF8.GetBytes(text))]);

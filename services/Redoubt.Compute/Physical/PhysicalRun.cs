@@ -159,7 +159,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     private async Task ConnectAsync(CancellationToken cancellation)
     {
         var source = orders.Source();
-        var stream = new WalStream(source, options.PgVersion, new Lsn(_volume.Record!.BackupEnd));
+        var stream = new SourceWal(source, options.PgVersion, new Lsn(_volume.Record!.BackupEnd));
         _link = new Link(source, await source.OpenAsync(cancellation), stream);
         await source.RequireSystemAsync(_link.Session, _volume.Control!.SystemIdentifier, cancellation);
         await source.EndOtherSessionsAsync(_link.Session, cancellation);
@@ -340,7 +340,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     }
 
     /// <summary>The connections to the source. They are replaced together after any error.</summary>
-    private sealed record Link(PhysicalSource Source, NpgsqlConnection Session, WalStream Stream)
+    private sealed record Link(PhysicalSource Source, NpgsqlConnection Session, SourceWal Stream)
     {
         public CancellationTokenSource End { get; } = new();
 

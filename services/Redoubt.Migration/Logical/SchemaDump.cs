@@ -58,7 +58,7 @@ internal sealed partial class SchemaDump(ImportRun run, List<string> statements)
 
             if (pins.Count > 0 && statement.StartsWith("CREATE FUNCTION ", StringComparison.Ordinal))
             {
-                foreach (var pin in pins.FindAll(p => statement.AsSpan(16).StartsWith(p.Function[..(p.Function.IndexOf('(') + 1)])))
+                foreach (var pin in pins.FindAll(p => statement.AsSpan(16).StartsWith(p.Function.AsSpan(0, p.Function.IndexOf('(') + 1))))
                 {
                     if (await target.TryAsync(pin.Hold.Apply, cancellation) is null)
                     {

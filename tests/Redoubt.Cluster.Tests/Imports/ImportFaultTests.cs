@@ -58,8 +58,12 @@ public sealed class ImportFaultTests
         async Task BreakAtAsync(string gate)
         {
             const string Waits = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep')";
-            string phase = gate
-                switch { "copy_gate" => ImportPhases.Copying, "index_gate" => ImportPhases.Indexing, _ => ImportPhases.CuttingOver };
+            string phase = gate switch
+            {
+                "copy_gate" => ImportPhases.Copying,
+                "index_gate" => ImportPhases.Indexing,
+                _ => ImportPhases.CuttingOver,
+            };
             await import.UntilAsync(phase, report => report.Phase == phase || report.Refusal is not null);
             await Wait.UntilAsync(
                 gate, () => cluster.QueryAsync<bool>(Waits, "template1"), describe: () => Task.FromResult(cluster.LogOf("compute")));

@@ -12,7 +12,7 @@ namespace Redoubt.Migration.Physical;
 /// <param name="source">Its slot must exist.</param>
 /// <param name="version">The source's.</param>
 /// <param name="backupEnd">The copied pages can show any change before this position.</param>
-public sealed class WalStream(PhysicalSource source, PgVersion version, Lsn backupEnd)
+public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn backupEnd)
 {
     private volatile PhysicalReplicationConnection? _connection;
 
