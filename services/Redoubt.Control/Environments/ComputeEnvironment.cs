@@ -110,6 +110,9 @@ public sealed record ComputeEnvironment
     /// <summary>File with the <see cref="Imports.ServerUri"/> of that order.</summary>
     public string? ImportUriFile { get; init; }
 
+    /// <summary>For a branch of a newer major version than its parent.</summary>
+    public Upgrades.UpgradeEnvironment? Upgrade { get; init; }
+
     /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>
     public IEnumerable<KeyValuePair<string, string>>? InitDb { get; init; }
 
@@ -159,5 +162,5 @@ public sealed record ComputeEnvironment
         { Variables.ReaderSocket, ReaderSocket },
         { Variables.ImportFile, ImportFile },
         { Variables.ImportUriFile, ImportUriFile },
-    }.Concat(InitDb ?? []);
+    }.Concat(InitDb ?? []).Concat(Upgrade?.ToVariables() ?? []);
 }

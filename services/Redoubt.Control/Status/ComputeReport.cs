@@ -46,6 +46,9 @@ public sealed record ComputeReport
     /// <summary>Primary only: the answer to its <see cref="ImportOrder"/>; null without one.</summary>
     public ImportReport? Import { get; init; }
 
+    /// <summary>Primary only: the major upgrade that its volume is going through, or went through last; null without one.</summary>
+    public Upgrades.UpgradeReport? Upgrade { get; init; }
+
     /// <summary>Primary only: how long it has slept, in milliseconds; null while it is awake.</summary>
     public long? SleepingMs { get; init; }
 
