@@ -54,7 +54,27 @@ public sealed class ImportItemWriter
 
     /// <summary>A small file.</summary>
     /// <exception cref="ArgumentException">It does not fit one item.</exception>
-    public ReadOnlyMemory<byte> File(string path, ReadOnlySpan<byte> contents)
+    public ReadOnlyMemory<byte> File(string path, ReadOnlySpan<byte> contents) => File(ImportItemKind.File, path, contents);
+
+    /// <summary>The removal of a small file.</summary>
+    public ReadOnlyMemory<byte> DropFile(string path) => File(ImportItemKind.DropFile, path, []);
+
+    /// <summary>The removal of a fork, or of all pages of an SLRU. Later items may size and fill it again.</summary>
+    public ReadOnlyMemory<byte> DropFork(in RelFileLocator rel, Fork fork)
+    {
+        new PageKey(rel, fork, 0).Write(_payload);
+        return Finish(ImportItemKind.DropFork, PageKey.EncodedLength);
+    }
+
+    /// <summary>The progress of a replication origin; 0 removes the origin.</summary>
+    public ReadOnlyMemory<byte> Origin(ushort id, ulong remoteLsn)
+    {
+        BinaryPrimitives.WriteUInt16LittleEndian(_payload, id);
+        BinaryPrimitives.WriteUInt64LittleEndian(_payload.AsSpan(2), remoteLsn);
+        return Finish(ImportItemKind.Origin, 10);
+    }
+
+    private ReadOnlyMemory<byte> File(ImportItemKind kind, string path, ReadOnlySpan<byte> contents)
     {
         int pathLength = Encoding.UTF8.GetByteCount(path);
         if (pathLength > ushort.MaxValue || 2 + pathLength + contents.Length > _payload.Length)
@@ -65,15 +85,20 @@ public sealed class ImportItemWriter
         BinaryPrimitives.WriteUInt16LittleEndian(_payload, (ushort)pathLength);
         Encoding.UTF8.GetBytes(path, _payload.AsSpan(2));
         contents.CopyTo(_payload.AsSpan(2 + pathLength));
-        return Finish(ImportItemKind.File, 2 + pathLength + contents.Length);
+        return Finish(kind, 2 + pathLength + contents.Length);
     }
 
     /// <summary>A database's folder in a tablespace.</summary>
-    public ReadOnlyMemory<byte> Database(uint oid, uint spcOid)
+    public ReadOnlyMemory<byte> Database(uint oid, uint spcOid) => Database(ImportItemKind.Database, oid, spcOid);
+
+    /// <summary>The removal of a database's folder, but not of its forks and files.</summary>
+    public ReadOnlyMemory<byte> DropDatabase(uint oid, uint spcOid) => Database(ImportItemKind.DropDatabase, oid, spcOid);
+
+    private ReadOnlyMemory<byte> Database(ImportItemKind kind, uint oid, uint spcOid)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(_payload, oid);
         BinaryPrimitives.WriteUInt32LittleEndian(_payload.AsSpan(4), spcOid);
-        return Finish(ImportItemKind.Database, 8);
+        return Finish(kind, 8);
     }
 
     /// <summary>A tablespace; an empty path is an in-place one.</summary>
