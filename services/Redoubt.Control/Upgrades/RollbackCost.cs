@@ -1,0 +1,45 @@
+using System.Globalization;
+
+namespace Redoubt.Control.Upgrades;
+
+/// <summary>What the rollback of a major upgrade loses: the commits of the new version.</summary>
+public static class RollbackCost
+{
+    /// <summary>Transaction IDs that are looked up. Later ones count as commits.</summary>
+    private const long MostLookedUp = 2_000_000;
+
+    /// <summary>
+    /// SQL for the new primary, which gives one row: <c>commits</c> (bigint), <c>is_exact</c> (false: an upper bound) and
+    /// <c>subscriptions</c> (their names, or null). It takes no transaction ID.
+    /// </summary>
+    /// <param name="nextXid">The <see cref="UpgradeReport.NextXid"/> of the upgrade.</param>
+    public static string Query(long nextXid) => string.Create(CultureInfo.InvariantCulture, $"""
+        SELECT seen.commits + greatest(ids.next - {nextXid + MostLookedUp}, 0) AS commits,
+               seen.unknown = 0 AND ids.next <= {nextXid + MostLookedUp} AS is_exact,
+               (SELECT pg_catalog.string_agg(DISTINCT pg_catalog.quote_ident(subname), ', ') FROM pg_catalog.pg_subscription)
+                   AS subscriptions
+        FROM (SELECT pg_catalog.pg_snapshot_xmax(pg_catalog.pg_current_snapshot())::text::bigint AS next) ids,
+             LATERAL (SELECT pg_catalog.count(*) FILTER (WHERE status IS NULL OR status = 'committed') AS commits,
+                             pg_catalog.count(*) FILTER (WHERE status IS NULL) AS unknown
+                      FROM pg_catalog.generate_series({nextXid}::bigint, least(ids.next, {nextXid + MostLookedUp}) - 1) id,
+                           pg_catalog.pg_xact_status(id::text::xid8) status) seen
+        """);
+
+    /// <summary>The sentences for that row.</summary>
+    /// <param name="commits">Null: the new version does not answer.</param>
+    /// <param name="isExact">False: there may be fewer.</param>
+    /// <param name="subscriptions">Null: there is none.</param>
+    public static string Describe(long? commits, bool isExact, string? subscriptions)
+    {
+        const string Resend = "Publishers will not resend what";
+        string count = string.Create(CultureInfo.InvariantCulture, $"{(isExact ? "" : "up to ")}{commits:N0}");
+        return commits switch
+        {
+            null => "The new version does not answer, so it is unknown how many commits a rollback loses. "
+                + $"{Resend} subscriptions have applied since the upgrade.",
+            0 => "A rollback loses no commit.",
+            _ => $"A rollback loses {count} commit{(commits == 1 ? "" : "s")} since the upgrade (subtransactions and ANALYZE count too)."
+                + (subscriptions is null ? "" : $" {Resend} these subscriptions have applied since then: {subscriptions}."),
+        };
+    }
+}
