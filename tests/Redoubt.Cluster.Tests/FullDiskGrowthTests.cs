@@ -24,7 +24,9 @@ public sealed class FullDiskGrowthTests
         await cluster.WaitForAsync("a full volume", s => Storage(s).Disk?.State == DiskStates.Full);
         await Wait.UntilAsync("tables to stop growing", async () => await Record.ExceptionAsync(() => InsertAsync(cluster, 1000))
             is PostgresException { SqlState: PostgresErrorCodes.DiskFull });
-        var commit = cluster.WriteLogAsync(25);
+
+        // A transactional message, because a statement without a transaction ID does not wait for its WAL.
+        var commit = cluster.ExecuteAsync("select pg_logical_emit_message(true, 'x', repeat('y', 1000000)) from generate_series(1, 25)");
         await Wait.UntilAsync("the commit to wait", async () => (await cluster.MetricsAsync("compute"))["redoubt_quorum_wait_seconds"] > 2);
         Assert.False(commit.IsCompleted);
 
