@@ -47,6 +47,14 @@ public sealed class BranchCertificateTests : IDisposable
     }
 
     [Fact]
+    public async Task Gateway_volume_in_a_certificate_does_not_open_that_volumes_storage()
+    {
+        var upgraded = Of(Other, _authority.Issue("compute", Other, serves: false, DateTimeOffset.UtcNow, Day, gatewayVolume: Root));
+        Assert.Equal(new CertifiedIdentity(Other, null) { GatewayVolume = Root }, upgraded.Identity);
+        await Assert.ThrowsAsync<AuthenticationException>(() => HandshakeAsync(Of(Root, ForVolume(Root)), upgraded, admitsBranches: true));
+    }
+
+    [Fact]
     public async Task Branch_cannot_pose_as_a_server_or_as_its_root()
     {
         await Assert.ThrowsAsync<AuthenticationException>(

@@ -39,7 +39,7 @@ internal sealed class GatewayConnection : IDisposable
             if (identity is not null)
             {
                 stream = new SslStream(stream);
-                await identity.Current.AuthenticateAsClientAsync((SslStream)stream, null, timeout.Token).ConfigureAwait(false);
+                await identity.Current.AuthenticateGatewayAsync((SslStream)stream, timeout.Token).ConfigureAwait(false);
             }
 
             return new GatewayConnection(stream);

@@ -172,6 +172,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
         }
 
         _settings = settings;
+        Publish();
         _status.HasGateways = settings.Gateways.Count > 0;
         if (!_status.HasGateways || (before.SleepAfterMs is not null && settings.SleepAfterMs is null))
         {
@@ -191,7 +192,8 @@ internal sealed class GatewayLinks : IAsyncDisposable
             Policy = _policy,
             LeaseMs = _options.LeaseMs,
             Route = _options.Branch,
-            Volume = _options.Branch is null ? null : _options.Volume,
+            Volume = _options.Branch is null && _settings.Volume is null ? null : _options.Volume,
+            GatewayVolume = _settings.Volume,
             Refusal = _status.ScriptError,
         };
     }

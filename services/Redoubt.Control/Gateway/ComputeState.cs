@@ -10,8 +10,11 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
     /// <summary>The name that clients select this compute by; null for the cluster itself.</summary>
     public string? Route { get; init; }
 
-    /// <summary>A branch's volume. It counts only without TLS; otherwise the certificate says it.</summary>
+    /// <summary>Its volume, unless that is the gateway's. It counts only without TLS; otherwise the certificate says it.</summary>
     public string? Volume { get; init; }
+
+    /// <summary>See <see cref="GatewaySettings.Volume"/>. It counts only without TLS, too.</summary>
+    public string? GatewayVolume { get; init; }
 
     /// <summary>Why it will not become ready, such as a script that failed. Clients get this at once instead of waiting.</summary>
     public string? Refusal { get; init; }

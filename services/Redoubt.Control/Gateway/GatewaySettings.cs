@@ -11,6 +11,10 @@ public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, lon
     /// <summary>Where clients connect, as <c>host:port</c>. A sleeping compute tells it to a direct client.</summary>
     public string? ClientAddress { get; init; }
 
+    /// <summary>The volume that the gateways belong to since before a major upgrade; null: the cluster's.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Volume { get; init; }
+
     /// <summary>Reads the file's text.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>
     public static GatewaySettings Parse(string text) =>

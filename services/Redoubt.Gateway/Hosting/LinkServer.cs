@@ -32,7 +32,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         stream = options.Tls is null ? stream : new SslStream(stream);
         using var link = new GatewayLink(stream);
         var agent = new AgentLink(link, address);
-        if (await AcceptAsync(stream, link, agent, closing) is not { } first || Admit(first, stream, address) is not { } route)
+        if (await AcceptAsync(stream, link, agent, closing) is not { } first || Admit(first, stream, agent) is not { } route)
         {
             return;
         }
@@ -67,10 +67,15 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
     }
 
     /// <summary>The route that an agent serves as long as its link lasts; null when it may not serve the one that it names.</summary>
-    private Route? Admit(ComputeState first, Stream stream, IPAddress address)
+    private Route? Admit(ComputeState first, Stream stream, AgentLink agent)
     {
         string name = first.Route ?? "";
-        string? volume = options.Tls is not null ? CertifiedIdentity.OfPeer(stream)?.Volume : first.Volume ?? options.Volume;
+        var peer = CertifiedIdentity.OfPeer(stream);
+        agent.Volume = options.Tls is not null ? peer?.Volume : first.Volume ?? options.Volume;
+
+        // A major upgrade gives the cluster another volume, whose agents serve the same route.
+        string? upgraded = options.Tls is null ? first.GatewayVolume : peer is { Branch: null } ? peer.GatewayVolume : null;
+        string? volume = name.Length == 0 ? upgraded ?? agent.Volume : agent.Volume;
         var route = routes.Find(name);
         string? problem = route is null ? "which is not listed"
             : !route.IsOf(volume) ? $"but belongs to volume {UserText.Quote(volume ?? "")}"
@@ -79,7 +84,8 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         // The agents of branches retry until a new gateway has its list.
         if (problem is not null && (route is not null || routes.IsListed) && _logLimit.Allows())
         {
-            logger.LinkRefused(address, $"it offers {(name.Length == 0 ? "the cluster" : $"branch {UserText.Quote(name)}")}, {problem}");
+            string offered = name.Length == 0 ? "the cluster" : $"branch {UserText.Quote(name)}";
+            logger.LinkRefused(agent.Address, $"it offers {offered}, {problem}");
         }
 
         return problem is null ? route : null;
@@ -95,7 +101,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         {
             if (stream is SslStream tls)
             {
-                await options.Tls!.Current.AuthenticateAsServerAsync(tls, admitsBranches: true, timeout.Token);
+                await options.Tls!.Current.AuthenticateAgentAsync(tls, timeout.Token);
             }
 
             var first = await link.ReceiveAsync(timeout.Token);

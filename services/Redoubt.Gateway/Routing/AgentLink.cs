@@ -14,6 +14,9 @@ internal sealed class AgentLink(GatewayLink link, IPAddress address)
 
     public IPAddress Address => address;
 
+    /// <summary>The volume that the agent writes. It is set before the link gets its route.</summary>
+    public string? Volume { get; set; }
+
     /// <summary>The agent's last state. Its route's lock guards this and the next two members.</summary>
     public ComputeState? State { get; set; }
 

@@ -18,6 +18,12 @@ internal sealed class EpochFloor
     /// <summary>Links above the floor when it was lowered. Their epochs are of the history that has ended.</summary>
     private List<(AgentLink, long)> _passedOver = [];
 
+    /// <summary>The volumes whose agents have linked, the present one last. A major upgrade adds one, and its epochs begin anew.</summary>
+    private readonly List<string?> _volumes = [];
+
+    /// <summary>The volume of <see cref="Newest"/>.</summary>
+    private string? _newestVolume;
+
     /// <summary>The last state of the agent that was elected last.</summary>
     public ComputeState? Newest { get; private set; }
 
@@ -27,7 +33,9 @@ internal sealed class EpochFloor
     public AgentLink? Elect(List<AgentLink> links, out TimeSpan? again)
     {
         again = null;
-        long floor = Newest?.Epoch ?? 0;
+        _volumes.AddRange([.. links.Select(link => link.Volume).Except(_volumes, StringComparer.OrdinalIgnoreCase)]);
+        links = links.FindAll(link => IsPresent(link.Volume));
+        long floor = Newest is not null && IsPresent(_newestVolume) ? Newest.Epoch : 0;
         var elected = Highest(links.Where(link => link.State!.Epoch >= floor && !_passedOver.Contains((link, link.State!.Epoch))));
         _unlinkedAt = elected is null ? _unlinkedAt ?? Stopwatch.GetTimestamp() : null;
         if (elected is null && Highest(links.Where(link => HasVolume(link.State!))) is { } lower)
@@ -43,9 +51,11 @@ internal sealed class EpochFloor
             _passedOver = [.. links.Where(link => link.State!.Epoch > lower.State!.Epoch).Select(link => (link, link.State!.Epoch))];
         }
 
-        Newest = elected?.State ?? Newest;
+        (Newest, _newestVolume) = elected is null ? (Newest, _newestVolume) : (elected.State, elected.Volume);
         return elected;
     }
+
+    private bool IsPresent(string? volume) => string.Equals(volume, _volumes[^1], StringComparison.OrdinalIgnoreCase);
 
     private static AgentLink? Highest(IEnumerable<AgentLink> links) => links.OrderBy(link => link.State!.Epoch).LastOrDefault();
 

@@ -60,12 +60,12 @@ public sealed class CertificateAuthority : IDisposable
     /// <param name="serves">True: others may connect to it too.</param>
     /// <param name="now">The time.</param>
     /// <param name="lifetime">From now on, but not longer than the authority's.</param>
-    public IssuedCertificate Issue(string name, string volume, bool serves, DateTimeOffset now, TimeSpan lifetime)
-    {
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddUri(VolumeUri.Of(volume));
-        return Issue(name, names, serves ? [ClientUsage, ServerUsage] : [ClientUsage], now, lifetime);
-    }
+    public IssuedCertificate Issue(string name, string volume, bool serves, DateTimeOffset now, TimeSpan lifetime) =>
+        Issue(name, volume, serves, now, lifetime, gatewayVolume: null);
+
+    /// <summary>The same, with a <see cref="CertifiedIdentity.GatewayVolume"/> unless that is null.</summary>
+    public IssuedCertificate Issue(string name, string volume, bool serves, DateTimeOffset now, TimeSpan lifetime, string? gatewayVolume) =>
+        Issue(name, Names(VolumeUri.Of(volume), gatewayVolume), serves ? [ClientUsage, ServerUsage] : [ClientUsage], now, lifetime);
 
     /// <summary>Makes the certificate of a branch's compute. It is for a client only, and opens nothing but that branch.</summary>
     /// <param name="name">Its common name.</param>
@@ -74,12 +74,12 @@ public sealed class CertificateAuthority : IDisposable
     /// <param name="now">The time.</param>
     /// <param name="lifetime">From now on, but not longer than the authority's.</param>
     /// <exception cref="ArgumentException">The two are not different UUIDs.</exception>
-    public IssuedCertificate IssueForBranch(string name, string branch, string root, DateTimeOffset now, TimeSpan lifetime)
-    {
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddUri(BranchUri.Of(branch, root));
-        return Issue(name, names, [ClientUsage], now, lifetime);
-    }
+    public IssuedCertificate IssueForBranch(string name, string branch, string root, DateTimeOffset now, TimeSpan lifetime) =>
+        IssueForBranch(name, branch, root, now, lifetime, gatewayVolume: null);
+
+    /// <summary>The same, with a <see cref="CertifiedIdentity.GatewayVolume"/> unless that is null.</summary>
+    public IssuedCertificate IssueForBranch(string name, string branch, string root, DateTimeOffset now, TimeSpan lifetime, string? gatewayVolume) =>
+        Issue(name, Names(BranchUri.Of(branch, root), gatewayVolume), [ClientUsage], now, lifetime);
 
     /// <summary>Makes the certificate of a process that is only connected to, such as a gateway. Storage does not admit it as a caller.</summary>
     /// <param name="name">Its common name.</param>
@@ -125,6 +125,18 @@ public sealed class CertificateAuthority : IDisposable
     }
 
     public void Dispose() => _certificate.Dispose();
+
+    private static SubjectAlternativeNameBuilder Names(Uri identity, string? gatewayVolume)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddUri(identity);
+        if (gatewayVolume is not null)
+        {
+            names.AddUri(GatewayUri.Of(gatewayVolume));
+        }
+
+        return names;
+    }
 
     private IssuedCertificate Issue(string name, SubjectAlternativeNameBuilder names, IEnumerable<string> usageIds, DateTimeOffset now, TimeSpan lifetime)
     {

@@ -11,11 +11,15 @@ public sealed record CertifiedIdentity(string Root, string? Branch)
     /// <summary>The volume that the certificate was issued for.</summary>
     public string Volume => Branch ?? Root;
 
+    /// <summary>The volume that the cluster's gateways belong to since before a major upgrade; null: <see cref="Root"/>.</summary>
+    public string? GatewayVolume { get; init; }
+
     /// <summary>What a certificate says, without verifying it; null: it is for no volume.</summary>
     /// <remarks>One with both kinds of URI is a branch's, which has fewer rights.</remarks>
-    public static CertifiedIdentity? Of(X509Certificate? certificate) => certificate is not X509Certificate2 readable
-        ? null
-        : BranchUri.Read(readable) ?? (VolumeUri.Read(readable) is { } volume ? new CertifiedIdentity(volume, null) : null);
+    public static CertifiedIdentity? Of(X509Certificate? certificate) => certificate is X509Certificate2 readable
+        && (BranchUri.Read(readable) ?? (VolumeUri.Read(readable) is { } volume ? new CertifiedIdentity(volume, null) : null)) is { } found
+            ? found with { GatewayVolume = GatewayUri.Read(readable) }
+            : null;
 
     /// <summary>The other end of a connection whose handshake has succeeded; null without TLS.</summary>
     public static CertifiedIdentity? OfPeer(Stream connection) => Of((connection as SslStream)?.RemoteCertificate);

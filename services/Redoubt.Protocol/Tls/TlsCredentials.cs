@@ -81,7 +81,10 @@ public sealed class TlsCredentials
     /// <summary>For the side that was connected to.</summary>
     /// <param name="refused">Gets why a peer is refused, for people.</param>
     /// <param name="admitsBranches">True: also the cluster's branches. Check each request against the peer's <see cref="CertifiedIdentity"/>.</param>
-    public SslServerAuthenticationOptions ForServer(Action<string> refused, bool admitsBranches) => new()
+    public SslServerAuthenticationOptions ForServer(Action<string> refused, bool admitsBranches) =>
+        ForServer(refused, peer => IsOfRoot(peer) && (peer.Branch is null || admitsBranches));
+
+    private SslServerAuthenticationOptions ForServer(Action<string> refused, Func<CertifiedIdentity, bool> admits) => new()
     {
         ServerCertificateContext = _context,
         ClientCertificateRequired = true,
@@ -89,7 +92,7 @@ public sealed class TlsCredentials
         AllowTlsResume = false,
         AllowRenegotiation = false,
         CertificateChainPolicy = Policy(),
-        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Believes(certificate, chain, errors, admitsBranches, refused),
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Believes(certificate, chain, errors, admits, refused),
     };
 
     /// <summary>The handshake of the side that was connected to.</summary>
@@ -105,12 +108,29 @@ public sealed class TlsCredentials
         return Explain(stream.AuthenticateAsServerAsync(ForServer(w => why = w, admitsBranches), cancellation), () => why);
     }
 
+    /// <summary>A gateway's handshake with an agent of its cluster or of a branch, also after a major upgrade.</summary>
+    /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
+    public Task AuthenticateAgentAsync(SslStream stream, CancellationToken cancellation)
+    {
+        string? why = null;
+        var options = ForServer(w => why = w, peer => IsSame(peer.GatewayVolume ?? peer.Root, Identity.Root));
+        return Explain(stream.AuthenticateAsServerAsync(options, cancellation), () => why);
+    }
+
+    /// <summary>The agent's side of <see cref="AuthenticateAgentAsync"/>.</summary>
+    /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
+    public Task AuthenticateGatewayAsync(SslStream stream, CancellationToken cancellation) =>
+        AuthenticateAsClientAsync(stream, null, Identity.GatewayVolume ?? Identity.Root, cancellation);
+
     /// <summary>The handshake of the side that connects.</summary>
     /// <param name="stream">Connected.</param>
     /// <param name="protocols">Application protocols to offer; none for raw streams.</param>
     /// <param name="cancellation">Ends it.</param>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
-    public Task AuthenticateAsClientAsync(SslStream stream, List<SslApplicationProtocol>? protocols = null, CancellationToken cancellation = default)
+    public Task AuthenticateAsClientAsync(SslStream stream, List<SslApplicationProtocol>? protocols = null, CancellationToken cancellation = default) =>
+        AuthenticateAsClientAsync(stream, protocols, Identity.Root, cancellation);
+
+    private Task AuthenticateAsClientAsync(SslStream stream, List<SslApplicationProtocol>? protocols, string volume, CancellationToken cancellation)
     {
         if (DateTimeOffset.UtcNow > NotAfter)
         {
@@ -128,7 +148,8 @@ public sealed class TlsCredentials
             AllowTlsResume = false,
             AllowRenegotiation = false,
             CertificateChainPolicy = Policy(),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Believes(certificate, chain, errors, admitsBranches: false, w => why = w),
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                Believes(certificate, chain, errors, peer => peer.Branch is null && IsSame(peer.Root, volume), w => why = w),
         };
         return Explain(stream.AuthenticateAsClientAsync(options, cancellation), () => why);
     }
@@ -172,9 +193,9 @@ public sealed class TlsCredentials
         }
     }
 
-    private bool Believes(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, bool admitsBranches, Action<string> refused)
+    private bool Believes(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, Func<CertifiedIdentity, bool> admits, Action<string> refused)
     {
-        if (Judge(certificate as X509Certificate2, chain, errors, admitsBranches) is not { } why)
+        if (Judge(certificate as X509Certificate2, chain, errors, admits) is not { } why)
         {
             return true;
         }
@@ -184,7 +205,7 @@ public sealed class TlsCredentials
     }
 
     /// <summary>Why a peer is not believed; null: it is.</summary>
-    private string? Judge(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, bool admitsBranches)
+    private string? Judge(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, Func<CertifiedIdentity, bool> admits)
     {
         if (certificate is null)
         {
@@ -202,10 +223,12 @@ public sealed class TlsCredentials
         }
 
         var peer = CertifiedIdentity.Of(certificate);
-        return peer is not null && IsSame(peer.Root, Identity.Root) && (peer.Branch is null || admitsBranches)
+        return peer is not null && admits(peer)
             ? null
             : "its certificate " + OtherVolume(peer, Identity.ToString());
     }
+
+    private bool IsOfRoot(CertifiedIdentity peer) => IsSame(peer.Root, Identity.Root);
 
     private static bool IsSame(string volume, string other) => string.Equals(volume, other, StringComparison.OrdinalIgnoreCase);
 

@@ -33,9 +33,11 @@ internal sealed class TestAgent : IDisposable
 
     /// <summary>Links as a ready primary, and waits until the gateway has seen that.</summary>
     public static async Task<TestAgent> LinkAsync(
-        TestGateway gateway, TestDatabase database, string name = "compute", long epoch = 1, BranchRoute? route = null)
+        TestGateway gateway, TestDatabase database, string name = "compute", long epoch = 1, BranchRoute? route = null,
+        TlsCredentials? credentials = null)
     {
-        var link = await ConnectAsync(gateway, route is null ? TestCertificates.ForAgent() : TestCertificates.ForBranch(route.Volume));
+        credentials ??= route is null ? TestCertificates.ForAgent() : TestCertificates.ForBranch(route.Volume);
+        var link = await ConnectAsync(gateway, credentials);
         var state = new ComputeState(name, epoch, ProcessStates.Ready, database.Server.Port) { Route = route?.Name };
         var agent = new TestAgent(gateway, database, link, state);
         _ = agent.ReceiveAsync();
@@ -49,7 +51,7 @@ internal sealed class TestAgent : IDisposable
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(gateway.Server.LinkAddress);
         Stream stream = new NetworkStream(socket, ownsSocket: true);
-        await (credentials?.AuthenticateAsClientAsync((SslStream)(stream = new SslStream(stream))) ?? Task.CompletedTask);
+        await (credentials?.AuthenticateGatewayAsync((SslStream)(stream = new SslStream(stream)), default) ?? Task.CompletedTask);
         return new GatewayLink(stream);
     }
 

@@ -15,9 +15,9 @@ internal static class TestCertificates
     public static void WriteLink(string folder) =>
         Write(folder, Issue(ca => ca.IssueServerOnly("gateway", Volume, DateTimeOffset.UtcNow, Lifetime)));
 
-    public static TlsCredentials ForAgent(string volume = Volume)
+    public static TlsCredentials ForAgent(string volume = Volume, string? gatewayVolume = null)
     {
-        var issued = Issue(ca => ca.Issue("compute", volume, serves: false, DateTimeOffset.UtcNow, Lifetime));
+        var issued = Issue(ca => ca.Issue("compute", volume, serves: false, DateTimeOffset.UtcNow, Lifetime, gatewayVolume));
         return TlsCredentials.FromPem(volume, issued.Certificate, issued.Key, Authority.Certificate);
     }
 

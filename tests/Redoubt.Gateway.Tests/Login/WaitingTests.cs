@@ -57,6 +57,20 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     }
 
     [Fact]
+    public async Task Upgraded_volume_takes_the_route_at_once_in_any_epoch_and_the_former_one_never_again()
+    {
+        await Agent.SetAsync(Agent.State with { Epoch = 9, LeaseMs = int.MaxValue });
+        var upgraded = TestCertificates.ForAgent(Guid.NewGuid().ToString(), gatewayVolume: TestCertificates.Volume);
+        using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 1, credentials: upgraded);
+        Assert.Equal("successor", Gateway.Server.Routes.Cluster.Primary!.State.Name);
+        Assert.Null(await TryLogInAsync("app"));
+
+        await successor.UnlinkAsync();
+        await Agent.ReadyAsync();
+        Assert.Null(Gateway.Server.Routes.Cluster.Primary);
+    }
+
+    [Fact]
     public async Task Lower_epoch_gets_no_client_even_when_its_successor_is_gone()
     {
         await RestartAsync(options => options with { WaitTimeout = TimeSpan.FromMilliseconds(50) });
