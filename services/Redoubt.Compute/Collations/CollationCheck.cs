@@ -13,7 +13,7 @@ internal static partial class CollationCheck
     /// 100 is DEFAULT_COLLATION_OID (catalog/pg_collation.h). pg_depend has no rows for pinned objects, whose OIDs are below 12000, such as
     /// the ICU collation "unicode". The hundreds of collations that initdb imports (below 16384) count only where something uses them.
     /// </summary>
-    private const string ChangedCollations = """
+    internal const string ChangedCollations = """
         SELECT '100', quote_ident(datname), datcollversion, pg_database_collation_actual_version(oid)
           FROM pg_database WHERE datname = current_database() AND datcollversion <> pg_database_collation_actual_version(oid)
         UNION ALL (
@@ -30,7 +30,7 @@ internal static partial class CollationCheck
     /// An index depends on a collation through a key column, through a key's type that compares strings inside its values (jsonb, a range,
     /// a composite, or an array or domain of those), or through an operator or function in its expressions or predicate.
     /// </summary>
-    private const string DependentIndexes = """
+    internal const string DependentIndexes = """
         WITH RECURSIVE changed (id) AS (SELECT unnest(string_to_array($1, ' ')::oid[])),
         parts (whole, part, id) AS (
             SELECT oid, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, 0::oid FROM pg_type

@@ -46,6 +46,9 @@ public sealed record ComputeOptions
     /// <summary>File with the scripts that run before a branch admits anybody; null: there are none.</summary>
     public string? BranchScriptsFile { get; init; }
 
+    /// <summary>How a branch of a newer major version upgrades its parent's data; null: it cannot.</summary>
+    public UpgradeOptions? Upgrade { get; init; }
+
     /// <summary>Socket on which it takes the orders of a change stream; null: it is no reader.</summary>
     public string? ReaderSocket { get; init; }
 
@@ -179,6 +182,9 @@ public sealed record ComputeOptions
             throw new ConfigurationException($"{shim} cannot be preloaded, because its path has a colon or a semicolon; set REDOUBT_HOME to a folder without one.");
         }
 
+        // An agent that only upgrades makes no copy: its branch becomes the cluster itself.
+        var upgrade = UpgradeOptions.Read(s, branch is not null);
+        bool serves = upgrade is not { Only: true };
         return new ComputeOptions
         {
             Name = s.Optional(Variables.Name) ?? "compute",
@@ -191,8 +197,9 @@ public sealed record ComputeOptions
             Follow = followFile is null || Configuration.RoleFile.Follows(followFile) ? FollowedArchive.Read(s) : null,
             Branch = branch,
             ReaderSocket = ReadReaderSocket(s, isReplica),
-            BranchScriptsFile = s.ExistingFile(Variables.BranchScriptsFile),
-            CopyId = (s.Optional(Variables.CopyId) ?? (branch is null ? null : volume.Volume)) is not { } copy ? null
+            BranchScriptsFile = serves ? s.ExistingFile(Variables.BranchScriptsFile) : null,
+            Upgrade = upgrade,
+            CopyId = !serves || (s.Optional(Variables.CopyId) ?? (branch is null ? null : volume.Volume)) is not { } copy ? null
                 : Guid.TryParse(copy, out var id) ? id : throw new ConfigurationException($"REDOUBT_COPY_ID must be a UUID, not '{copy}'."),
             Volume = volume.Volume,
             DataDir = Path.GetFullPath(s.Required(Variables.DataDir)),
@@ -219,7 +226,7 @@ public sealed record ComputeOptions
             InitDbProviderLocale = s.Optional(Variables.InitDbProviderLocale),
             DeclaredFile = s.Optional(Variables.DeclaredFile),
             RolePasswordsDir = s.Optional(Variables.RolePasswordsDir),
-            GatewayFile = s.Optional(Variables.GatewayFile),
+            GatewayFile = serves ? s.Optional(Variables.GatewayFile) : null,
             Import = new ImportFiles(branch is null ? s.Optional(Variables.ImportFile) : null, s.Optional(Variables.ImportUriFile)),
             JsonLogs = s.JsonLogs,
             CacheSizeMb = s.Number(Variables.CacheSizeMb, 0, 1 << 20, 64),

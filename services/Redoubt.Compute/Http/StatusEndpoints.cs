@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Postgres;
@@ -52,6 +53,18 @@ public static class StatusEndpoints
         return string.Create(CultureInfo.InvariantCulture, $"waiting for a quorum since {DateTime.UtcNow - age:HH:mm:ss} UTC ({Plural.Of(waiting.Commits, "commit")})");
     }
 
+    private static string[]? SlotsIn(string data)
+    {
+        try
+        {
+            return [.. VolumeMinimums.Slots(data).Select(slot => slot.Name).Order(StringComparer.Ordinal)];
+        }
+        catch (IOException)
+        {
+            return null; // a restart is replacing the directory
+        }
+    }
+
     internal static ComputeReport Document(string name, AgentStatus status, AgentMetrics metrics)
     {
         var writer = status.Writer;
@@ -77,6 +90,9 @@ public static class StatusEndpoints
             OrderNonce = status.Agent is null && !status.HasGateways ? null : status.OrderNonce,
             Follow = status.Follow is { } follow ? new FollowReport(follow.Place, follow.LagMs, follow.Problem) { Superseded = follow.Superseded } : null,
             Import = status.Import,
+            Upgrade = status.Upgrade,
+            CharIsSigned = status.IsReplica ? null : UpgradeOptions.CharIsSignedHere,
+            Slots = state is ProcessStates.Ready or ProcessStates.Sleeping && status.PrimaryData is { } data ? SlotsIn(data) : null,
             PostgresPid = status.PostgresPid,
             StartedMs = status.StartedMs,
             PendingRestart = status.PendingRestart,

@@ -5,6 +5,7 @@ using Redoubt.Compute.Replica;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
 using Redoubt.Control.Imports;
+using Redoubt.Control.Upgrades;
 
 namespace Redoubt.Compute.Life;
 
@@ -65,6 +66,12 @@ public sealed class AgentStatus : ServerStatus
 
     /// <summary>The answer to the order of an import or export; null without one.</summary>
     public ImportReport? Import { get; set; }
+
+    /// <summary>The volume's current or last major upgrade; null without one.</summary>
+    public UpgradeReport? Upgrade { get; set; }
+
+    /// <summary>A primary's data directory; null on a replica.</summary>
+    public string? PrimaryData { get; set; }
 
     /// <summary>Where PostgreSQL's flushes wait; null before the first life.</summary>
     public FlushGate? Gate { get; set; }

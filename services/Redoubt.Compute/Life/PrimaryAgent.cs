@@ -6,6 +6,7 @@ using Redoubt.Compute.Physical;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
+using Redoubt.Compute.Upgrades;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
@@ -28,12 +29,32 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     private readonly PendingScripts _scripts = new(options.BranchScriptsFile);
     private readonly PhysicalOrders _physical = new(options, account, status, report => status.Import = report, logger);
     private readonly QuietLogger _quiet = new(logger, status.Sleep);
+    private readonly UpgradeProgress _upgrade = new(options, status, report => status.Upgrade = report, logger);
     private PrimaryLife? _life;
     private GatewayLinks? _links;
 
     /// <summary>Runs until the end; the result is the exit status (docs/reference/configuration.md).</summary>
     public async Task<int> RunAsync(CancellationToken stop)
     {
+        int exitStatus = await RunToEndAsync(stop).ConfigureAwait(false);
+        if (!_upgrade.IsJob || stop.IsCancellationRequested)
+        {
+            return exitStatus;
+        }
+
+        if (exitStatus != 0)
+        {
+            _upgrade.Fail(status.Message);
+        }
+
+        // Its report must stay readable.
+        await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return 0;
+    }
+
+    private async Task<int> RunToEndAsync(CancellationToken stop)
+    {
+        status.PrimaryData = options.PgData;
         status.Set(ProcessStates.Recovering, "opening the volume"); // not what a promoted replica said last
         await using var links = _links = new GatewayLinks(options, status, logger);
         KillLeftovers();
@@ -91,9 +112,10 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     /// <exception cref="ConfigurationException">The volume is a branch that does not exist any more.</exception>
     private async Task<int> LiveUntilGoneAsync(StorageProcess[] processes, Sleeper sleeper, CancellationToken stop)
     {
-        var gone = new BranchEnd(options, processes).Ended;
+        // An upgrade's job starts before its branch exists.
+        var gone = new BranchEnd(options, _upgrade.IsJob ? [] : processes).Ended;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var living = LiveAsync(processes, sleeper, ending.Token);
+        var living = UpgradeAndLiveAsync(processes, sleeper, ending.Token);
         if (await Task.WhenAny(living, gone).ConfigureAwait(false) == living || stop.IsCancellationRequested)
         {
             return await living.ConfigureAwait(false);
@@ -102,6 +124,35 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         await ending.CancelAsync().ConfigureAwait(false);
         await ((Task)living).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         throw new ConfigurationException(await gone.ConfigureAwait(false));
+    }
+
+    /// <summary>After a failed upgrade the agent serves nobody, and watches for the end of its branch.</summary>
+    private async Task<int> UpgradeAndLiveAsync(StorageProcess[] processes, Sleeper sleeper, CancellationToken stop)
+    {
+        var scratch = new ScratchFolder(options, account);
+        try
+        {
+            scratch.Delete();
+            var run = new UpgradeRun(options, account, _upgrade, metrics.Pages, logger);
+            await (_upgrade.IsJob ? run.PrepareAsync(stop) : Task.CompletedTask).ConfigureAwait(false);
+            return await LiveAsync(processes, sleeper, run, stop).ConfigureAwait(false);
+        }
+        catch (UpgradeFailedException e)
+        {
+            _upgrade.Fail(e.Message);
+        }
+        finally
+        {
+            scratch.Delete();
+        }
+
+        var segments = GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, options.Name);
+        while (!_upgrade.IsJob)
+        {
+            await new SuccessorWatch(options, segments, status.Epoch).RunAsync(stop).ConfigureAwait(false);
+        }
+
+        return 0;
     }
 
     /// <summary>Keeps a branch closed until its scripts change.</summary>
@@ -128,11 +179,11 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         status.Set(ProcessStates.Recovering, "the scripts have changed");
     }
 
-    private async Task<int> LiveAsync(StorageProcess[] processes, Sleeper sleeper, CancellationToken stop)
+    private async Task<int> LiveAsync(StorageProcess[] processes, Sleeper sleeper, UpgradeRun upgrade, CancellationToken stop)
     {
         int quickDeaths = 0;
         ulong mine = 0;
-        while (true)
+        while (!_upgrade.IsJobDone)
         {
             var clock = new StageClock();
             status.Set(ProcessStates.Recovering, status.State == ProcessStates.Failed ? status.Message : "opening the volume");
@@ -149,9 +200,9 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             mine = opener.HighestAsked;
             clock.End("open");
             status.Epoch = volume.Epoch;
-            if (_physical.IsDue(volume))
+            if (_upgrade.IsRunDue || _physical.IsDue(volume))
             {
-                await ImportAsync(volume, segments, stop).ConfigureAwait(false);
+                await ImportAsync(volume, segments, _upgrade.IsRunDue ? upgrade.RunAsync : ImportPhysicallyAsync, stop).ConfigureAwait(false);
                 continue;
             }
 
@@ -160,7 +211,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             LifeEnd end;
             long livedMs;
             DroppedWal? lost;
-            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, _scripts, _physical, sleeper, clock, _quiet, serverLog))
+            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, _scripts, _physical, _upgrade, sleeper, clock, _quiet, serverLog))
             {
                 end = await life.RunAsync(stop).ConfigureAwait(false);
                 livedMs = life.ReadyAt == 0 ? 0 : Environment.TickCount64 - life.ReadyAt;
@@ -200,10 +251,16 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             await Task.Delay(TimeSpan.FromMilliseconds(pause), stop).ConfigureAwait(false);
             await (lost?.WaitForCopiesAsync(why => status.Set(ProcessStates.Recovering, why), stop) ?? Task.CompletedTask).ConfigureAwait(false);
         }
+
+        return 0;
     }
 
-    /// <summary>Writes the volume for a physical import, without PostgreSQL, until the volume must be opened again.</summary>
-    private async Task ImportAsync(OpenedVolume volume, GrpcSegment[] segments, CancellationToken stop)
+    private Task ImportPhysicallyAsync(VolumeWriter writer, CancellationToken stop) =>
+        new PhysicalRun(options, _physical, writer, logger).RunAsync(stop);
+
+    /// <summary>Writes the volume for a physical import or an upgrade, without PostgreSQL, until the volume must be opened again.</summary>
+    private async Task ImportAsync(
+        OpenedVolume volume, GrpcSegment[] segments, Func<VolumeWriter, CancellationToken, Task> import, CancellationToken stop)
     {
         var ended = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
         long window = (long)options.LogWindowMb << 20;
@@ -217,7 +274,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         writer.Start();
         status.Writer = writer;
-        var importing = Task.Run(() => new PhysicalRun(options, _physical, writer, logger).RunAsync(ending.Token), CancellationToken.None);
+        var importing = Task.Run(() => import(writer, ending.Token), CancellationToken.None);
         await Task.WhenAny(importing, ended.Task).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         await importing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

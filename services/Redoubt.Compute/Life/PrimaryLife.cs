@@ -12,10 +12,12 @@ using Redoubt.Compute.Physical;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
+using Redoubt.Compute.Upgrades;
 using Redoubt.Compute.Volume;
 using Redoubt.Compute.Warming;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Control.Upgrades;
 using Redoubt.Migration.Logical;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -38,6 +40,7 @@ internal sealed class PrimaryLife(
     SubscriptionHold hold,
     PendingScripts scripts,
     PhysicalOrders physical,
+    UpgradeProgress upgrade,
     Sleeper sleeper,
     StageClock clock,
     ILogger logger,
@@ -145,6 +148,11 @@ internal sealed class PrimaryLife(
             }
 
             PrepareServer(router, control, begin);
+            if (upgrade.NeedsClosedStart)
+            {
+                return await FinishUpgradeAsync(begin, stop).ConfigureAwait(false);
+            }
+
             if (hold.IsDue && await HoldAsync(stop).ConfigureAwait(false) is { } held)
             {
                 return held;
@@ -314,7 +322,7 @@ internal sealed class PrimaryLife(
         clock.End("import");
     }
 
-    /// <returns>Null when the volume has an unfinished physical import.</returns>
+    /// <returns>Null when the volume has an unfinished physical import, or needs an upgrade.</returns>
     private async Task<(RecordRouter Router, ControlState Control, LogBegin Begin)?> BootstrapAsync(CancellationToken stop)
     {
         status.Set(ProcessStates.Recovering, "building the data directory");
@@ -340,7 +348,7 @@ internal sealed class PrimaryLife(
 
         var data = await reading.ConfigureAwait(false);
         clock.End("read");
-        if (physical.IsUnfinished(data))
+        if (physical.IsUnfinished(data) || upgrade.FindsOldVersion(data))
         {
             return null;
         }
@@ -516,6 +524,71 @@ internal sealed class PrimaryLife(
         return _files.HoldFailure is null ? LifeEnd.Held : null;
     }
 
+    /// <summary>Rebuilds the indexes that an upgrade has named, and records that it is done. Nobody is admitted.</summary>
+    private async Task<LifeEnd> FinishUpgradeAsync(LogBegin begin, CancellationToken stop)
+    {
+        upgrade.Enter(UpgradeStages.Reindexing);
+        _files.WriteConfiguration(_directory, settings);
+        var lost = Task.WhenAny(_fenced.Task, _broken.Task, _leaseLost.Task);
+        var running = RunUpgradedAsync(begin, stop);
+        if (await Task.WhenAny(running, lost, _follower!.Ended).ConfigureAwait(false) != running)
+        {
+            return _follower.Ended is { IsCompleted: true, Result: (LogEnd.Broken, { } error) }
+                ? throw new UpgradeFailedException($"The WAL of the new version cannot be stored: {error.Message}", error)
+                : Interrupted(); // disposing kills it
+        }
+
+        await running.ConfigureAwait(false);
+        _follower.Dispose();
+        _follower = null;
+
+        // A server that has stopped cleanly has flushed its last record to a quorum.
+        var control = ControlState.FromControlFile(options.PgVersion, _directory.ReadControl());
+        if (_writer!.Vdl != control.Lsn.Value)
+        {
+            throw new InvalidOperationException($"PostgreSQL's WAL ends at {control.Lsn}, but storage's at {new Lsn(_writer.Vdl)}");
+        }
+
+        var done = upgrade.Completed(upgrade.Record!, control);
+        var router = new RecordRouter(options.PgVersion, _router, control, new LogFacts(control, []));
+        var appending = new AgentRecords(options, _writer, router, control, logger)
+            .AppendAsync(_directory, [KeptFile.Here(control, UpgradeRecord.Path, done.Encode())], Timeout.InfiniteTimeSpan, stop);
+        if (await Task.WhenAny(appending, lost).ConfigureAwait(false) != appending)
+        {
+            return Interrupted();
+        }
+
+        await appending.ConfigureAwait(false);
+        await _writer.AnnounceVdlAsync(AnnounceTimeout).ConfigureAwait(false);
+        upgrade.Finish(done);
+        return LifeEnd.Held;
+
+        LifeEnd Interrupted() => _fenced.Task.IsCompleted ? LifeEnd.Fenced : LifeEnd.Broken;
+    }
+
+    /// <summary>A rehearsal also starts the server, to prove that it can be. The time of that is not part of the pause.</summary>
+    private async Task RunUpgradedAsync(LogBegin begin, CancellationToken stop)
+    {
+        if (upgrade.Record!.Rebuild is { Count: > 0 } indexes)
+        {
+            var singleUser = new SingleUser(new ServerProgram(options, account));
+            await IndexRebuild.RunAsync(indexes, singleUser, options.PgData, _files.Environment, stop).ConfigureAwait(false);
+            upgrade.Count(clock.Began);
+        }
+
+        if (options.Upgrade is { Rehearses: true })
+        {
+            bool isReady = await LaunchAsync(stop).ConfigureAwait(false);
+            _server!.StopFast();
+            if (await _server.Exited.WaitAsync(stop).ConfigureAwait(false) != 0 || !isReady)
+            {
+                throw new UpgradeFailedException($"The new version does not run on the upgraded data: {_server.Output.Reason}");
+            }
+        }
+
+        await _writer!.WhenDurableAsync(begin.End).WaitAsync(stop).ConfigureAwait(false);
+    }
+
     /// <summary>Runs a branch's scripts on a server that only the agent reaches, and stops that server.</summary>
     private async Task<LifeEnd> RunScriptsAsync(CancellationToken stop)
     {
@@ -626,7 +699,12 @@ internal sealed class PrimaryLife(
             var import = options.Import.OrderFile is null ? null : new ImportRunner(new ImportHost(
                 options, new AgentLogin(_files, options.Port, _names!), _directory, new ServerProgram(options, account), _server.Output,
                 report => status.Import = report, logger));
+
+            // A branch does not copy the statistics pages of an upgrade that its parent went through.
+            var analyzing = options is { Branch: not null, Upgrade: null } ? Task.CompletedTask
+                : new MissingStatistics(upgrade, new AgentLogin(_files, options.Port, _names!), logger).RunAsync(_serving.Token);
             _background = Task.WhenAll(
+                analyzing,
                 physical.AnswerAsync(status.Login, _serving.Token),
                 remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token), standbys.WatchAsync(_serving.Token),
                 import?.RunAsync(_serving.Token) ?? Task.CompletedTask,
@@ -639,6 +717,7 @@ internal sealed class PrimaryLife(
 
             string? Obstacle() => !_writer.HasWriteQuorum ? "storage has no write quorum"
                 : import?.IsBusy == true ? "an import or export is under way"
+                : !analyzing.IsCompleted ? "tables are being analyzed after an upgrade"
                 : remaking.IsCompleted ? null : "unlogged indexes are being rebuilt";
         }
     }
@@ -646,7 +725,7 @@ internal sealed class PrimaryLife(
     /// <summary>Starts PostgreSQL and waits until it accepts connections; false when it ends instead.</summary>
     private async Task<bool> LaunchAsync(CancellationToken stop)
     {
-        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, scripts.Due.Count > 0 ? ScriptRun.PrivateServer : null).ConfigureAwait(false);
+        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, scripts.Due.Count > 0 || upgrade.IsJob ? ScriptRun.PrivateServer : null).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
         if (_fenced.Task.IsCompleted)
         {

@@ -11,6 +11,9 @@ internal sealed class StageClock
 
     public IReadOnlyDictionary<string, long> Stages => _stages;
 
+    /// <summary>The Stopwatch timestamp of the start.</summary>
+    public long Began => _began;
+
     public long TotalMs => (long)Stopwatch.GetElapsedTime(_began).TotalMilliseconds;
 
     /// <summary>The stage that ends now; returns its ms.</summary>

@@ -9,7 +9,7 @@ namespace Redoubt.Compute.Postgres;
 
 /// <summary>
 /// Ships a cleanly shut down data directory as import entries at LSNs 1, 2, 3 … (docs/decisions/0003): databases, fork sizes, pages that are not all
-/// zero, small files, and last the counters of pg_control. A physical import adds the same items one by one.
+/// zero, small files, and last the counters of pg_control. A physical import and a major upgrade add items one by one.
 /// </summary>
 public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter router)
 {
@@ -19,6 +19,13 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
     private readonly ImportItemWriter[] _pages = [.. Enumerable.Range(0, router.Groups).Select(_ => new ImportItemWriter())];
     private readonly byte[] _page = new byte[PageRedo.PageSize];
     private ulong _end;
+
+    /// <summary>The end of the WAL that a major upgrade's entries continue; invalid: they begin the volume.</summary>
+    public Lsn Start
+    {
+        get;
+        init => _end = (field = value).Value;
+    }
 
     /// <summary>Imports everything and waits until it is durable on a write quorum of every group.</summary>
     /// <returns>The counters from which the first checkpoint is made.</returns>
@@ -38,6 +45,18 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
 
     /// <summary>Adds a small file.</summary>
     public void AddFile(string path, ReadOnlySpan<byte> contents) => Add(1, _items.File(path, contents));
+
+    /// <summary>Sets a replication origin's position; 0 removes it.</summary>
+    public void AddOrigin(ushort id, ulong remoteLsn) => Add(1, _items.Origin(id, remoteLsn));
+
+    /// <summary>Removes a small file. WAL has put some into every group.</summary>
+    public void DropFile(string path) => Add(router.All, _items.DropFile(path));
+
+    /// <summary>Removes a database's folder, but not its forks.</summary>
+    public void DropDatabase(DatabaseId database) => Add(router.All, _items.DropDatabase(database.DbOid, database.SpcOid));
+
+    /// <summary>Removes a fork or SLRU.</summary>
+    public void DropFork(in RelFileLocator rel, Fork fork) => Add(fork >= Fork.SlruXact ? 1 : router.All, _items.DropFork(rel, fork));
 
     /// <summary>Makes a fork or SLRU at least so many blocks long.</summary>
     public void AddSize(in PageKey fork, uint blocks) => Add(fork.IsSlru ? 1 : router.All, _items.ForkSize(fork.Rel, fork.Fork, blocks));
@@ -64,6 +83,33 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
         Add(1, _items.Control(control.Encode()));
         writer.Ship();
         await writer.WhenDurableAsync(new Lsn(_end)).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until all that was added is durable on a write quorum of every group.</summary>
+    public Task FlushAsync(CancellationToken cancellationToken)
+    {
+        for (int g = 0; g < _pages.Length; g++)
+        {
+            FlushPages(g, cancellationToken);
+        }
+
+        writer.Ship();
+        return writer.WhenDurableAsync(new Lsn(_end)).WaitAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Ends a major upgrade after <see cref="FlushAsync"/>: adds the counters and a shutdown checkpoint, and waits until they are durable.
+    /// The checkpoint begins a WAL file above the LSNs of all imported pages, so no file has records of two versions.
+    /// </summary>
+    public Task FinishWithCheckpointAsync(ControlState control, CancellationToken cancellationToken)
+    {
+        Lsn start = WalAddress.NextRecordStart(WalAddress.SegmentStart(new Lsn(Math.Max(control.Lsn.Value, _end))) + WalAddress.SegmentSize);
+        control.MoveTo(start, control.LastRecordStart);
+        var checkpoint = control.MakeShutdownCheckpoint(version, DateTimeOffset.UtcNow);
+        writer.Add(LogEntryKind.Import, new Lsn(_end), start, 1, _items.Control(control.Encode()).Span, Stopwatch.GetTimestamp());
+        writer.Add(LogEntryKind.WalRecord, start, checkpoint.End, router.All, checkpoint.Record, Stopwatch.GetTimestamp());
+        _end = checkpoint.End.Value;
+        return FlushAsync(cancellationToken);
     }
 
     private void Send(string data, CancellationToken cancellationToken)
@@ -152,7 +198,7 @@ public sealed class Importer(VolumeWriter writer, PgVersion version, GroupRouter
     private void Add(ulong mask, ReadOnlyMemory<byte> item)
     {
         ulong start = _end++;
-        if (_end >= VdlRecovery.FirstRecord)
+        if (!Start.IsValid && _end >= VdlRecovery.FirstRecord)
         {
             throw new InvalidOperationException("The data directory is too large to be imported as files; import it logically.");
         }

@@ -13,7 +13,7 @@ internal static class KeptStatistics
 {
     private const string Prewarm = "autoprewarm.blocks";
     private const string Folder = KeptFile.Statistics;
-    private const string List = Folder + ".list";
+    internal const string List = Folder + ".list";
     private const int PartLength = 256 << 10;
     private const long MostBytes = 16 << 20;
 

@@ -9,6 +9,9 @@ namespace Redoubt.Compute.Postgres;
 /// <param name="account">Whom they run as.</param>
 public sealed class ServerProgram(ComputeOptions options, OsAccount account)
 {
+    /// <summary>Where it works, without the agent's libpq variables such as <c>PGHOST</c>; null: in the root folder, with them.</summary>
+    public string? Folder { get; init; }
+
     /// <summary>Runs it. Its messages are in English, so that they can be read.</summary>
     /// <param name="program">Such as <c>initdb</c>.</param>
     /// <param name="arguments">Its arguments.</param>
@@ -22,8 +25,13 @@ public sealed class ServerProgram(ComputeOptions options, OsAccount account)
         List<string> command = [.. account.Prefix(diesWithUs: true), Path.Combine(options.PgBin, program), .. arguments];
         var start = new ProcessStartInfo(command[0], command.Skip(1))
         {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = "/",
+            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Folder ?? "/",
         };
+        foreach (string name in start.Environment.Keys.Where(k => Folder is not null && k.StartsWith("PG", StringComparison.Ordinal)).ToArray())
+        {
+            start.Environment.Remove(name);
+        }
+
         PostgresServer.SetEnvironment(start, environment);
 
         // Without its other variables the shim does nothing but give a name to a user that has none.

@@ -31,7 +31,8 @@ internal static class VolumeMinimums
     public static IEnumerable<(string Name, string Value, string Warning)> Of(
         IReadOnlyDictionary<string, string> user, string data, PgVersion version, PreparedLoad prepared)
     {
-        var (slots, hasLogical) = Slots(Path.Combine(data, "pg_replslot"));
+        var states = Slots(data).ConvertAll(slot => slot.State);
+        var (slots, hasLogical) = (states.Count, states.Exists(state => Field(state, DatabaseAt) != 0));
         var origins = (Read(Path.Combine(data, "pg_logical", "replorigin_checkpoint")).Length - OriginsFrame) / OriginLength;
         var sharesLimit = version < PgVersion.Pg18;
         (string Name, int Default, int Count, string What)[] limits =
@@ -76,15 +77,15 @@ internal static class VolumeMinimums
         }
     }
 
-    /// <summary>Persistent slots; PostgreSQL deletes the others when it starts.</summary>
-    private static (int Count, bool HasLogical) Slots(string folder)
+    /// <summary>The persistent slots of a data directory; PostgreSQL deletes the others when it starts.</summary>
+    public static List<(string Name, byte[] State)> Slots(string data)
     {
-        var states = (Directory.Exists(folder) ? Directory.GetDirectories(folder) : [])
+        string folder = Path.Combine(data, "pg_replslot");
+        return (Directory.Exists(folder) ? Directory.GetDirectories(folder) : [])
             .Where(slot => !slot.EndsWith(".tmp", StringComparison.Ordinal))
-            .Select(slot => Read(Path.Combine(slot, "state")))
-            .Where(state => state.Length >= PersistencyAt + sizeof(int) && Field(state, PersistencyAt) == 0)
+            .Select(slot => (Name: Path.GetFileName(slot), State: Read(Path.Combine(slot, "state"))))
+            .Where(slot => slot.State.Length >= PersistencyAt + sizeof(int) && Field(slot.State, PersistencyAt) == 0)
             .ToList();
-        return (states.Count, states.Exists(state => Field(state, DatabaseAt) != 0));
     }
 
     private static uint Field(byte[] state, int offset) => BinaryPrimitives.ReadUInt32LittleEndian(state.AsSpan(offset));

@@ -49,10 +49,10 @@ public sealed record ComputeReport
     /// <summary>Primary only: the major upgrade that its volume is going through, or went through last; null without one.</summary>
     public Upgrades.UpgradeReport? Upgrade { get; init; }
 
-    /// <summary>Primary only: whether its data was written with a signed <c>char</c>, which a major upgrade must record.</summary>
+    /// <summary>Primary only: whether <c>char</c> is signed on its processor, which a major upgrade must record.</summary>
     public bool? CharIsSigned { get; init; }
 
-    /// <summary>Primary only: the names of its replication slots, also while it sleeps; null until its data directory is built.</summary>
+    /// <summary>Primary only: the names of its replication slots, also while it sleeps; null while it starts.</summary>
     public IReadOnlyList<string>? Slots { get; init; }
 
     /// <summary>Primary only: how long it has slept, in milliseconds; null while it is awake.</summary>

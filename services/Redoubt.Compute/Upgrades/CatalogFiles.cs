@@ -1,0 +1,71 @@
+using System.Buffers.Binary;
+using Redoubt.Compute.Postgres;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Upgrades;
+
+/// <summary>
+/// Which relations pg_upgrade reads: catalogs and sequences, but not pg_largeobject. A rewritten catalog has a file number like a user's
+/// table, so the relation maps and pg_class are consulted. Dead rows count too, which at worst fetches a file too many.
+/// </summary>
+internal sealed class CatalogFiles
+{
+    private const uint FirstUserOid = 16384; // FirstNormalObjectId, access/transam.h
+    private const uint Class = 1259, LargeObjects = 2613, LargeObjectIndex = 2683;
+    private const int FileNumberAt = 88; // relfilenode, catalog/pg_class.h
+
+    private readonly HashSet<(uint Database, uint Number)> _named = [];
+    private readonly HashSet<(uint Database, uint Number)> _classes = [];
+    private readonly int _kindAt;
+
+    /// <summary>Reads the relation maps.</summary>
+    public CatalogFiles(string root, PgVersion version)
+    {
+        _kindAt = version >= PgVersion.Pg18 ? 119 : 115; // 18 has added relallfrozen
+        foreach (var database in PageFile.Databases(root, version))
+        {
+            string path = Path.Combine(root, RelPath.RelationMap(version, database));
+            byte[] map = File.Exists(path) ? File.ReadAllBytes(path) : [];
+
+            // RelMapFile, utils/cache/relmapper.c: magic, count, then pairs of OID and file number.
+            for (int i = 1; (8 * i) + 8 <= map.Length && i <= UInt32(map, 4); i++)
+            {
+                var file = (database.DbOid, UInt32(map, (8 * i) + 4));
+                _named.Add(file);
+                if (UInt32(map, 8 * i) == Class)
+                {
+                    _classes.Add(file);
+                }
+            }
+        }
+    }
+
+    /// <summary>The most rows that <see cref="ReadClasses"/> has seen in one database.</summary>
+    public int MostRelations { get; private set; }
+
+    /// <summary>Whether it is known so far to be read.</summary>
+    public bool Has(in RelFileLocator rel) =>
+        rel.RelNumber is < FirstUserOid and not (LargeObjects or LargeObjectIndex) || _named.Contains((rel.DbOid, rel.RelNumber));
+
+    /// <summary>Adds what pg_class names. Its files must have been fetched.</summary>
+    public void ReadClasses(IEnumerable<PageFile> files)
+    {
+        var rows = new List<byte[]>();
+        var classes = files.Where(file => file.First.Fork == Fork.Main && _classes.Contains((file.First.Rel.DbOid, file.First.Rel.RelNumber)));
+        foreach (var database in classes.GroupBy(file => file.First.Rel.DbOid))
+        {
+            rows.Clear();
+            foreach (var (_, page) in database.SelectMany(file => file.Read()))
+            {
+                CatalogNames.AddRows(page, _kindAt + 1, rows);
+            }
+
+            MostRelations = Math.Max(MostRelations, rows.Count);
+            _named.UnionWith(rows
+                .Where(row => row[_kindAt] == 'S' || UInt32(row, 0) is < FirstUserOid and not (LargeObjects or LargeObjectIndex))
+                .Select(row => (database.Key, UInt32(row, FileNumberAt))));
+        }
+    }
+
+    private static uint UInt32(byte[] bytes, int at) => BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(at));
+}

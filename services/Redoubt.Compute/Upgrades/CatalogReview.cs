@@ -1,0 +1,179 @@
+using System.Globalization;
+using Npgsql;
+using Redoubt.Compute.Collations;
+using Redoubt.Compute.Postgres;
+using Redoubt.Control.Upgrades;
+using Redoubt.Control.Values;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Upgrades;
+
+/// <summary>Reads the upgraded catalogs for what pg_upgrade leaves to the user: indexes to rebuild, statistics to gather, and findings.</summary>
+internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared, PgVersion from)
+{
+    private const int DatabasesAtOnce = 4, MostNames = 10;
+
+    /// <summary>pg_upgrade carries over the versions of the user's collations and of databases, but not those of initdb's collations.</summary>
+    private const string UsedSystemCollations = """
+        SELECT collname::text FROM pg_collation WHERE oid < 16384 AND collprovider IN ('c', 'i') AND collversion IS NOT NULL AND oid IN (
+            SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass
+            UNION SELECT attcollation FROM pg_attribute WHERE attrelid >= 16384
+            UNION SELECT (regexp_matches(concat(indexprs, indpred), ':inputcollid (\d+)', 'g'))[1]::oid FROM pg_index)
+        """;
+
+    private const string OldVersions =
+        "SELECT collname, collversion, collencoding, '' FROM pg_collation WHERE oid < 16384 AND collversion IS NOT NULL";
+
+    private const string SortedByChanged = $"""
+        SELECT c.oid::text, name FROM ({CollationCheck.DependentIndexes}) i (name) JOIN pg_class c ON c.oid = name::regclass
+         WHERE c.oid >= 16384 AND relpersistence = 'p'
+        UNION ALL SELECT '', format('the partition key of %s', partrelid::regclass) FROM pg_partitioned_table
+         WHERE partstrat = 'r' AND partcollation::oid[] && string_to_array($1, ' ')::oid[]
+        """;
+
+    private const string Unlogged = "SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY 1";
+
+    private readonly ScratchServer _server = new(scratch, shared.Superuser);
+    private readonly Lock _gate = new();
+    private readonly List<string> _indexes = [], _stored = [], _unlogged = [];
+    private List<string> _lostOrigins = [];
+    private Task _oldServer = Task.CompletedTask;
+
+    /// <summary>The new cluster's databases but template0, by OID.</summary>
+    public Dictionary<uint, string> Databases { get; private set; } = [];
+
+    /// <inheritdoc cref="UpgradeRecord.Rebuild"/>
+    public Dictionary<string, uint[]> Rebuild { get; } = [];
+
+    /// <inheritdoc cref="UpgradeRecord.Unanalyzed"/>
+    public List<uint> Unanalyzed { get; } = [];
+
+    /// <summary>Some names and the number of the others; null when there is none.</summary>
+    public static string? Enumerate(IEnumerable<string> names)
+    {
+        var all = names.Distinct().Order(StringComparer.Ordinal).ToList();
+        string some = string.Concat(string.Join(", ", all.Take(MostNames)).Select(c => char.IsControl(c) ? '?' : c));
+        return all.Count == 0 ? null
+            : all.Count <= MostNames ? some
+            : string.Create(CultureInfo.InvariantCulture, $"{some} and {all.Count - MostNames} more");
+    }
+
+    public Task RunAsync(CancellationToken cancellation) => _server.RunAsync(
+        async () =>
+        {
+            await using (var connection = await _server.OpenAsync("template1", cancellation))
+            {
+                const string All = "SELECT oid::text, datname::text FROM pg_database WHERE datname <> 'template0'";
+                Databases = (await CollationCheck.QueryAsync(connection, All, null, cancellation)).ToDictionary(row => Oid(row[0]), row => row[1]);
+                _lostOrigins = [.. shared.Origins.Except(await Sql.TextsAsync(connection, SharedCatalogs.ForeignOrigins, cancellation))];
+            }
+
+            var parallel = new ParallelOptions { MaxDegreeOfParallelism = DatabasesAtOnce, CancellationToken = cancellation };
+            await Parallel.ForEachAsync(Databases.Keys.Where(shared.Databases.ContainsKey), parallel, ReviewAsync);
+        },
+        cancellation);
+
+    /// <summary>What the user should know of it.</summary>
+    /// <param name="slots">The replication slots that the volume had.</param>
+    public IEnumerable<UpgradeFinding> Findings(IEnumerable<string> slots)
+    {
+        (string Kind, string Sentence, IEnumerable<string> Names)[] all =
+        [
+            (UpgradeFindingKinds.Slots, "These replication slots are dropped", slots),
+            (UpgradeFindingKinds.Slots, "These replication origins belong to no subscription, and are dropped", _lostOrigins.Select(UserText.Quote)),
+            (UpgradeFindingKinds.StoredText, "The new version may treat some non-ASCII text differently, and does not recompute or recheck these", _stored),
+            (UpgradeFindingKinds.Reindex, "These indexes are rebuilt, because the new version folds or sorts text differently", _indexes),
+            (UpgradeFindingKinds.Notice, "These unlogged tables and sequences are reset, as after a crash", _unlogged),
+            (UpgradeFindingKinds.Notice, "template0 is replaced by the new version's, without these", shared.InTemplate),
+        ];
+        return all.Where(one => one.Names.Any()).Select(one => new UpgradeFinding(one.Kind, $"{one.Sentence}: {Enumerate(one.Names)}."));
+    }
+
+    private static uint Oid(string text) => uint.Parse(text, CultureInfo.InvariantCulture);
+
+    private async ValueTask ReviewAsync(uint oid, CancellationToken cancellation)
+    {
+        await using var connection = await _server.OpenAsync(Databases[oid], cancellation);
+        var affected = await TextChanges.FindAsync(connection, from, shared.UnicodeVersion, cancellation);
+        await CarryVersionsOverAsync(connection, Databases[oid], cancellation);
+        affected.AddRange(await RefreshCollationsAsync(connection, cancellation));
+        var unlogged = await Sql.TextsAsync(connection, Unlogged, cancellation);
+        var unanalyzed = await MissingStatistics.FindAsync(connection, uint.MaxValue, cancellation);
+
+        string name = shared.Databases[oid], place = $" in database {UserText.Quote(name)}";
+        var indexes = affected.FindAll(one => one.Index.Length > 0);
+        lock (_gate)
+        {
+            _indexes.AddRange(indexes.Select(one => one.Name + place));
+            _stored.AddRange(affected.Except(indexes).Select(one => one.Name + place));
+            _unlogged.AddRange(unlogged.Select(table => table + place));
+            if (indexes.Count > 0)
+            {
+                Rebuild[name] = [.. indexes.Select(one => Oid(one.Index)).Distinct()];
+            }
+
+            if (unanalyzed.Count > 0)
+            {
+                Unanalyzed.Add(oid);
+            }
+        }
+    }
+
+    /// <summary>Records the versions with which the old cluster's indexes were built, so that a newer library shows as a mismatch.</summary>
+    private async Task CarryVersionsOverAsync(NpgsqlConnection connection, string database, CancellationToken cancellation)
+    {
+        var used = await Sql.TextsAsync(connection, UsedSystemCollations, cancellation);
+        if (used.Count == 0)
+        {
+            return;
+        }
+
+        Task<List<string[]>> asking;
+        lock (_gate)
+        {
+            _oldServer = asking = AskOldAsync(_oldServer);
+        }
+
+        foreach (string[] row in (await asking).Where(row => used.Contains(row[0])))
+        {
+            string version = Sql.Literal(row[1]);
+            string update = $"UPDATE pg_collation SET collversion = {version} WHERE oid < 16384 AND collname = {Sql.Literal(row[0])} "
+                + $"AND collencoding = {row[2]} AND collversion <> {version}";
+            await Sql.TextsAsync(connection, update, cancellation);
+        }
+
+        async Task<List<string[]>> AskOldAsync(Task earlier)
+        {
+            await earlier;
+
+            // pg_upgrade has renamed it because of the linked files, which no server here can open.
+            string control = Path.Combine(scratch.Old, "global", "pg_control");
+            if (!File.Exists(control))
+            {
+                File.Move(control + ".old", control);
+            }
+
+            return await scratch.AskOldAsync(database, OldVersions, [], cancellation);
+        }
+    }
+
+    /// <summary>Refreshes changed versions before the indexes are rebuilt: the volume admits nobody in between.</summary>
+    private static async Task<IEnumerable<(string Index, string Name)>> RefreshCollationsAsync(
+        NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        var changed = await CollationCheck.QueryAsync(connection, CollationCheck.ChangedCollations, null, cancellation);
+        if (changed.Count == 0)
+        {
+            return [];
+        }
+
+        var sorted = await CollationCheck.QueryAsync(connection, SortedByChanged, string.Join(' ', changed.Select(row => row[0])), cancellation);
+        foreach (string[] row in changed)
+        {
+            string refresh = row[0] == "100" ? $"ALTER DATABASE {row[1]} REFRESH COLLATION VERSION" : $"ALTER COLLATION {row[1]} REFRESH VERSION";
+            await Sql.TextsAsync(connection, refresh, cancellation);
+        }
+
+        return sorted.Select(row => (row[0], row[1]));
+    }
+}

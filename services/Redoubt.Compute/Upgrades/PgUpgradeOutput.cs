@@ -1,0 +1,82 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Redoubt.Compute.Upgrades;
+
+/// <summary>What the user must see of a run of pg_upgrade: its warnings and errors, its reports and scripts, and the end of a failed log.</summary>
+internal sealed partial class PgUpgradeOutput
+{
+    private const int MostBytes = 16 << 10, MostOfFile = 4 << 10, LogLines = 20, LongestFailure = 400;
+
+    /// <param name="said">Its standard output and error.</param>
+    /// <param name="root">The scratch folder, in which it has run with <c>--retain</c>.</param>
+    public PgUpgradeOutput(string said, string root)
+    {
+        string logs = Path.Combine(root, "new", "pg_upgrade_output.d");
+        string[] reports = Directory.Exists(logs) ? Directory.GetFiles(logs, "*.txt", SearchOption.AllDirectories) : [];
+        var files = reports.Order(StringComparer.Ordinal).Concat(Directory.GetFiles(root, "*.sql"))
+            .Select(file => (Name: Path.GetFileName(file), Text: File.ReadAllText(file))).ToList();
+        Extensions = [.. files.SelectMany(file => ExtensionUpdate().Matches(file.Text)).Select(match => match.Groups[1].Value).Distinct()];
+
+        string[] ends = [.. ConsultedLog().Matches(said).Select(match => match.Groups[1].Value).Distinct().Where(File.Exists)
+            .Select(log => string.Join('\n', File.ReadLines(log).TakeLast(LogLines)))];
+        string notable = Routine().Replace(Folders().Replace(said, ""), "").Trim();
+        string[] parts = [notable, .. ends, .. files.Select(file => $"{file.Name}:\n{Cut(file.Text.Trim(), MostOfFile)}")];
+        string text = string.Join("\n\n", parts.Where(part => part.Length > 0));
+        Text = text.Length == 0 ? null : Cut(text, MostBytes);
+
+        // A failed check says what is wrong in its first sentence, and names the objects in a report.
+        string last = Routine().Replace(said[(LastStep().Matches(said) is [.., var step] ? step.Index + step.Length : 0)..], "");
+        string? logged = ends.Select(end => LoggedError().Matches(end).LastOrDefault()?.Groups[1].Value).FirstOrDefault(error => error is not null);
+        string? first = files.Where(file => last.Contains(file.Name, StringComparison.Ordinal)).Select(file => file.Text).FirstOrDefault();
+        string cause = logged ?? Spaces().Replace(last, " ").Trim().Split(". ")[0].Replace(" Failure, exiting", "", StringComparison.Ordinal);
+        string objects = first is null ? "" : $" ({string.Join(", ", first.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Take(3))})";
+        Failure = $"pg_upgrade has failed: {Cut(cause.TrimEnd('.') + objects, LongestFailure)}.";
+    }
+
+    /// <summary>At most 16 KiB; null when all was routine.</summary>
+    public string? Text { get; }
+
+    /// <summary>One sentence, for a run that has failed.</summary>
+    public string Failure { get; }
+
+    /// <summary>The quoted names of the extensions that its script would update.</summary>
+    public IReadOnlyList<string> Extensions { get; }
+
+    private static string Cut(string text, int bytes)
+    {
+        byte[] encoded = Encoding.UTF8.GetBytes(text);
+        return encoded.Length <= bytes ? text : Encoding.UTF8.GetString(encoded, 0, bytes - 6).TrimEnd('\uFFFD') + "…";
+    }
+
+    /// <summary>Steps that went well, headings, and advice that is about data directories.</summary>
+    [GeneratedRegex(
+        """
+        ^Upgrade\ Complete\n(?s:.*)
+        | ^.*\ ok\n+
+        | ^.+\n-{4,}\n+
+        | ^If\ pg_upgrade\ fails\ after\ this\ point.*\n.*\n+
+        | ^If\ you\ want\ to\ start\ the\ old\ cluster(?:.*\n){4}\n*
+        """,
+        RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Routine();
+
+    [GeneratedRegex(@"^.*(?: ok| fatal)\n", RegexOptions.Multiline)]
+    private static partial Regex LastStep();
+
+    /// <summary>They are gone when the user reads of them.</summary>
+    [GeneratedRegex(@"/[^\s""]*/pg_upgrade_output\.d/[^/\s]+/(?:log/)?")]
+    private static partial Regex Folders();
+
+    [GeneratedRegex("^Consult the last few lines of \"([^\"]+)\"", RegexOptions.Multiline)]
+    private static partial Regex ConsultedLog();
+
+    [GeneratedRegex(@"(?:ERROR|FATAL|error): +(?!.*(?:ERROR|FATAL): )(.+)")]
+    private static partial Regex LoggedError();
+
+    [GeneratedRegex("^ALTER EXTENSION (.+) UPDATE;$", RegexOptions.Multiline)]
+    private static partial Regex ExtensionUpdate();
+
+    [GeneratedRegex(@"\s+")]
+    private static partial Regex Spaces();
+}

@@ -1,0 +1,93 @@
+using System.Security.Cryptography;
+using System.Text;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Postgres;
+using Redoubt.Processes;
+
+namespace Redoubt.Compute.Upgrades;
+
+/// <summary>The folder in which pg_upgrade works, and the programs of both versions that run in it.</summary>
+internal sealed class ScratchFolder
+{
+    /// <summary>A socket's path may have 107 bytes.</summary>
+    private const int LongestPath = 80;
+
+    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private static readonly Dictionary<string, string> NoVariables = [];
+    private readonly ComputeOptions _options;
+    private readonly string _folder;
+
+    public ScratchFolder(ComputeOptions options, OsAccount account)
+    {
+        (_options, Account) = (options, account);
+        _folder = Path.Combine(options.DataDir, "upgrade");
+        bool isPlain = _folder.Length <= LongestPath && _folder.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '-' or '_');
+        string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(_folder)))[..16];
+        Root = isPlain ? _folder : Path.Combine(Path.GetTempPath(), $"redoubt-upgrade-{hash}");
+    }
+
+    /// <summary>The folder, or a link to it: pg_upgrade puts paths into shell commands, and its servers have their socket here.</summary>
+    public string Root { get; }
+
+    public string Old => Path.Combine(Root, "old");
+
+    public string New => Path.Combine(Root, "new");
+
+    public OsAccount Account { get; }
+
+    /// <summary>Runs the programs of the new version.</summary>
+    public ServerProgram NewProgram => new(_options, Account) { Folder = Root };
+
+    /// <summary>Runs the programs of the old version.</summary>
+    public ServerProgram OldProgram => new(_options with { PgBin = _options.Upgrade!.OldBin }, Account) { Folder = Root };
+
+    /// <summary>Makes it, empty.</summary>
+    public void Create()
+    {
+        Delete();
+        Directory.CreateDirectory(_options.DataDir);
+        MakeFolder(_folder);
+        if (Root != _folder)
+        {
+            Directory.CreateSymbolicLink(Root, _folder);
+        }
+    }
+
+    /// <summary>Ends what still works in it, and deletes it.</summary>
+    public void Delete()
+    {
+        if (Root != _folder && new FileInfo(Root).LinkTarget is not null)
+        {
+            File.Delete(Root);
+        }
+
+        if (Directory.Exists(_folder))
+        {
+            ProcessTree.WaitUntilGone(ProcessTree.BeginKillIn(_folder));
+            Directory.Delete(_folder, recursive: true);
+        }
+    }
+
+    public void MakeFolder(string path)
+    {
+        Directory.CreateDirectory(path, Private);
+        NativeFile.ChangeOwner(path, Account);
+    }
+
+    /// <summary>Runs commands in single-user mode on <see cref="Old"/> or <see cref="New"/>.</summary>
+    /// <exception cref="PostgresException">One fails.</exception>
+    public Task ExecuteAsync(string data, string database, IEnumerable<string> commands, CancellationToken cancellation) =>
+        new SingleUser(data == Old ? OldProgram : NewProgram)
+            .RunAsync(data, [database], string.Concat(commands.Select(Sql.Command)), NoVariables, cancellation);
+
+    /// <summary>Runs a query of four columns on <see cref="Old"/>, and then commands. Null reads as empty.</summary>
+    public async Task<List<string[]>> AskOldAsync(string database, string query, IEnumerable<string> then, CancellationToken cancellation)
+    {
+        string file = Path.Combine(Root, "answer");
+        string columns = string.Join(", ", "abcd".Select(column => $"encode(textsend(concat({column})), 'hex')"));
+        string copy = $"COPY (SELECT {columns} FROM ({query}) q (a, b, c, d)) TO {Sql.Literal(file)}";
+        await ExecuteAsync(Old, database, then.Prepend(copy), cancellation);
+        string[] lines = await File.ReadAllLinesAsync(file, cancellation);
+        return [.. lines.Select(line => Array.ConvertAll(line.Split('\t'), hex => Encoding.UTF8.GetString(Convert.FromHexString(hex))))];
+    }
+}

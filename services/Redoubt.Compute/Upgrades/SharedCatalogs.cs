@@ -1,0 +1,119 @@
+using System.Globalization;
+using Redoubt.Compute.Copies;
+using Redoubt.Compute.Postgres;
+
+namespace Redoubt.Compute.Upgrades;
+
+/// <summary>
+/// The old cluster's shared catalogs. pg_upgrade needs a bootstrap superuser that can log in, databases that allow connections, and
+/// initdb's names for initdb's databases. The scratch copy is changed to fit, and the new cluster is changed back.
+/// </summary>
+internal sealed class SharedCatalogs
+{
+    /// <summary>The origins that no subscription owns.</summary>
+    public const string ForeignOrigins =
+        "SELECT roname FROM pg_replication_origin WHERE NOT EXISTS (SELECT FROM pg_subscription s WHERE roname ~ ('^pg_' || s.oid || '(_|$)'))";
+
+    private const string Template = "template0";
+
+    /// <summary>The row of a branch's script describes no object, so pg_dumpall leaves it out.</summary>
+    private const string Survey = $"""
+        SELECT 'superuser', rolname::text, rolcanlogin::text, '' FROM pg_authid WHERE oid = 10
+        UNION ALL SELECT 'database', datname::text, datallowconn::text, oid::text FROM pg_database
+        UNION ALL SELECT 'subscription', subname::text, CASE WHEN NOT subenabled THEN xmin::text END, subdbid::text FROM pg_subscription
+        UNION ALL SELECT 'origin', roname, '', '' FROM ({ForeignOrigins}) o
+        UNION ALL SELECT 'script', provider, label, '' FROM pg_shseclabel WHERE objoid = 0 AND classoid = 0
+        UNION ALL SELECT 'template', oid::regclass::text, '', '' FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'm', 'v', 'S')
+        UNION ALL SELECT 'unicode', unicode_version(), '', ''
+        """;
+
+    private static readonly string[] Adjustments =
+    [
+        "UPDATE pg_authid SET rolcanlogin = true WHERE oid = 10 AND NOT rolcanlogin",
+        $"UPDATE pg_database SET datallowconn = true WHERE NOT datallowconn AND datname <> '{Template}'",
+        """
+        UPDATE pg_database d SET datname = 'redoubt_upgrade_' || d.oid
+          FROM (VALUES (1::oid, 'template1'), (5, 'postgres')) usual (id, name)
+         WHERE datname = name AND d.oid <> id AND id IN (SELECT oid FROM pg_database)
+        """,
+        "UPDATE pg_database SET datname = 'redoubt_upgrade_1' WHERE oid = 1 AND datname <> 'template1'",
+        "UPDATE pg_database SET datname = 'postgres' WHERE oid = 5 AND datname <> 'postgres'",
+        "UPDATE pg_database SET datname = 'template1' WHERE oid = 1 AND datname <> 'template1'",
+    ];
+
+    private readonly ScratchFolder _scratch;
+    private readonly ILookup<string, string[]> _rows;
+
+    private SharedCatalogs(ScratchFolder scratch, ILookup<string, string[]> rows)
+    {
+        (_scratch, _rows) = (scratch, rows);
+        Databases = rows["database"].ToDictionary(row => Oid(row[3]), row => row[1]);
+    }
+
+    public string Superuser => _rows["superuser"].Single()[1];
+
+    /// <summary>The names that the user knows, by OID.</summary>
+    public IReadOnlyDictionary<uint, string> Databases { get; }
+
+    public int Subscriptions => _rows["subscription"].Count();
+
+    /// <inheritdoc cref="ForeignOrigins"/>
+    public IEnumerable<string> Origins => _rows["origin"].Select(row => row[1]);
+
+    /// <summary>The user's relations in template0, which pg_upgrade replaces with the new version's.</summary>
+    public IReadOnlyList<string> InTemplate => [.. _rows["template"].Select(row => row[1])];
+
+    /// <summary>Of PostgreSQL's own tables.</summary>
+    public string UnicodeVersion => _rows["unicode"].Single()[1];
+
+    /// <summary>Reads the old cluster's, and makes them fit.</summary>
+    public static async Task<SharedCatalogs> AdjustAsync(ScratchFolder scratch, CancellationToken cancellation)
+    {
+        var rows = await scratch.AskOldAsync(Template, Survey, Adjustments, cancellation);
+        var catalogs = new SharedCatalogs(scratch, rows.ToLookup(row => row[0]));
+        if (!catalogs.Databases.Any(database => database is { Key: 1 } or { Value: "template1" }))
+        {
+            await scratch.ExecuteAsync(scratch.Old, Template, [$"CREATE DATABASE template1 TEMPLATE {Template}"], cancellation);
+        }
+
+        return catalogs;
+    }
+
+    /// <summary>Changes the new cluster back. Most need no change.</summary>
+    /// <param name="present">Its databases but template0, by OID.</param>
+    /// <param name="holds">A copy knows the subscriptions that it has disabled by their <c>xmin</c>, so those rows are written again.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <returns>Whether there were such subscriptions.</returns>
+    public async Task<bool> RestoreAsync(IReadOnlyDictionary<uint, string> present, HoldRecord holds, CancellationToken cancellation)
+    {
+        var commands = new List<string>();
+        foreach (var (oid, name) in present.Where(database => !Databases.ContainsKey(database.Key)))
+        {
+            commands.Add(Update(oid, "datistemplate = false"));
+            commands.Add($"DROP DATABASE {Sql.Identifier(name)}");
+        }
+
+        var renamed = Databases.Where(database => present.GetValueOrDefault(database.Key, database.Value) != database.Value).ToList();
+        commands.AddRange(renamed.Select(database => Update(database.Key, "datname = 'redoubt_upgrade_' || oid")));
+        commands.AddRange(renamed.Select(database => Update(database.Key, $"datname = {Literal(database.Value)}")));
+        commands.AddRange(_rows["database"].Where(row => row is [_, not Template, "false", _]).Select(row => Update(Oid(row[3]), "datallowconn = false")));
+        commands.AddRange(_rows["superuser"].Where(row => row[2] == "false").Select(_ => "UPDATE pg_authid SET rolcanlogin = false WHERE oid = 10"));
+        commands.AddRange(_rows["script"].Select(row => $"INSERT INTO pg_shseclabel VALUES (0, 0, {Literal(row[1])}, {Literal(row[2])})"));
+        var held = _rows["subscription"].Where(row => row[2].Length > 0 && holds.Wrote(Oid(row[2]))).ToList();
+        commands.AddRange(held.Select(row => $"UPDATE pg_subscription SET subenabled = false WHERE subdbid = {row[3]} AND subname = {Literal(row[1])}"));
+        if (commands.Count > 0)
+        {
+            await _scratch.ExecuteAsync(_scratch.New, Template, commands, cancellation);
+        }
+
+        return held.Count > 0;
+    }
+
+    private static uint Oid(string text) => uint.Parse(text, CultureInfo.InvariantCulture);
+
+    private static string Update(uint database, string change) =>
+        string.Create(CultureInfo.InvariantCulture, $"UPDATE pg_database SET {change} WHERE oid = {database}");
+
+    /// <summary>An empty line would end a command of single-user mode.</summary>
+    private static string Literal(string text) => Sql.Literal(text).Replace("\n", @"\n", StringComparison.Ordinal);
+}
