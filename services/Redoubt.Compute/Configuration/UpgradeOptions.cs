@@ -36,7 +36,8 @@ public sealed record UpgradeOptions(string OldBin, bool Only, bool Rehearses, st
 
         string? mode = OneOf(Variables.UpgradeMode, "rehearse", "upgrade");
         bool isSigned = OneOf(Variables.UpgradeChar, "signed", "unsigned") is { } given ? given == "signed" : CharIsSignedHere;
-        return new(Path.GetFullPath(oldBin), mode is not null, mode == "rehearse", s.Optional(Variables.UpgradeSuperuser) ?? "postgres", isSigned);
+        return new(
+            Path.GetFullPath(oldBin), mode is not null, mode == "rehearse", s.Optional(Variables.UpgradeSuperuser) ?? "postgres", isSigned);
 
         string? OneOf(string name, string one, string other) => s.Optional(name) is not { } value ? null
             : value == one || value == other ? value

@@ -51,7 +51,8 @@ internal sealed class CatalogFiles
     public void ReadClasses(IEnumerable<PageFile> files)
     {
         var rows = new List<byte[]>();
-        var classes = files.Where(file => file.First.Fork == Fork.Main && _classes.Contains((file.First.Rel.DbOid, file.First.Rel.RelNumber)));
+        var classes = files
+            .Where(file => file.First.Fork == Fork.Main && _classes.Contains((file.First.Rel.DbOid, file.First.Rel.RelNumber)));
         foreach (var database in classes.GroupBy(file => file.First.Rel.DbOid))
         {
             rows.Clear();

@@ -8,12 +8,12 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>Reads the upgraded catalogs for what pg_upgrade leaves to the user: indexes to rebuild, statistics to gather, and findings.</summary>
+/// <summary>Reads the upgraded catalogs for what pg_upgrade leaves to the user, such as indexes to rebuild.</summary>
 internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared, PgVersion from)
 {
     private const int DatabasesAtOnce = 4, MostNames = 10;
 
-    /// <summary>pg_upgrade carries over the versions of the user's collations and of databases, but not those of initdb's collations.</summary>
+    /// <summary>pg_upgrade carries over the collation versions of all but initdb's collations.</summary>
     private const string UsedSystemCollations = """
         SELECT collname::text FROM pg_collation WHERE oid < 16384 AND collprovider IN ('c', 'i') AND collversion IS NOT NULL AND oid IN (
             SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass
@@ -31,7 +31,8 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
          WHERE partstrat = 'r' AND partcollation::oid[] && string_to_array($1, ' ')::oid[]
         """;
 
-    private const string Unlogged = "SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY 1";
+    private const string Unlogged =
+        "SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY 1";
 
     private readonly ScratchServer _server = new(scratch, shared.Superuser);
     private readonly Lock _gate = new();
@@ -64,7 +65,8 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
             await using (var connection = await _server.OpenAsync("template1", cancellation))
             {
                 const string All = "SELECT oid::text, datname::text FROM pg_database WHERE datname <> 'template0'";
-                Databases = (await CollationCheck.QueryAsync(connection, All, null, cancellation)).ToDictionary(row => Oid(row[0]), row => row[1]);
+                Databases = (await CollationCheck.QueryAsync(connection, All, null, cancellation))
+                    .ToDictionary(row => Oid(row[0]), row => row[1]);
                 _lostOrigins = [.. shared.Origins.Except(await Sql.TextsAsync(connection, SharedCatalogs.ForeignOrigins, cancellation))];
             }
 
@@ -80,8 +82,10 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
         (string Kind, string Sentence, IEnumerable<string> Names)[] all =
         [
             (UpgradeFindingKinds.Slots, "These replication slots are dropped", slots),
-            (UpgradeFindingKinds.Slots, "These replication origins belong to no subscription, and are dropped", _lostOrigins.Select(UserText.Quote)),
-            (UpgradeFindingKinds.StoredText, "The new version may treat some non-ASCII text differently, and does not recompute or recheck these", _stored),
+            (UpgradeFindingKinds.Slots, "These replication origins belong to no subscription, and are dropped",
+                _lostOrigins.Select(UserText.Quote)),
+            (UpgradeFindingKinds.StoredText,
+                "The new version may treat some non-ASCII text differently, and does not recompute or recheck these", _stored),
             (UpgradeFindingKinds.Reindex, "These indexes are rebuilt, because the new version folds or sorts text differently", _indexes),
             (UpgradeFindingKinds.Notice, "These unlogged tables and sequences are reset, as after a crash", _unlogged),
             (UpgradeFindingKinds.Notice, "template0 is replaced by the new version's, without these", shared.InTemplate),
@@ -119,7 +123,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
         }
     }
 
-    /// <summary>Records the versions with which the old cluster's indexes were built, so that a newer library shows as a mismatch.</summary>
+    /// <summary>Records the old cluster's versions, so that a newer library shows as a mismatch.</summary>
     private async Task CarryVersionsOverAsync(NpgsqlConnection connection, string database, CancellationToken cancellation)
     {
         var used = await Sql.TextsAsync(connection, UsedSystemCollations, cancellation);
@@ -167,10 +171,12 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
             return [];
         }
 
-        var sorted = await CollationCheck.QueryAsync(connection, SortedByChanged, string.Join(' ', changed.Select(row => row[0])), cancellation);
+        var sorted =
+            await CollationCheck.QueryAsync(connection, SortedByChanged, string.Join(' ', changed.Select(row => row[0])), cancellation);
         foreach (string[] row in changed)
         {
-            string refresh = row[0] == "100" ? $"ALTER DATABASE {row[1]} REFRESH COLLATION VERSION" : $"ALTER COLLATION {row[1]} REFRESH VERSION";
+            string refresh =
+                row[0] == "100" ? $"ALTER DATABASE {row[1]} REFRESH COLLATION VERSION" : $"ALTER COLLATION {row[1]} REFRESH VERSION";
             await Sql.TextsAsync(connection, refresh, cancellation);
         }
 

@@ -22,7 +22,7 @@ internal sealed class DirectoryDifference
     private readonly HashSet<(RelFileLocator Rel, Fork Fork)> _linked = [], _patched = [];
 
     /// <summary>Compares, and ships nothing yet.</summary>
-    /// <exception cref="UpgradeFailedException">The new directory has a file that is neither readable nor the same fork in storage.</exception>
+    /// <exception cref="UpgradeFailedException">A new file is neither readable nor the same fork in storage.</exception>
     public DirectoryDifference(string root, PgVersion from, PgVersion to, BootstrapData data, OldDirectory old)
     {
         (_root, _version, _data, _old) = (root, to, data, old);
@@ -38,14 +38,16 @@ internal sealed class DirectoryDifference
             }
             else if (files.Any(file => unreadable.Contains(file.Identity)))
             {
-                throw new UpgradeFailedException($"pg_upgrade has moved or resized the files of relation {fork.Key.Rel}; please report it.");
+                throw new UpgradeFailedException(
+                    $"pg_upgrade has moved or resized the files of relation {fork.Key.Rel}; please report it.");
             }
         }
 
         bool rewritesMultiXacts = (int)from < WideMultiXacts && (int)to >= WideMultiXacts;
         foreach (var slru in old.SlruPages.Keys.GroupBy(key => (key.Rel, key.Fork)))
         {
-            var present = _files[slru.Key].SelectMany(file => Enumerable.Range(0, (int)file.Blocks).Select(i => file.First.Block + (uint)i));
+            var present = _files[slru.Key]
+                .SelectMany(file => Enumerable.Range(0, (int)file.Blocks).Select(i => file.First.Block + (uint)i));
             if ((slru.Key.Fork == Fork.SlruXact || !rewritesMultiXacts) && !slru.Select(key => key.Block).Except(present).Any())
             {
                 _patched.Add(slru.Key);
@@ -64,7 +66,8 @@ internal sealed class DirectoryDifference
         }
 
         // Storage has only the init fork of an unlogged relation.
-        foreach (var files in _files.Where(fork => !_linked.Contains(fork.Key) && (fork.Key.Fork == Fork.Init || !IsUnlogged(fork.Key.Rel))))
+        var stored = _files.Where(fork => fork.Key.Fork == Fork.Init || !IsUnlogged(fork.Key.Rel));
+        foreach (var files in stored.Where(fork => !_linked.Contains(fork.Key)))
         {
             importer.AddSize(new PageKey(files.Key.Rel, files.Key.Fork, 0), files.Max(file => file.First.Block + file.Blocks));
             bool isPatched = _patched.Contains(files.Key);
@@ -106,7 +109,7 @@ internal sealed class DirectoryDifference
         databases.ForEach(importer.AddDatabase);
     }
 
-    /// <summary>Subscriptions get other origins. ReplicationStateOnDisk (origin.c) has 16 bytes, and the file has 4 before and behind.</summary>
+    /// <summary>Subscriptions get other origins. The file (origin.c) has 4 bytes, 16 for each origin, and a CRC.</summary>
     private void AddOrigins(Importer importer)
     {
         _data.Origins.ForEach(origin => importer.AddOrigin(origin.Origin, 0));
@@ -114,7 +117,8 @@ internal sealed class DirectoryDifference
         byte[] file = File.Exists(path) ? File.ReadAllBytes(path) : [];
         for (int at = 4; at + 16 + 4 <= file.Length; at += 16)
         {
-            importer.AddOrigin(BinaryPrimitives.ReadUInt16LittleEndian(file.AsSpan(at)), BinaryPrimitives.ReadUInt64LittleEndian(file.AsSpan(at + 8)));
+            importer.AddOrigin(
+                BinaryPrimitives.ReadUInt16LittleEndian(file.AsSpan(at)), BinaryPrimitives.ReadUInt64LittleEndian(file.AsSpan(at + 8)));
         }
     }
 }

@@ -26,7 +26,8 @@ internal static class IndexRebuild
         foreach (var (database, indexes) in rebuild)
         {
             // By OID, because single-user mode does not convert a name to the database's encoding.
-            var commands = indexes.Select(oid => FormattableString.Invariant($"DO $$BEGIN EXECUTE 'REINDEX INDEX ' || {oid}::regclass; END$$"));
+            var commands = indexes.Select(
+                oid => FormattableString.Invariant($"DO $$BEGIN EXECUTE 'REINDEX INDEX ' || {oid}::regclass; END$$"));
             try
             {
                 await singleUser.RunAsync(data, [database], string.Concat(commands.Select(Sql.Command)), environment, cancellation);
@@ -34,8 +35,8 @@ internal static class IndexRebuild
             catch (PostgresException e)
             {
                 throw new UpgradeFailedException(
-                    $"An index in database {UserText.Quote(database)} cannot be rebuilt; correct the rows or drop the index, and upgrade again "
-                    + $"({e.Message.TrimEnd('.')}).",
+                    $"An index in database {UserText.Quote(database)} cannot be rebuilt; correct the rows or drop the index, "
+                    + $"and upgrade again ({e.Message.TrimEnd('.')}).",
                     e);
             }
         }

@@ -94,7 +94,8 @@ internal sealed class OldDirectory(ScratchFolder scratch, BootstrapData data, Co
         }
     }
 
-    private static PageKey KeyOf((PageFile File, int Block) page) => page.File.First with { Block = page.File.First.Block + (uint)page.Block };
+    private static PageKey KeyOf((PageFile File, int Block) page) =>
+        page.File.First with { Block = page.File.First.Block + (uint)page.Block };
 
     private void FetchBatch((PageFile File, int Block)[] batch, PageFetcher fetcher)
     {

@@ -18,7 +18,8 @@ internal sealed record PageFile(string Path, PageKey First, uint Blocks)
     public static List<PageFile> In(string root, PgVersion version)
     {
         var files = new List<PageFile>();
-        foreach (string folder in Databases(root, version).Select(d => RelPath.DatabaseFolder(version, d)).Concat(Slrus.Select(RelPath.SlruFolder)))
+        var databases = Databases(root, version).Select(database => RelPath.DatabaseFolder(version, database));
+        foreach (string folder in databases.Concat(Slrus.Select(RelPath.SlruFolder)))
         {
             foreach (var file in new DirectoryInfo(System.IO.Path.Combine(root, folder)).EnumerateFiles())
             {
@@ -37,7 +38,8 @@ internal sealed record PageFile(string Path, PageKey First, uint Blocks)
     {
         string ofVersion = RelPath.TablespaceVersionFolder(version);
         return Oids("pg_tblspc")
-            .SelectMany(space => Oids(FormattableString.Invariant($"pg_tblspc/{space}/{ofVersion}")).Select(oid => new DatabaseId(space, oid)))
+            .SelectMany(space => Oids(FormattableString.Invariant($"pg_tblspc/{space}/{ofVersion}"))
+                .Select(oid => new DatabaseId(space, oid)))
             .Concat(Oids("base").Select(oid => new DatabaseId(RelPath.DefaultSpace, oid)))
             .Append(new DatabaseId(RelPath.GlobalSpace, 0));
 

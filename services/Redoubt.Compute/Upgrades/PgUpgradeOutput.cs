@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>What the user must see of a run of pg_upgrade: its warnings and errors, its reports and scripts, and the end of a failed log.</summary>
+/// <summary>What the user must see of a run of pg_upgrade: warnings, errors, reports, scripts, and the end of a failed log.</summary>
 internal sealed partial class PgUpgradeOutput
 {
     private const int MostBytes = 16 << 10, MostOfFile = 4 << 10, LogLines = 20, LongestFailure = 400;
@@ -27,10 +27,13 @@ internal sealed partial class PgUpgradeOutput
 
         // A failed check says what is wrong in its first sentence, and names the objects in a report.
         string last = Routine().Replace(said[(LastStep().Matches(said) is [.., var step] ? step.Index + step.Length : 0)..], "");
-        string? logged = ends.Select(end => LoggedError().Matches(end).LastOrDefault()?.Groups[1].Value).FirstOrDefault(error => error is not null);
+        string? logged = ends.Select(end => LoggedError().Matches(end).LastOrDefault()?.Groups[1].Value)
+            .FirstOrDefault(error => error is not null);
         string? first = files.Where(file => last.Contains(file.Name, StringComparison.Ordinal)).Select(file => file.Text).FirstOrDefault();
-        string cause = logged ?? Spaces().Replace(last, " ").Trim().Split(". ")[0].Replace(" Failure, exiting", "", StringComparison.Ordinal);
-        string objects = first is null ? "" : $" ({string.Join(", ", first.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Take(3))})";
+        string cause = logged ?? Spaces().Replace(last, " ").Trim().Split(". ")[0]
+            .Replace(" Failure, exiting", "", StringComparison.Ordinal);
+        var named = first?.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Take(3);
+        string objects = named is null ? "" : $" ({string.Join(", ", named)})";
         Failure = $"pg_upgrade has failed: {Cut(cause.TrimEnd('.') + objects, LongestFailure)}.";
     }
 

@@ -37,7 +37,8 @@ internal sealed class ScratchServer(ScratchFolder scratch, string superuser)
         var (status, error, _) = await running;
         if (status != 0 || pid == 0)
         {
-            throw new UpgradeFailedException($"The new version has failed after pg_upgrade: {ServerWords.LastError(error) ?? $"status {status}"}.");
+            throw new UpgradeFailedException(
+                $"The new version has failed after pg_upgrade: {ServerWords.LastError(error) ?? $"status {status}"}.");
         }
     }
 
@@ -52,7 +53,8 @@ internal sealed class ScratchServer(ScratchFolder scratch, string superuser)
             Pooling = false,
             Timeout = 300,
             CommandTimeout = 0,
-            Options = SessionSettings.ForConnection(superuser) + " -c jit=off -c standard_conforming_strings=on -c quote_all_identifiers=off",
+            Options = SessionSettings.ForConnection(superuser)
+                + " -c jit=off -c standard_conforming_strings=on -c quote_all_identifiers=off",
             ["Server Compatibility Mode"] = "NoTypeLoading",
         }.ConnectionString);
         await connection.OpenAsync(cancellation);

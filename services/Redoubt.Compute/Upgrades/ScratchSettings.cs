@@ -6,7 +6,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>The configuration of the scratch servers: the user's libraries with their parameters, and nothing that works by itself.</summary>
+/// <summary>The configuration of the scratch servers: the user's libraries with their parameters, and no worker.</summary>
 /// <param name="user">The user's parameters.</param>
 /// <param name="relations">The most that one database has. pg_dump locks them all at once.</param>
 internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, int relations)

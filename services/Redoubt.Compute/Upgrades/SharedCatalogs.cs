@@ -11,8 +11,8 @@ namespace Redoubt.Compute.Upgrades;
 internal sealed class SharedCatalogs
 {
     /// <summary>The origins that no subscription owns.</summary>
-    public const string ForeignOrigins =
-        "SELECT roname FROM pg_replication_origin WHERE NOT EXISTS (SELECT FROM pg_subscription s WHERE roname ~ ('^pg_' || s.oid || '(_|$)'))";
+    public const string ForeignOrigins = "SELECT roname FROM pg_replication_origin "
+        + "WHERE NOT EXISTS (SELECT FROM pg_subscription s WHERE roname ~ ('^pg_' || s.oid || '(_|$)'))";
 
     private const string Template = "template0";
 
@@ -81,7 +81,7 @@ internal sealed class SharedCatalogs
 
     /// <summary>Changes the new cluster back. Most need no change.</summary>
     /// <param name="present">Its databases but template0, by OID.</param>
-    /// <param name="holds">A copy knows the subscriptions that it has disabled by their <c>xmin</c>, so those rows are written again.</param>
+    /// <param name="holds">They know the subscriptions that they disabled by <c>xmin</c>, so those rows are written again.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <returns>Whether there were such subscriptions.</returns>
     public async Task<bool> RestoreAsync(IReadOnlyDictionary<uint, string> present, HoldRecord holds, CancellationToken cancellation)
@@ -96,11 +96,14 @@ internal sealed class SharedCatalogs
         var renamed = Databases.Where(database => present.GetValueOrDefault(database.Key, database.Value) != database.Value).ToList();
         commands.AddRange(renamed.Select(database => Update(database.Key, "datname = 'redoubt_upgrade_' || oid")));
         commands.AddRange(renamed.Select(database => Update(database.Key, $"datname = {Literal(database.Value)}")));
-        commands.AddRange(_rows["database"].Where(row => row is [_, not Template, "false", _]).Select(row => Update(Oid(row[3]), "datallowconn = false")));
-        commands.AddRange(_rows["superuser"].Where(row => row[2] == "false").Select(_ => "UPDATE pg_authid SET rolcanlogin = false WHERE oid = 10"));
+        commands.AddRange(_rows["database"].Where(row => row is [_, not Template, "false", _])
+            .Select(row => Update(Oid(row[3]), "datallowconn = false")));
+        commands.AddRange(_rows["superuser"].Where(row => row[2] == "false")
+            .Select(_ => "UPDATE pg_authid SET rolcanlogin = false WHERE oid = 10"));
         commands.AddRange(_rows["script"].Select(row => $"INSERT INTO pg_shseclabel VALUES (0, 0, {Literal(row[1])}, {Literal(row[2])})"));
         var held = _rows["subscription"].Where(row => row[2].Length > 0 && holds.Wrote(Oid(row[2]))).ToList();
-        commands.AddRange(held.Select(row => $"UPDATE pg_subscription SET subenabled = false WHERE subdbid = {row[3]} AND subname = {Literal(row[1])}"));
+        commands.AddRange(held.Select(
+            row => $"UPDATE pg_subscription SET subenabled = false WHERE subdbid = {row[3]} AND subname = {Literal(row[1])}"));
         if (commands.Count > 0)
         {
             await _scratch.ExecuteAsync(_scratch.New, Template, commands, cancellation);

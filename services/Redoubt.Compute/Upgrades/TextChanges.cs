@@ -32,14 +32,17 @@ internal sealed partial class TextChanges
           FROM pg_index JOIN pg_class c ON c.oid = indexrelid
          WHERE indexrelid >= 16384 AND relkind = 'i' AND relpersistence = 'p'
            AND (indexprs IS NOT NULL OR indpred IS NOT NULL OR 16384 <= ANY (indclass::oid[]))
-        UNION ALL SELECT '', format('check %I of %s', conname, CASE conrelid WHEN 0 THEN contypid::regtype::text ELSE conrelid::regclass::text END),
+        UNION ALL SELECT '', format('check %I of %s', conname,
+                CASE conrelid WHEN 0 THEN contypid::regtype::text ELSE conrelid::regclass::text END),
                conbin::text, '' FROM pg_constraint WHERE oid >= 16384 AND contype = 'c' AND conislocal
         UNION ALL SELECT '', format('the partition key of %s', partrelid::regclass), concat(partexprs),
-               concat((SELECT string_agg(opcname, ' ') FROM pg_opclass WHERE oid >= 16384 AND oid = ANY (partclass::oid[]) AND opcname ~ 'citext'))
+               concat((SELECT string_agg(opcname, ' ') FROM pg_opclass WHERE oid >= 16384 AND oid = ANY (partclass::oid[])
+                   AND opcname ~ 'citext'))
           FROM pg_partitioned_table
         UNION ALL SELECT '', format('column %s.%I', attrelid::regclass, attname), concat(CASE attgenerated WHEN 's' THEN adbin END),
                CASE WHEN atttypid = ANY (types) THEN 'tsvector' ELSE '' END
-          FROM (SELECT ARRAY(SELECT oid FROM pg_type WHERE ARRAY[oid, typbasetype, typelem] && ARRAY['tsvector'::regtype::oid, 'tsquery'::regtype])) t (types),
+          FROM (SELECT ARRAY(SELECT oid FROM pg_type
+                  WHERE ARRAY[oid, typbasetype, typelem] && ARRAY['tsvector'::regtype::oid, 'tsquery'::regtype])) t (types),
                pg_attribute JOIN pg_class c ON c.oid = attrelid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
          WHERE attrelid >= 16384 AND relkind IN ('r', 'm') AND relpersistence = 'p' AND attnum > 0 AND NOT attisdropped
            AND (attgenerated = 's' OR atttypid = ANY (types))
@@ -81,7 +84,8 @@ internal sealed partial class TextChanges
         {
             var functions = await CollationCheck.QueryAsync(connection, Functions, null, cancellation);
             changes._functions = functions.ToDictionary(row => row[0]);
-            changes._sources = functions.Where(row => row[2].Length > 0).ToLookup(row => row[1], row => row[2], StringComparer.OrdinalIgnoreCase);
+            changes._sources = functions.Where(row => row[2].Length > 0)
+                .ToLookup(row => row[1], row => row[2], StringComparer.OrdinalIgnoreCase);
         }
 
         return [.. candidates.Where(row => changes.AffectsClasses(row[3]) || changes.AffectsCalls(row[2])).Select(row => (row[0], row[1]))];
@@ -93,14 +97,15 @@ internal sealed partial class TextChanges
 
     private bool AffectsCalls(string expression) => Call().Matches(expression).Any(call =>
         _functions.TryGetValue(call.Groups[1].Value, out string[]? function)
-        && Affects(function[2].Length > 0 ? Reachable(function[2]) : function[1], _builtinCollations.Contains(call.Groups[2].Value), function[2].Length > 0));
+        && Affects(function[1], function[2], _builtinCollations.Contains(call.Groups[2].Value)));
 
-    /// <param name="text">A function's name, or its source.</param>
-    /// <param name="isBuiltin">Whether its arguments have a collation of the builtin provider.</param>
-    /// <param name="isSource">A source may use other collations than those of its arguments.</param>
-    private bool Affects(string text, bool isBuiltin, bool isSource)
+    /// <param name="name">A function's.</param>
+    /// <param name="source">Empty for one in C. It may use other collations than those of the arguments.</param>
+    /// <param name="isBuiltin">Whether the arguments have a collation of the builtin provider.</param>
+    private bool Affects(string name, string source, bool isBuiltin)
     {
-        isBuiltin |= isSource && (ChangesDefault || BuiltinCollation().IsMatch(text));
+        string text = source.Length > 0 ? Reachable(source) : name;
+        isBuiltin |= source.Length > 0 && (ChangesDefault || BuiltinCollation().IsMatch(text));
         return (_search && SearchFunction().IsMatch(text))
             || (_unicode && UnicodeFunction().IsMatch(text))
             || (_unicode && isBuiltin && CaseFunction().IsMatch(text));
@@ -113,7 +118,8 @@ internal sealed partial class TextChanges
         var seen = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         for (int i = 0; i < sources.Count; i++)
         {
-            sources.AddRange(CalledName().Matches(sources[i]).Select(name => name.Groups[1].Value).Where(seen.Add).SelectMany(name => _sources[name]));
+            sources.AddRange(CalledName().Matches(sources[i]).Select(name => name.Groups[1].Value).Where(seen.Add)
+                .SelectMany(name => _sources[name]));
         }
 
         return string.Join('\n', sources);
@@ -129,7 +135,8 @@ internal sealed partial class TextChanges
     [GeneratedRegex("trgm|tsvector")]
     private static partial Regex SearchClass();
 
-    [GeneratedRegex(@"to_tsvector|to_tsquery|\bts_(?:match_t[tq]|lexize|headline)\b|\bshow_trgm\b|similarity(?:_\w+)?\b", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"to_tsvector|to_tsquery|\bts_(?:match_t[tq]|lexize|headline)\b|\bshow_trgm\b|similarity(?:_\w+)?\b", RegexOptions.IgnoreCase)]
     private static partial Regex SearchFunction();
 
     [GeneratedRegex(@"\b(?:normalize|is_normalized|normalized|unicode_assigned|unicode_version)\b", RegexOptions.IgnoreCase)]

@@ -75,7 +75,7 @@ internal sealed class UpgradeProgress(ComputeOptions options, ServerStatus statu
         status.Set(IsJobDone ? ProcessStates.Stopped : ProcessStates.Recovering, $"upgrade to PostgreSQL {Report.To}: {stage}");
     }
 
-    /// <summary>Adds the time since a Stopwatch timestamp to the current stage. What a real upgrade does before its pause is not added.</summary>
+    /// <summary>Adds the time since a Stopwatch timestamp to the current stage, as a part of the pause.</summary>
     public void Count(long began)
     {
         var stages = new Dictionary<string, long>(Report.StagesMs ?? new Dictionary<string, long>());

@@ -32,9 +32,8 @@ internal sealed partial record UpgradeRecord(int Format, UpgradeReport Report)
         try
         {
             return files.FirstOrDefault(file => file.Path == Path).Contents is not { IsEmpty: false } contents ? null
-                : JsonSerializer.Deserialize(contents.Span, Json.Default.UpgradeRecord) is { Format: CurrentFormat, Report: not null } record
-                    ? record
-                    : throw new InvalidOperationException(Unknown);
+                : JsonSerializer.Deserialize(contents.Span, Json.Default.UpgradeRecord) is { Format: CurrentFormat } record ? record
+                : throw new InvalidOperationException(Unknown);
         }
         catch (JsonException e)
         {

@@ -44,7 +44,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         {
             if (!File.Exists(program))
             {
-                throw new UpgradeFailedException($"An upgrade to PostgreSQL {progress.Report.To} needs {program}; use a build that has it.");
+                throw new UpgradeFailedException(
+                    $"An upgrade to PostgreSQL {progress.Report.To} needs {program}; use a build that has it.");
             }
         }
 
@@ -57,8 +58,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         (_parameters, var rejected) = await new ParameterJudge(options.PgVersion, trial).JudgeAsync(parameters, cancellation);
         if (malformed.Count + rejected.Count > 0)
         {
-            throw new UpgradeFailedException(
-                $"PostgreSQL {progress.Report.To} refuses these parameters, so change them first: {string.Join("; ", malformed.Concat(rejected))}");
+            string refused = string.Join("; ", malformed.Concat(rejected));
+            throw new UpgradeFailedException($"PostgreSQL {progress.Report.To} refuses these parameters, so change them first: {refused}");
         }
 
         progress.Enter(UpgradeStages.Waiting);
@@ -100,7 +101,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
             "--no-sync", "--no-instructions", "--set=huge_pages=off",
         ];
         var (status, error, _) = await _scratch.NewProgram.RunAsync("initdb", arguments, "", NoVariables, cancellation);
-        _superuser = status == 0 ? superuser : throw new UpgradeFailedException($"initdb has failed: {error.Trim().ReplaceLineEndings(" ")}");
+        _superuser = status == 0
+            ? superuser : throw new UpgradeFailedException($"initdb has failed: {error.Trim().ReplaceLineEndings(" ")}");
     }
 
     private async Task UpgradeAsync(VolumeWriter writer, CancellationToken cancellation)
@@ -165,10 +167,12 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         }
 
         string? problem =
-            control.Lsn.Value != end.Vdl ? $"Storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}; please report it."
+            control.Lsn.Value != end.Vdl
+                ? $"Storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}; please report it."
             : control.ForeignTimeline is not null ? "A physical import has not been cut over; finish it first."
             : data.Prepared.Count > 0
-                ? $"pg_upgrade cannot carry over {Plural.Of(data.Prepared.Count, "prepared transaction")}; commit or roll back what pg_prepared_xacts lists."
+                ? $"pg_upgrade cannot carry over {Plural.Of(data.Prepared.Count, "prepared transaction")}; "
+                    + "commit or roll back what pg_prepared_xacts lists."
                 : null;
         return problem is null ? control : throw new UpgradeFailedException(problem);
     }
@@ -206,7 +210,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         List<UpgradeFinding> findings = [.. review.Findings(data.Files.Select(file => KeptFile.SlotOf(file.Path)).OfType<string>())];
         if (CatalogReview.Enumerate(output.Extensions) is { } extensions)
         {
-            findings.Add(new(UpgradeFindingKinds.Notice, $"These extensions keep their versions until you run ALTER EXTENSION … UPDATE: {extensions}."));
+            string sentence = $"These extensions keep their versions until you run ALTER EXTENSION … UPDATE: {extensions}.";
+            findings.Add(new(UpgradeFindingKinds.Notice, sentence));
         }
 
         if (before.TrackCommitTimestamp)

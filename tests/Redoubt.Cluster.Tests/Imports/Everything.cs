@@ -132,22 +132,30 @@ internal static class Everything
     /// <summary>Creates it, owned by <see cref="SourceServer.Admin"/>, with PostGIS and pgvector if the server has them.</summary>
     public static async Task CreateAsync(SourceServer server)
     {
-        const string Admin = SourceServer.Admin;
         bool spatial =
             await server.QueryAsync<bool>("SELECT count(*) = 2 FROM pg_available_extensions WHERE name IN ('postgis', 'vector')");
-        await server.ExecuteAsync($"CREATE DATABASE {Database} OWNER {Admin}");
-        await server.ExecuteAsync($"""
+        await CreateAsync(server.ExecuteAsync, spatial);
+    }
+
+    /// <summary>The same on any server that has that role.</summary>
+    /// <param name="execute">Runs SQL in a database as a user.</param>
+    /// <param name="spatial">With PostGIS and pgvector.</param>
+    public static async Task CreateAsync(Func<string, string, string, Task> execute, bool spatial)
+    {
+        const string Admin = SourceServer.Admin, Postgres = "postgres";
+        await execute($"CREATE DATABASE {Database} OWNER {Admin}", Postgres, Postgres);
+        await execute($"""
             CREATE ROLE readers;
             CREATE ROLE reader LOGIN PASSWORD 'reader' CONNECTION LIMIT 7 IN ROLE readers;
             ALTER ROLE reader SET work_mem = '5MB';
             ALTER DATABASE {Database} SET timezone = 'Asia/Kolkata';
-            """);
-        await server.ExecuteAsync(Extensions + (spatial ? SpatialExtensions : ""), Database);
+            """, Postgres, Postgres);
+        await execute(Extensions + (spatial ? SpatialExtensions : ""), Database, Postgres);
 
         // A new enum label can be used only after its commit.
         int split = Objects.IndexOf("CREATE TYPE address", StringComparison.Ordinal);
-        await server.ExecuteAsync(Objects[..split], Database, Admin);
-        await server.ExecuteAsync(Objects[split..] + (spatial ? SpatialObjects : ""), Database, Admin);
+        await execute(Objects[..split], Database, Admin);
+        await execute(Objects[split..] + (spatial ? SpatialObjects : ""), Database, Admin);
     }
 
     /// <summary>
