@@ -1,5 +1,6 @@
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
+using Redoubt.Verify;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests.Upgrades;

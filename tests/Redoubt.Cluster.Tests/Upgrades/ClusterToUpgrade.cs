@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Npgsql;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
@@ -23,8 +24,8 @@ internal sealed class ClusterToUpgrade : IAsyncDisposable
         try
         {
             string manifest = cluster.Dir + ".yaml";
-            await File.WriteAllTextAsync(manifest, $"{{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {{name: {Name}}}, "
-                + $"spec: {{postgres: {{version: 17, parameters: {{{parameters}}}}}}}}}");
+            await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, "
+                + $"metadata: {{name: {Name}}}, spec: {{postgres: {{version: 17, parameters: {{{parameters}}}}}}}}}");
             await ClusterTemplate.PlaceAsync(cluster.Dir, Name, copies: 1, groups: groups);
             string[] shape = ["--copies", "1", "--groups", $"{groups}"];
             await cluster._clusters.OnAsync(Name, ["up", "-f", manifest, .. shape, "--port", FreePort(), "--detach"]);
@@ -53,7 +54,10 @@ internal sealed class ClusterToUpgrade : IAsyncDisposable
         string? value = null;
         foreach (string statement in statements)
         {
-            value = (await ExecuteAsync(await UriAsync(database), statement))?.ToString();
+            await using var connection = new NpgsqlConnection($"{ConnectionString(await UriAsync())};Database={database}");
+            await connection.OpenAsync();
+            await using var command = new NpgsqlCommand(statement, connection);
+            value = (await command.ExecuteScalarAsync())?.ToString();
         }
 
         return value;

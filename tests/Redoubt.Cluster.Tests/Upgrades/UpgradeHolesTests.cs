@@ -27,7 +27,8 @@ public sealed class UpgradeHolesTests
         // Rewritten catalogs have the file numbers of users' tables.
         "VACUUM FULL pg_class, pg_constraint, pg_rewrite, pg_database, pg_largeobject",
         "CREATE FUNCTION peek() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM public.big LIMIT 1; END'",
-        "CREATE EVENT TRIGGER at_login ON login EXECUTE FUNCTION peek(); CREATE EVENT TRIGGER at_ddl ON ddl_command_end EXECUTE FUNCTION peek()",
+        "CREATE EVENT TRIGGER at_login ON login EXECUTE FUNCTION peek()",
+        "CREATE EVENT TRIGGER at_ddl ON ddl_command_end EXECUTE FUNCTION peek()",
         "CREATE ROLE boss SUPERUSER; SET SESSION AUTHORIZATION boss; ALTER ROLE postgres RENAME TO \"Founder's\"; "
             + "ALTER ROLE \"Founder's\" NOLOGIN; CREATE ROLE postgres SUPERUSER LOGIN",
         "BEGIN; CREATE TABLE undecided (i int); PREPARE TRANSACTION 'open'",
@@ -49,7 +50,9 @@ public sealed class UpgradeHolesTests
 
         var upgrading = cluster.UpgradeAsync();
         string? log = null;
-        await Wait.UntilAsync("pg_upgrade's servers", () => Task.FromResult(upgrading.IsCompleted || (log = Look(cluster.Dir, tables)) is not null));
+        await Wait.UntilAsync(
+            "pg_upgrade's servers",
+            () => Task.FromResult(upgrading.IsCompleted || (log = Look(cluster.Dir, tables)) is not null));
         ClusterToUpgrade.AssertNeedsNoConsentOrRebuild(await upgrading);
         Assert.Contains("too many background workers", log, StringComparison.Ordinal);
 
@@ -72,7 +75,8 @@ public sealed class UpgradeHolesTests
         try
         {
             var logs = Directory.EnumerateFiles(dir, "pg_upgrade_server.log", new EnumerationOptions { RecurseSubdirectories = true });
-            if (logs.FirstOrDefault() is not { } path || File.ReadAllText(path) is var log && !log.Contains("ready", StringComparison.Ordinal))
+            if (logs.FirstOrDefault() is not { } path
+                || File.ReadAllText(path) is var log && !log.Contains("ready", StringComparison.Ordinal))
             {
                 return null;
             }

@@ -2,6 +2,7 @@ using Redoubt.Cluster.Tests.Imports;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
+using Redoubt.Verify;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests.Upgrades;

@@ -34,7 +34,8 @@ public sealed class UpgradedSubscriberTests
         Assert.Contains("'foreign'", ClusterToUpgrade.Findings(rehearsal, UpgradeFindingKinds.Slots), StringComparison.Ordinal);
         await publisher.ExecuteAsync("INSERT INTO t SELECT generate_series(101, 200)");
         await cluster.UntilAsync(Rows, "200 200");
-        const string OnBranch = "SELECT concat_ws(' ', left(version(), 13), count(*), (SELECT bool_or(subenabled) FROM pg_subscription)) FROM t";
+        const string OnBranch =
+            "SELECT concat_ws(' ', left(version(), 13), count(*), (SELECT bool_or(subenabled) FROM pg_subscription)) FROM t";
         Assert.Equal("PostgreSQL 18 100 f", await ExecuteAsync(rehearsal.Branch!.Uri, OnBranch));
         await cluster.CommandAsync("branch", "delete", "trial");
 

@@ -77,8 +77,10 @@ public sealed class UpgradedTextTests
             Assert.Equal("2", await cluster.SqlAsync(database, $"SET enable_seqscan = off; {search}"));
         }
 
-        Assert.Equal("2000", await cluster.SqlAsync("postgres", "SET enable_seqscan = off; SELECT count(*) FROM paths WHERE path ~ 'ÄÖ.*'"));
-        var duplicate = await Assert.ThrowsAsync<PostgresException>(() => cluster.SqlAsync("postgres", @"INSERT INTO letters VALUES (U&'\0264')"));
+        const string Paths = "SET enable_seqscan = off; SELECT count(*) FROM paths WHERE path ~ 'ÄÖ.*'";
+        Assert.Equal("2000", await cluster.SqlAsync("postgres", Paths));
+        var duplicate = await Assert.ThrowsAsync<PostgresException>(
+            () => cluster.SqlAsync("postgres", @"INSERT INTO letters VALUES (U&'\0264')"));
         Assert.Equal("one_each", duplicate.ConstraintName);
         const string Stale = "SELECT count(*) FROM pg_collation WHERE collname = 'en-US-x-icu' AND collversion = '1.0'";
         Assert.Equal("0", await cluster.SqlAsync("postgres", Stale));
