@@ -32,7 +32,8 @@ internal sealed partial record UpgradeRecord(int Format, UpgradeReport Report)
         try
         {
             return files.FirstOrDefault(file => file.Path == Path).Contents is not { IsEmpty: false } contents ? null
-                : JsonSerializer.Deserialize(contents.Span, Json.Default.UpgradeRecord) is { Format: CurrentFormat } record ? record
+                : JsonSerializer.Deserialize(contents.Span, UpgradeJson.Default.UpgradeRecord)
+                    is { Format: CurrentFormat } record ? record
                 : throw new InvalidOperationException(Unknown);
         }
         catch (JsonException e)
@@ -42,10 +43,10 @@ internal sealed partial record UpgradeRecord(int Format, UpgradeReport Report)
     }
 
     /// <summary>The file's contents.</summary>
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json.Default.UpgradeRecord);
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, UpgradeJson.Default.UpgradeRecord);
 
     [JsonSourceGenerationOptions(
         PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonSerializable(typeof(UpgradeRecord))]
-    private sealed partial class Json : JsonSerializerContext;
+    private sealed partial class UpgradeJson : JsonSerializerContext;
 }
