@@ -12,6 +12,14 @@ public static class Counters
     public static bool Cover(ControlState control, ulong recordEnd) =>
         recordEnd < VdlRecovery.FirstRecord || control.Lsn.Value >= recordEnd;
 
+    /// <summary>True inside the import of a major upgrade: after its first item, and before the checkpoint that follows it.</summary>
+    /// <param name="control">The counters at an LSN.</param>
+    /// <param name="version">The volume's.</param>
+    /// <param name="lsn">That LSN.</param>
+    /// <param name="groupEnd">End of the last entry of group 0 there.</param>
+    public static bool AreInsideUpgrade(ControlState control, PgVersion version, ulong lsn, ulong groupEnd) =>
+        lsn >= VdlRecovery.FirstRecord && (control.Version == version ? control.Lsn.Value > lsn : !Cover(control, groupEnd));
+
     /// <summary>True for encoded counters that have not seen a record of group 0; false for none.</summary>
     /// <exception cref="WalFormatException">They are damaged.</exception>
     public static bool AreStale(ReadOnlySpan<byte> encoded, ulong recordEnd) =>

@@ -108,6 +108,12 @@ public sealed class ImportItem
 
     private int PathLength => BinaryPrimitives.ReadUInt16LittleEndian(_payload.Span);
 
+    /// <summary>The counters that an entry imports; null: it is no <see cref="ImportItemKind.Control"/> item.</summary>
+    public static ControlState? CountersOf(in LogEntry entry) =>
+        entry is { Kind: LogEntryKind.Import, Body: [(byte)ImportItemKind.Control, ..] }
+            ? ControlState.Decode(Parse(entry.Body.ToArray()).Contents)
+            : null;
+
     /// <summary>Reads an entry's body. The result refers to <paramref name="body"/> unless it was compressed.</summary>
     /// <exception cref="LogFrameException">The body is not an import item.</exception>
     public static ImportItem Parse(ReadOnlyMemory<byte> body)

@@ -7,6 +7,19 @@ public class ImportItemTests
     private readonly ImportItemWriter _writer = new();
 
     [Fact]
+    public void Removals_and_origins_come_back_as_they_were()
+    {
+        var fork = ImportItem.Parse(_writer.DropFork(Key(0).Rel, Fork.VisibilityMap).ToArray());
+        Assert.Equal((ImportItemKind.DropFork, new PageKey(Key(0).Rel, Fork.VisibilityMap, 0)), (fork.Kind, fork.Fork));
+        var file = ImportItem.Parse(_writer.DropFile("base/5/PG_VERSION").ToArray());
+        Assert.Equal((ImportItemKind.DropFile, "base/5/PG_VERSION"), (file.Kind, file.Path));
+        var database = ImportItem.Parse(_writer.DropDatabase(5, 1663).ToArray());
+        Assert.Equal((ImportItemKind.DropDatabase, 5u, 1663u), (database.Kind, database.Oid, database.DatabaseSpace));
+        var origin = ImportItem.Parse(_writer.Origin(3, 1UL << 40).ToArray());
+        Assert.Equal((ImportItemKind.Origin, (ushort)3, 1UL << 40), (origin.Kind, origin.OriginId, origin.RemoteLsn.Value));
+    }
+
+    [Fact]
     public void Pages_come_back_as_they_were()
     {
         var random = new Random(7);

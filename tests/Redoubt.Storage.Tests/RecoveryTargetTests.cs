@@ -114,6 +114,49 @@ public sealed class RecoveryTargetTests : IDisposable
     }
 
     [Fact]
+    public async Task Every_stretch_around_upgrades_and_a_rollback_has_its_volume_or_is_refused()
+    {
+        // The first pauses at second 30, and still writes heartbeats after the upgrade at 50. Rollback at 100, another upgrade at 150.
+        const string Fourth = "44444444-0000-0000-0000-000000000000";
+        await BaseAsync(First, 0, time: 0);
+        await LogAsync(First, 0, 1, Commit(10), Commit(20));
+        await new Heartbeat(Noon.AddSeconds(90), At(2), Noon.AddSeconds(90)).WriteAsync(Open(First), default);
+        await ForkAsync(Second, First, First, fork: 2, first: 100, began: 50, version: 18);
+        var upgraded = (await (await CatalogAsync()).SuccessorAsync(First, default))!;
+        Assert.Contains("was upgraded to PostgreSQL 18", upgraded.Warning, StringComparison.Ordinal);
+        await ForkAsync(Third, Second, First, fork: 2, first: 3, began: 100, version: 17);
+        await ForkAsync(Fourth, Third, Third, fork: 5, first: 200, began: 150, version: 18);
+
+        Assert.Equal(Fourth, await (await CatalogAsync()).CurrentAsync(default));
+        Assert.False((await (await CatalogAsync()).SuccessorAsync(Second, default))!.IsUpgrade);
+        Assert.Equal((First, At(1)), await FindAsync(Fourth, Time(15)));
+        Assert.Equal((First, At(2)), await FindAsync(Fourth, Time(45)));
+        await RefusesAsync(Fourth, Time(51), $"earlier volume {Second} the archive begins at");
+        Assert.Equal((Second, At(101)), await FindAsync(Fourth, Time(65)));
+        Assert.Equal((Third, At(4)), await FindAsync(Fourth, Time(115)));
+        Assert.Equal((Fourth, At(201)), await FindAsync(Fourth, Time(165)));
+        Assert.Equal((First, At(2)), await FindAsync(Fourth, LsnAt(2)));
+        Assert.Equal((Third, At(5)), await FindAsync(Fourth, LsnAt(5)));
+        await RefusesAsync(Fourth, LsnAt(101), "the archive begins at");
+        Assert.Equal((Fourth, At(202)), await FindAsync(Fourth, LsnAt(202)));
+
+        static RecoveryTarget.AtLsn LsnAt(int records) => new(new Lsn(At(records)));
+
+        async Task ForkAsync(string volume, string replaces, string parent, int fork, int first, int began, int version)
+        {
+            await BaseAsync(volume, first, began + 2, version: version);
+            await LogAsync(volume, first, 1, Commit(began + 10), Commit(began + 20));
+            await new VolumeRecord(Noon.AddSeconds(began))
+            {
+                Replaces = replaces,
+                Parent = parent,
+                ForkLsn = new Lsn(At(fork)).ToString(),
+                PgVersion = version,
+            }.WriteAsync(Open(volume), default);
+        }
+    }
+
+    [Fact]
     public async Task The_current_volume_is_the_one_that_none_has_replaced()
     {
         await ThreeVolumesAsync();
@@ -209,7 +252,7 @@ public sealed class RecoveryTargetTests : IDisposable
         Assert.Contains(
             says, (await Assert.ThrowsAsync<ArchiveException>(() => FindAsync(volume, target))).Message, StringComparison.Ordinal);
 
-    private Task BaseAsync(string volume, int records, int time, int? made = null) => Open(volume).PutBaseAsync(
+    private Task BaseAsync(string volume, int records, int time, int? made = null, int version = 17) => Open(volume).PutBaseAsync(
         new BaseManifest
         {
             Volume = volume,
@@ -219,7 +262,7 @@ public sealed class RecoveryTargetTests : IDisposable
             RecordStart = 0,
             Time = Stamp(time),
             Made = Noon.AddSeconds(made ?? time),
-            PgVersion = 17,
+            PgVersion = version,
             Copies = 1,
             Groups = 1,
             Pages = 0,

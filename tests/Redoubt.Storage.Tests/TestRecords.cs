@@ -84,6 +84,9 @@ internal static class TestRecords
         return OfBlock(key, data, main: [1, 0x84], rmgr: 9, info: 0x20, flags: 0x20);
     }
 
+    /// <summary><c>XLOG_BTREE_VACUUM</c> that removes nothing. Its redo zeroes the page's cycle id from PostgreSQL 18 on.</summary>
+    public static byte[] BtreeVacuum(in PageKey key) => OfBlock(key, [], main: new byte[4], rmgr: 11, info: 0xC0, flags: 0);
+
     /// <summary>A record of <c>RM_GENERIC_ID</c> that sets some bytes of a page.</summary>
     public static byte[] Generic(in PageKey key, int offset, ReadOnlySpan<byte> bytes)
     {

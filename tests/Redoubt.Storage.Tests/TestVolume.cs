@@ -51,6 +51,9 @@ internal sealed class TestVolume : IAsyncDisposable
     /// <summary>What requests name: <see cref="Root"/>, or a branch (<see cref="Of"/>).</summary>
     public string Volume { get; private set; }
 
+    /// <summary>What writers say.</summary>
+    public PgVersion Version { get; set; } = PgVersion.Pg17;
+
     public string Root { get; } = Guid.NewGuid().ToString("D");
 
     /// <summary>Of the volume's processes, when it has TLS.</summary>
@@ -203,7 +206,7 @@ internal sealed class TestVolume : IAsyncDisposable
         Segment = Id(group),
         Epoch = epoch,
         Writer = "test",
-        PgVersion = 17,
+        PgVersion = (uint)Version,
         Copies = (uint)Shape.Copies,
         WriteQuorum = (uint)Shape.WriteQuorum,
         ReadQuorum = (uint)Shape.ReadQuorum,

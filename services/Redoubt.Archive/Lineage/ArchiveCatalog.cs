@@ -47,8 +47,15 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         }
 
         // A branch takes commits until its reset is decided, and never after.
-        return newest is null || newest.Record.IsOfReset()
-            || !(await NewestTransactionAsync(volume, cancellation).ConfigureAwait(false) > newest.Record.Began) ? newest : null;
+        if (newest is null || newest.Record.IsOfReset())
+        {
+            return newest;
+        }
+
+        var end = await EndAsync(volume, cancellation).ConfigureAwait(false);
+        return NewestTransaction(end) > newest.Record.Began
+            ? null
+            : newest with { IsUpgrade = newest.Record.Parent == volume && newest.Record.PgVersion > end?.Base.PgVersion };
     }
 
     /// <summary>The one volume that no other has replaced; null: there are several clusters here, or none.</summary>
@@ -70,7 +77,7 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
     public async Task<List<string>> DescribeAsync(string volume, CancellationToken cancellation)
     {
         var record = await RecordAsync(volume, cancellation).ConfigureAwait(false);
-        var newest = await NewestTransactionAsync(volume, cancellation).ConfigureAwait(false);
+        var newest = NewestTransaction(await EndAsync(volume, cancellation).ConfigureAwait(false));
         var successor = await SuccessorAsync(volume, cancellation).ConfigureAwait(false);
         string?[] facts =
         [
@@ -84,12 +91,14 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         return [.. facts.OfType<string>()];
     }
 
-    private async Task<DateTimeOffset?> NewestTransactionAsync(string volume, CancellationToken cancellation)
+    private static DateTimeOffset? NewestTransaction(RestorePoint? end) =>
+        end is { Time: not 0 and var time } ? TransactionTime.ToMoment(time) : null;
+
+    private async Task<RestorePoint?> EndAsync(string volume, CancellationToken cancellation)
     {
         try
         {
-            var end = await new RestorePlanner(Open(volume)).EndAsync(cancellation).ConfigureAwait(false);
-            return end.Time == 0 ? null : TransactionTime.ToMoment(end.Time);
+            return await new RestorePlanner(Open(volume)).EndAsync(cancellation).ConfigureAwait(false);
         }
         catch (ArchiveException)
         {

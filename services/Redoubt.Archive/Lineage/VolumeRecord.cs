@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Redoubt.Archive.Lineage;
 
-/// <summary>The object <c>lineage</c> of a volume's archive: whose volume it is and, after an in-place restore, its ancestry.</summary>
+/// <summary>The object <c>lineage</c> of a volume's archive: whose volume it is and, after an in-place restore or a major upgrade, its ancestry.</summary>
 /// <param name="Began">When the volume began to archive.</param>
 /// <param name="Format">Of the object. One with another number is ignored.</param>
 public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
@@ -23,6 +23,9 @@ public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
 
     /// <summary>When the newest transaction up to there ended.</summary>
     public DateTimeOffset? ForkTime { get; init; }
+
+    /// <summary>Major version of a volume that has a <see cref="Parent"/>; null: it is not known.</summary>
+    public int? PgVersion { get; init; }
 
     /// <summary>True when the reset of a branch has made the volume: it shares no history with the one that it replaces.</summary>
     public bool IsOfReset() => Replaces is not null && Parent is null;

@@ -12,7 +12,7 @@ namespace Redoubt.Protocol.Recovery;
 /// missing never happened.</remarks>
 public static class VdlRecovery
 {
-    /// <summary>First LSN that a real record can have; imports live below (docs/decisions/0003).</summary>
+    /// <summary>First LSN that a real record can have; a new volume's import lives below (docs/decisions/0003).</summary>
     public const ulong FirstRecord = 0x100_0000;
 
     /// <summary>Walks the groups' records above <paramref name="known"/>.</summary>
@@ -25,7 +25,7 @@ public static class VdlRecovery
         await Task.WhenAll(groups.Select(g => g.BeginAsync())).ConfigureAwait(false);
         ulong vdl = known;
         ulong lastStart = groups.Max(g => g.StartOfLast);
-        ulong start = WalAddress.NextRecordStart(new Lsn(known)).Value;
+        ulong start = StartAfter(known, groups);
         if (known < FirstRecord)
         {
             await Task.WhenAll(groups.Select(SkipImportAsync)).ConfigureAwait(false);
@@ -47,10 +47,17 @@ public static class VdlRecovery
                 await groups[BitOperations.TrailingZeroCount(rest)].StepAsync().ConfigureAwait(false);
             }
 
-            start = WalAddress.NextRecordStart(new Lsn(vdl)).Value;
+            start = StartAfter(vdl, groups);
         }
 
         return new RecoveredEnd(vdl, lastStart, [.. groups.Select(g => g.End)]);
+    }
+
+    /// <summary>The import of a major upgrade follows without a gap: it leaves no room for the headers of WAL pages.</summary>
+    private static ulong StartAfter(ulong end, IReadOnlyList<GroupWalk> groups)
+    {
+        ulong record = WalAddress.NextRecordStart(new Lsn(end)).Value;
+        return record != end && groups.Any(g => g.Next is { Kind: LogEntryKind.Import } next && next.Start <= record) ? end : record;
     }
 
     private static async Task SkipImportAsync(GroupWalk group)

@@ -38,8 +38,9 @@ internal sealed class BaseWriter(
     /// <param name="cancellation">Ends it.</param>
     public BaseManifest Write(SnapshotPin pin, BaseManifest manifest, CancellationToken cancellation)
     {
-        // The rows wait for the applier, and so for its marks.
-        var rows = WriteRows(pin, cancellation);
+        // The rows wait for the applier, and so for its marks. A first base needs none, and its rows come last: a restored volume gets
+        // its free space after its pages.
+        var rows = before is null ? null : WriteRows(pin, manifest.PgVersion, cancellation);
         var marks = source.Marks();
         var plan = new BasePlan(before?.At <= pin.At ? before : null, marks.Through >= pin.GroupEnd ? marks : null, isStored);
         foreach (var (range, reused) in plan.Steps())
@@ -59,7 +60,7 @@ internal sealed class BaseWriter(
         var earlier = plan.Kept.Where(c => c.At > oldest);
         return manifest with
         {
-            Rows = rows,
+            Rows = rows ?? WriteRows(pin, manifest.PgVersion, cancellation),
             Parts = _parts,
             Changes = _changes.Count == 0 ? [.. earlier] : [.. earlier, new PageChanges(pin.At, _changes)],
             Pages = _parts.Sum(p => (long)p.Pages),
@@ -90,12 +91,17 @@ internal sealed class BaseWriter(
         EndRange(pin.At, plan);
     }
 
-    private List<string> WriteRows(SnapshotPin pin, CancellationToken cancellation)
+    private List<string> WriteRows(SnapshotPin pin, int version, CancellationToken cancellation)
     {
         var rows = new List<string>();
         var pending = new MemoryStream();
         foreach (var chunk in source.Rows.BaseAsync(new GetBaseRequest { Pin = pin.Id }, cancellation).ToBlockingEnumerable(cancellation))
         {
+            if (chunk.PgVersion != 0 && chunk.PgVersion != version)
+            {
+                throw new ArchiveException($"the volume is not upgraded to PostgreSQL {version} at {new Lsn(pin.At)}");
+            }
+
             pending.Write(chunk.Rows.Span);
             if (pending.Length >= RowsBytes || chunk.Last)
             {

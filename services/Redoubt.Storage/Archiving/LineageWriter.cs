@@ -9,6 +9,9 @@ namespace Redoubt.Storage.Archiving;
 internal sealed class LineageWriter(SegmentContext context, VolumeArchive archive, ArchiveIdentity identity)
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
+
+    /// <summary>Before a forked volume's first commit. The volume that it replaces may go on writing heartbeats after that.</summary>
+    private readonly DateTimeOffset _opened = context.Time.GetUtcNow();
     private DateTimeOffset _due;
     private bool _hasTriedEarly;
 
@@ -38,13 +41,14 @@ internal sealed class LineageWriter(SegmentContext context, VolumeArchive archiv
             var began = await archive.BasesAsync(cancellation).ConfigureAwait(false) is [var (at, groups), ..]
                 ? (await archive.ReadBaseAsync(at, groups[0], cancellation).ConfigureAwait(false)).Made
                 : now;
-            var record = new VolumeRecord(identity.Began ?? began)
+            var record = new VolumeRecord(identity.Began ?? (fork is not null && _opened < began ? _opened : began))
             {
                 Cluster = identity.Cluster,
                 Replaces = fork?.Replaces ?? identity.Replaces,
                 Parent = fork?.Parent,
                 ForkLsn = fork?.Lsn,
                 ForkTime = fork?.Time,
+                PgVersion = fork is null ? null : (int)context.Options.PgVersion,
             };
             await record.WriteAsync(archive, cancellation).ConfigureAwait(false);
 

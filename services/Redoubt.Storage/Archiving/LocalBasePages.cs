@@ -3,6 +3,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
@@ -14,14 +15,17 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
 {
     /// <summary>Concurrent scans while no writer needs the disk and the CPUs. A single one mostly waits for the disk.</summary>
     private const int AheadAtRest = 4;
+    private static readonly TimeSpan HydrationPoll = TimeSpan.FromMilliseconds(100);
 
     public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) =>
-        ReadAsync(pin.Id, range, Partitions.All, only: null, cancellation);
+        ReadAsync(pin.Id, range, Partitions.All, only: null, followsHydration: true, cancellation);
 
     /// <summary>The pages of some partitions that also meet a condition.</summary>
+    /// <remarks>A base backup follows the hydration of a restored volume, so that the volume is restorable soon after that ends.</remarks>
     /// <exception cref="SegmentNotReadyException">The store lacks a partition, is behind the pin, or is being filled.</exception>
     public async IAsyncEnumerable<BasePages> ReadAsync(
-        string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, [EnumeratorCancellation] CancellationToken cancellation)
+        string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, bool followsHydration,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         var pin = ledger.BeginPinnedRead(id);
         var started = new Queue<Task<BasePages>>();
@@ -31,8 +35,12 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
             for (KeyRange? rest = range; rest is not null;)
             {
                 cancellation.ThrowIfCancellationRequested();
-                var scan = InStore(pin, store => new PageScan(store, pin.At, rest.Value, partitions, only));
-                rest = scan.Rest;
+                (var scan, rest) = InStore(pin, store => List(store, rest.Value));
+                if (scan is null)
+                {
+                    await Pause.ForAsync(HydrationPoll, context.Time, cancellation).ConfigureAwait(false);
+                    continue;
+                }
 
                 // The caller's thread has the priority of background work; the pool's threads do not.
                 bool isBusy = context.Budget.Slowdown > 1;
@@ -49,6 +57,24 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
             // No read may outlast the hold on the pin's versions.
             await ((Task)Task.WhenAll(started)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ledger.EndPinnedRead(pin.At);
+        }
+
+        (PageScan? Scan, KeyRange? Left) List(PageStore store, KeyRange left)
+        {
+            var copied = Hydration.CopiedBelow(store);
+            bool lacksSome = copied.CompareTo(left.End) < 0, lacksAll = lacksSome && copied.CompareTo(left.First) <= 0;
+            if (context.Hydration.Current is { } running
+                && (!followsHydration || running != context.Hydration.Own || (lacksAll && running.Problem is not null)))
+            {
+                throw new SegmentNotReadyException(
+                    NotReadyReason.NotApplied,
+                    $"{context.Name} is itself being copied from a snapshot; its pages can be copied when that is done");
+            }
+
+            var scan = lacksAll ? null : new PageScan(store, pin.At, lacksSome ? left with { End = copied } : left, partitions, only);
+            return (scan, scan is null ? left
+                : scan.Rest is { } more ? left with { First = more.First }
+                : lacksSome ? left with { First = copied } : null);
         }
     }
 
@@ -70,13 +96,6 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
     private T InStore<T>(SnapshotPin pin, Func<PageStore, T> read)
     {
         using var lease = reads.Acquire(pin.GroupEnd);
-        if (context.Hydration.Current is not null)
-        {
-            throw new SegmentNotReadyException(
-                NotReadyReason.NotApplied,
-                $"{context.Name} is itself being copied from a snapshot; its pages can be copied when that is done");
-        }
-
         var result = read(lease.Store);
         ledger.RequireHeld(pin);
         return result;

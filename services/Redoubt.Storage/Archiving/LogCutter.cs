@@ -75,7 +75,7 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
                 {
                     end = entry.End.Value;
                     whole = entry.Kind.EndsRecord() ? end : whole;
-                    if (context.Group == 0 && !isInside && records.TryTake(entry, out var record))
+                    if (context.Group == 0 && !isInside && entry.Kind != LogEntryKind.Import && records.TryTake(entry, out var record))
                     {
                         time = TransactionTime.TryRead(record, out long ended) ? Math.Max(time, ended) : time;
                         LastRedo = ControlState.RedoOf(record)?.Value ?? LastRedo;

@@ -13,6 +13,8 @@ internal sealed partial class ApplyBatch
 
     private void Import(ImportItem item)
     {
+        // An image must not stand inside a run.
+        EndRuns();
         switch (item.Kind)
         {
             case ImportItemKind.Pages:
@@ -41,9 +43,26 @@ internal sealed partial class ApplyBatch
             case ImportItemKind.Tablespace:
                 Small(StoreKeys.Tablespace, StoreKeys.Numbers(0, item.Oid), Encoding.UTF8.GetBytes(item.Path));
                 break;
+            case ImportItemKind.DropFork:
+                ForkDropped(item.Fork);
+                break;
+            case ImportItemKind.DropFile:
+                Small(StoreKeys.SmallFile, StoreKeys.PathName(item.Path), [], exists: false);
+                break;
+            case ImportItemKind.DropDatabase:
+                Small(StoreKeys.Database, StoreKeys.Numbers(item.Oid, item.DatabaseSpace), [], exists: false);
+                break;
+            case ImportItemKind.Origin:
+                new Sink(this).OriginProgress(item.OriginId, item.RemoteLsn, new Lsn(_lsn));
+                break;
             case ImportItemKind.Control:
-                _control = ControlState.Decode(item.Contents);
-                _hasControl = true;
+                var control = ControlState.Decode(item.Contents);
+                if (control.Version > _control?.Version)
+                {
+                    ForgetOpenTransactions();
+                }
+
+                (_control, _hasControl) = (control, true);
 
                 // Not only at the end of this batch: a snapshot in the middle of it finds nothing to begin with.
                 Put(StoreKeys.Versioned(StoreKeys.Control, [], _lsn), item.Contents);
@@ -51,6 +70,30 @@ internal sealed partial class ApplyBatch
             default:
                 throw new LogFrameException($"import item of unknown kind {item.Kind}");
         }
+    }
+
+    private void ForkDropped(in PageKey key)
+    {
+        if (SizeOf(key.Rel, (byte)key.Fork) is not null)
+        {
+            uint all = key.IsSlru ? PageCut.WholeSlru : 0;
+            SetSize(key.Rel, (byte)key.Fork, null);
+            Cut(key.Rel, (byte)key.Fork, all, all);
+        }
+    }
+
+    /// <summary>pg_upgrade carries none over, and the new version may give their relations' numbers to others.</summary>
+    private void ForgetOpenTransactions()
+    {
+        Commit();
+        Unmade(static _ => true);
+        _store.ForEachNewest(StoreKeys.Prepared, [], _lsn - 1, (name, value) =>
+        {
+            if (value[0] == 1)
+            {
+                Small(StoreKeys.Prepared, name, [], exists: false);
+            }
+        });
     }
 
     private void RelationCreated(in RelFileLocator rel, Fork fork)

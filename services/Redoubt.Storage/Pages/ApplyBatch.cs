@@ -87,7 +87,7 @@ internal sealed partial class ApplyBatch : IDisposable
     public long Rows { get; private set; }
 
     /// <summary>Applies one entry; its rows wait for <see cref="Commit"/>, which is called here when there are many.</summary>
-    /// <exception cref="WalFormatException">The record contradicts itself or has no redo.</exception>
+    /// <exception cref="WalFormatException">The record contradicts itself, has no redo, or meets counters of another version.</exception>
     /// <exception cref="LogFrameException">An import item contradicts itself, or parts of a record are missing.</exception>
     public void Add(in LogEntry entry)
     {
@@ -106,6 +106,12 @@ internal sealed partial class ApplyBatch : IDisposable
             }
 
             _control ??= ControlState.Blank(_version);
+            if (_control.Version != _version)
+            {
+                throw new WalFormatException(
+                    record.Start, $"WAL of PostgreSQL {(int)_version} cannot follow data of {(int)_control.Version} that is not upgraded.");
+            }
+
             var sink = new Sink(this);
             _xid = record.Xid;
             RecordSplitter.Split(_version, record, _control, ref sink);

@@ -54,6 +54,7 @@ internal sealed class ForkCuts
 
     private static bool IsGone(in PageKey key, in PageCut cut) => key.Fork switch
     {
+        >= Wal.Fork.SlruXact when cut is { Blocks: PageCut.WholeSlru, From: PageCut.WholeSlru } => true,
         Wal.Fork.SlruMultiXactMembers => SlruOrder.IsMembersPageIn(key.Block, cut.From, cut.Blocks),
         >= Wal.Fork.SlruXact => SlruOrder.IsRemoved(key.Fork, key.Block, cut.Blocks),
         _ => key.Block >= cut.Blocks,

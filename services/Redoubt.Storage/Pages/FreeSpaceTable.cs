@@ -105,7 +105,7 @@ internal sealed class FreeSpaceTable(PageStore store)
         PgVersion version, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known, List<PageKey> damaged, TimeSpan patience, CancellationToken cancellation)
     {
         long began = Stopwatch.GetTimestamp();
-        bool any = InheritedSpace.ReadBlocks(store, version, rel, first, categories, known, patience / 2, cancellation);
+        bool any = InheritedSpace.ReadBlocks(store, rel, first, categories, known, patience / 2, cancellation);
         uint last = (uint)Math.Min(uint.MaxValue, first + (long)categories.Length - 1);
         var stale = new Queue<HeapStripe>(StaleStripes(rel, first / HeapStripe.Blocks, last / HeapStripe.Blocks));
         while (stale.Count > 0 && patience - Stopwatch.GetElapsedTime(began) is { Ticks: > 0 } left && _refreshing.TryEnter(left))

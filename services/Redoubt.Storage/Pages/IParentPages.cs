@@ -13,6 +13,12 @@ internal interface IParentPages
     /// <summary>The partitions that the parent and its ancestors hold; all while that is not known.</summary>
     Partitions Held => Partitions.All;
 
+    /// <summary>Major version of the parent's WAL.</summary>
+    PgVersion Version { get; }
+
+    /// <summary>Where the branch's own WAL begins, if that is above the pin. Its rows up to here are made of the parent's WAL.</summary>
+    ulong LogEnd => 0;
+
     /// <summary>The parent's store, with all WAL up to the pin applied.</summary>
     /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin now.</exception>
     ParentLease Acquire();

@@ -11,7 +11,7 @@ internal static class InheritedSpace
 {
     /// <summary>As <see cref="FreeSpaceTable.ReadBlocks"/>, into spans that are all zero.</summary>
     public static bool ReadBlocks(
-        PageStore branch, PgVersion version, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known,
+        PageStore branch, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known,
         TimeSpan patience, CancellationToken cancellation)
     {
         if (branch.Parent is not { } parent)
@@ -26,7 +26,8 @@ internal static class InheritedSpace
 
             // The parent's scrub finds its damaged pages.
             return count > 0
-                && lease.Store.FreeSpace.ReadBlocks(version, rel, first, categories[..count], known[..count], [], patience, cancellation);
+                && lease.Store.FreeSpace.ReadBlocks(
+                    parent.Version, rel, first, categories[..count], known[..count], [], patience, cancellation);
         }
         catch (StoreCorruptException e)
         {

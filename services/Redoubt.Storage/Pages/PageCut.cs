@@ -11,6 +11,9 @@ internal readonly record struct PageCut(byte Fork, uint Blocks, ulong Lsn, uint 
 {
     public const byte AllForks = 255;
 
+    /// <summary>As both <see cref="Blocks"/> and <see cref="From"/>: all pages of an SLRU, which no truncation can say.</summary>
+    public const uint WholeSlru = uint.MaxValue;
+
     /// <summary>The value of its row, whose key has the rest.</summary>
     public static PageCut Read(byte fork, ulong lsn, ReadOnlySpan<byte> value) =>
         new(fork, BinaryPrimitives.ReadUInt32LittleEndian(value), lsn, value.Length == 8 ? BinaryPrimitives.ReadUInt32LittleEndian(value[4..]) : 0);

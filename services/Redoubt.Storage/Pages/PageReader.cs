@@ -4,7 +4,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>Makes pages out of images and changes. Keeps its buffers; one at a time per instance.</summary>
-/// <remarks>In a branch, a chain without an image, a first change or a cut at its beginning goes on in the parent at the pin.</remarks>
+/// <remarks>In a branch, a chain without an image, a first change or a cut at its beginning goes on in the parent at the pin.
+/// Each change is redone by the major version whose WAL it came from.</remarks>
 internal sealed class PageReader(PgVersion version)
 {
     // Beyond these, seeking a page's newest version costs less than passing its old ones.
@@ -100,7 +101,7 @@ internal sealed class PageReader(PgVersion version)
             var (inherited, at) = parent.Open();
             try
             {
-                (_parent ??= new PageReader(version)).Read(inherited, key, at, page);
+                (_parent ??= new PageReader(parent.Version)).Read(inherited, key, at, page);
             }
             catch (StoreCorruptException e)
             {
@@ -111,7 +112,7 @@ internal sealed class PageReader(PgVersion version)
         }
 
         _changes.Reverse();
-        Make(key, page);
+        Make(view.Parent, key, page);
         return HasRows;
     }
 
@@ -161,7 +162,7 @@ internal sealed class PageReader(PgVersion version)
             if (!_hasBase && floor == 0 && view.Parent is { } parent)
             {
                 var (inherited, at) = parent.Open();
-                if (!(_parent ??= new PageReader(version)).TryReadOn(inherited, key, at, isParentThere, page))
+                if (!(_parent ??= new PageReader(parent.Version)).TryReadOn(inherited, key, at, isParentThere, page))
                 {
                     return false;
                 }
@@ -170,7 +171,7 @@ internal sealed class PageReader(PgVersion version)
                 Inherit(_parent);
             }
 
-            Make(key, page);
+            Make(view.Parent, key, page);
             return true;
         }
         catch (StoreCorruptException)
@@ -211,7 +212,7 @@ internal sealed class PageReader(PgVersion version)
         (_isInherited, HasRows, VersionLsn) = (true, HasRows || parent.HasRows, Math.Max(VersionLsn, parent.VersionLsn));
 
     /// <summary>Applies the changes, which are in the order of their LSNs, to the image or to the parent's page.</summary>
-    private void Make(in PageKey key, Span<byte> page)
+    private void Make(ParentView? parent, in PageKey key, Span<byte> page)
     {
         if (_image.Length == 0 && !_isInherited)
         {
@@ -222,11 +223,13 @@ internal sealed class PageReader(PgVersion version)
             throw new StoreCorruptException($"the image of {key} at or before {new Lsn(VersionLsn)} cannot be unpacked");
         }
 
+        ulong parentsUpTo = parent?.LogEnd ?? 0;
         foreach (var (offset, length, lsn) in _changes)
         {
             try
             {
-                PageRedo.Apply(version, BlockChange.Decode(key, new Lsn(lsn), _bytes.AsSpan(offset, length)), page);
+                var change = BlockChange.Decode(key, new Lsn(lsn), _bytes.AsSpan(offset, length));
+                PageRedo.Apply(parent is not null && lsn <= parentsUpTo ? parent.Version : version, change, page);
             }
             catch (Exception e) when (e is RedoException or WalFormatException)
             {

@@ -11,6 +11,12 @@ internal sealed class ParentView(IParentPages parent, ulong? seededAt, bool scan
 {
     private (ParentLease Lease, PageView View)? _taken;
 
+    /// <inheritdoc cref="IParentPages.Version"/>
+    public PgVersion Version => parent.Version;
+
+    /// <inheritdoc cref="IParentPages.LogEnd"/>
+    public ulong LogEnd => parent.LogEnd;
+
     /// <summary>The parent's pages, and the LSN at which the branch reads them.</summary>
     /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin now.</exception>
     public (PageView View, ulong At) Open()

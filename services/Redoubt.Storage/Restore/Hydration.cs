@@ -78,6 +78,11 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
     /// <param name="total">Pages, about.</param>
     public static byte[] Begin(ulong at, ulong total) => Row(at, 0, total, []);
 
+    /// <summary>The key below which a store has all its pages.</summary>
+    public static PageKey CopiedBelow(PageStore store) => store.Get(StoreKeys.Hydrated) is not { } row ? KeyRange.All.End
+        : Parse(row).Cursor is [_, ..] last ? KeyRange.From(PageKey.Read(last), 1).End
+        : KeyRange.All.First;
+
     /// <summary>Makes sure that pages are here as far as the snapshot has them.</summary>
     /// <exception cref="SegmentNotReadyException">The source does not answer.</exception>
     public async ValueTask EnsureAsync(ReadOnlyMemory<PageKey> keys, CancellationToken cancellation)
@@ -170,6 +175,11 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
                     return true;
                 }
 
+                if (chunk.IsLast && held != Partitions.None)
+                {
+                    CopyFreeSpace(pages, held, cancellation);
+                }
+
                 if (chunk.IsLast || file?.Bytes >= FileBytes)
                 {
                     // One file becomes durable while the next is written.
@@ -220,6 +230,27 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
         context.Metrics.Hydrating((ulong)_pages, chunk.IsLast ? (ulong)_pages : Progress.Total);
         (Progress, Problem) = (((ulong)_pages, Progress.Total), null);
         return true;
+    }
+
+    /// <summary>Nothing reads or refreshes free space before the store is whole, so its rows can come last.</summary>
+    private void CopyFreeSpace(IVolumePages pages, Partitions held, CancellationToken cancellation)
+    {
+        using var batch = new WriteBatch();
+        foreach (var chunk in pages.FreeSpaceAsync(cancellation).ToBlockingEnumerable(cancellation))
+        {
+            Seeding.RequireSound(chunk);
+            StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
+            {
+                if (key[0] == StoreKeys.FreeSpace && PartitionRows.Of(key).Overlaps(held))
+                {
+                    batch.Put(key, value);
+                }
+            });
+            using var lease = slot.Acquire();
+            RequireSame(lease.Store);
+            lease.Store.Write(batch);
+            batch.Clear();
+        }
     }
 
     /// <summary>Has the store take over a file, and says how far the copy is then.</summary>

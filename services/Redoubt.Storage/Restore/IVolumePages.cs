@@ -16,6 +16,9 @@ internal interface IVolumePages
     /// <summary>Everything but the pages of relations.</summary>
     IAsyncEnumerable<BaseChunk> BaseAsync(CancellationToken cancellation);
 
+    /// <summary>Chunks with the rows of free space that <see cref="BaseAsync"/> has left out. They may have other rows too.</summary>
+    IAsyncEnumerable<BaseChunk> FreeSpaceAsync(CancellationToken cancellation) => AsyncEnumerable.Empty<BaseChunk>();
+
     /// <summary>Some pages, as <see cref="PackedPage"/> has them; empty: there is none.</summary>
     /// <param name="keys">n × 17 bytes.</param>
     /// <param name="cancellation">Ends it.</param>

@@ -42,24 +42,21 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
             var chunk = new BaseChunk
             {
                 Pin = pin.ToMessage(),
-                PgVersion = (uint)options.PgVersion,
+                PgVersion = (uint)(pin.Control.Length > 0 ? ControlState.Decode(pin.Control).Version : options.PgVersion),
                 Copies = (uint)options.Shape.Copies,
                 WriteQuorum = (uint)options.Shape.WriteQuorum,
                 ReadQuorum = (uint)options.Shape.ReadQuorum,
                 Groups = (uint)options.Shape.Groups,
             };
             var rows = new StoreRows();
+            bool isOnlySpace = request.Rows == BaseRows.FreeSpace;
             ulong blocks;
             using (var lease = reads.Acquire(pin.GroupEnd))
             {
-                blocks = PinnedRows.Read(lease.Store, pin, rows.Add);
-
-                // Advice without versions: wrong where the heap has changed since, and then no worse than nothing.
-                var key = new byte[StoreKeys.StripeLength];
-                foreach (var (stripe, space) in lease.Store.FreeSpace.Rows([]))
+                blocks = isOnlySpace ? 0 : PinnedRows.Read(lease.Store, pin, rows.Add);
+                if (request.Rows != BaseRows.WithoutFreeSpace)
                 {
-                    StoreKeys.WriteStripe(key, StoreKeys.FreeSpace, stripe);
-                    rows.Add(key, space.Bytes);
+                    AddFreeSpace(lease.Store, pin, rows);
                 }
             }
 
@@ -69,7 +66,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
             PageKey? after = null;
             do
             {
-                (var keys, after) = NextSlruKeys(pin, after);
+                (var keys, after) = isOnlySpace ? ([], null) : NextSlruKeys(pin, after);
                 foreach (var key in keys)
                 {
                     var found = new byte[1];
@@ -114,6 +111,23 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
         finally
         {
             ledger.EndPinnedRead(pin.At);
+        }
+    }
+
+    /// <summary>Advice without versions: wrong where the heap has changed since, and then no worse than nothing.</summary>
+    /// <remarks>Heaps that were made after the pin are left out: the new volume gives their numbers to other relations.</remarks>
+    private static void AddFreeSpace(PageStore store, SnapshotPin pin, StoreRows rows)
+    {
+        var key = new byte[StoreKeys.StripeLength];
+        (RelFileLocator Rel, uint Blocks) heap = default;
+        foreach (var (stripe, space) in store.FreeSpace.Rows([]))
+        {
+            heap = heap.Rel == stripe.Rel ? heap : (stripe.Rel, store.ForkSize(stripe.Rel, (byte)Fork.Main, pin.At) ?? 0);
+            if (stripe.First < heap.Blocks)
+            {
+                StoreKeys.WriteStripe(key, StoreKeys.FreeSpace, stripe);
+                rows.Add(key, space.Bytes);
+            }
         }
     }
 

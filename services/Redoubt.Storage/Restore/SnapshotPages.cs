@@ -20,7 +20,10 @@ internal sealed class SnapshotPages(SnapshotService.SnapshotServiceClient client
     public bool ArePacked => false;
 
     public IAsyncEnumerable<BaseChunk> BaseAsync(CancellationToken cancellation) =>
-        client.GetBase(new GetBaseRequest { Segment = segment, Pin = pin }, cancellationToken: cancellation).ResponseStream.ReadAllAsync(cancellation);
+        RowsAsync(only is null ? BaseRows.WithoutFreeSpace : BaseRows.All, cancellation);
+
+    public IAsyncEnumerable<BaseChunk> FreeSpaceAsync(CancellationToken cancellation) =>
+        only is null ? RowsAsync(BaseRows.FreeSpace, cancellation) : AsyncEnumerable.Empty<BaseChunk>();
 
     public async Task<ReadOnlyMemory<byte>[]> PagesAsync(ReadOnlyMemory<byte> keys, CancellationToken cancellation)
     {
@@ -59,6 +62,10 @@ internal sealed class SnapshotPages(SnapshotService.SnapshotServiceClient client
     }
 
     public IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(ulong from, CancellationToken cancellation) => AsyncEnumerable.Empty<ReadOnlyMemory<byte>>();
+
+    private IAsyncEnumerable<BaseChunk> RowsAsync(BaseRows rows, CancellationToken cancellation) => client
+        .GetBase(new GetBaseRequest { Segment = segment, Pin = pin, Rows = rows }, cancellationToken: cancellation)
+        .ResponseStream.ReadAllAsync(cancellation);
 
     private static ReadOnlyMemory<byte>[] Split(ReadOnlyMemory<byte> pages)
     {

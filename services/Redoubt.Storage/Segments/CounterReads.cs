@@ -69,6 +69,10 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
         return runs.Count == 0 ? stored : Replay(stored, version, runs, lsn);
     }
 
+    /// <inheritdoc cref="Counters.AreInsideUpgrade"/>
+    public bool AreInsideUpgrade(byte[] control, ulong lsn, ulong groupEnd) => context.Parent is not null && control.Length > 0
+        && Counters.AreInsideUpgrade(ControlState.Decode(control), context.Options.PgVersion, lsn, groupEnd);
+
     private byte[] Replay(byte[] stored, ulong version, List<LogRun> runs, ulong lsn)
     {
         var control = ControlState.Decode(stored);
@@ -80,10 +84,21 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
             foreach (var entry in LogFrame.Parse(frame).Entries)
             {
                 ulong end = entry.End.Value;
-                if (end > version && end > run.From && end <= lsn && end <= run.To && entry.Kind != LogEntryKind.Import
-                    && records.TryTake(entry, out var record))
+                if (end <= version || end <= run.From || end > lsn || end > run.To)
                 {
-                    control.Apply(context.Options.PgVersion, record);
+                    continue;
+                }
+
+                if (entry.Kind == LogEntryKind.Import)
+                {
+                    control = ImportItem.CountersOf(entry) ?? control;
+                }
+                else if (records.TryTake(entry, out var record))
+                {
+                    _ = control.Version == context.Options.PgVersion
+                        ? control.Apply(control.Version, record)
+                        : throw new SegmentNotReadyException(NotReadyReason.NotApplied,
+                            $"the WAL at {record.Start} follows data of PostgreSQL {(int)control.Version} that is not upgraded");
                 }
             }
         }

@@ -24,6 +24,10 @@ internal sealed class ParentSegment(
 
     public string PinId => pinId;
 
+    public PgVersion Version => context.Options.PgVersion;
+
+    public ulong LogEnd { get; init; }
+
     public Partitions Held => slot.Peek()?.Held ?? Partitions.All;
 
     /// <summary>Whether the root still lacks pages of the volume that it is restored from.</summary>

@@ -25,9 +25,10 @@ internal static class PinMessages
                 NowUnixMs = ledger.NowUnixMs(),
                 AbsentPartitions = ledger.Pages.Held.Absent,
                 BranchBackups = true,
+                BranchVersions = true,
             };
         });
-        reply.Vote = vote;
+        reply.Vote = request.BranchVersions || !HidesParentOfNewer(request, ledger.PinIndex) ? vote : null;
         return reply;
     }
 
@@ -50,6 +51,7 @@ internal static class PinMessages
         var (located, vote) = ledger.Voting(() => ledger.Locate(request.Epoch, request.Lsn));
         ulong end = located
             ?? throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the WAL at {new Lsn(request.Lsn)} is not kept any more");
+        byte[] control = request.Control ? counters?.At(request.Lsn, end) ?? [] : [];
         return new LocateLsnReply
         {
             GroupEnd = end,
@@ -57,7 +59,12 @@ internal static class PinMessages
             Oldest = Math.Max(ledger.OldestPinnable, counters?.Earliest() ?? 0),
             LogStart = ledger.LogStart,
             Vote = vote,
-            Control = request.Control ? UnsafeByteOperations.UnsafeWrap(counters?.At(request.Lsn, end) ?? []) : ByteString.Empty,
+            Control = UnsafeByteOperations.UnsafeWrap(control),
+            InsideUpgrade = counters?.AreInsideUpgrade(control, request.Lsn, end) == true,
         };
     }
+
+    /// <summary>The reaper of release 0.2.0 does not see a child of a newer version, and would delete its parent.</summary>
+    private static bool HidesParentOfNewer(SyncPinsRequest request, PinIndex pins) => request.Pins.Any(
+        hidden => hidden.Branch is { Hidden: true } && pins.All.Any(p => p.Branch is { PgVersion: not null } b && b.Parent == hidden.Id));
 }

@@ -27,7 +27,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
     /// <summary>Everything but relation pages. Other shards' free space is advice, and is left out if nobody sends it.</summary>
     public async IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var foreign = Foreign(request.OwnOnly, Partitions.All);
+        var foreign = Foreign(request.OwnOnly || request.Rows == BaseRows.WithoutFreeSpace, Partitions.All);
         await foreach (var chunk in pinned.BaseAsync(request, cancellation).ConfigureAwait(false))
         {
             chunk.Last &= foreign.Count == 0;
@@ -85,7 +85,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
     public async IAsyncEnumerable<PinnedPagesChunk> AllAsync(
         FetchPinnedPagesRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var pages in ReadAsync(request, cancellation).ConfigureAwait(false))
+        await foreach (var pages in ReadAsync(request, followsHydration: false, cancellation).ConfigureAwait(false))
         {
             yield return Chunk(pages, isLast: false);
         }
@@ -101,6 +101,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
             First = Encode(range.First),
             End = Encode(range.End),
         },
+        followsHydration: true,
         cancellation);
 
     /// <exception cref="RpcException">The holder ends its stream early, or is silent for long.</exception>
@@ -133,7 +134,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         return chunk;
     }
 
-    private IAsyncEnumerable<BasePages> ReadAsync(FetchPinnedPagesRequest request, CancellationToken cancellation)
+    private IAsyncEnumerable<BasePages> ReadAsync(FetchPinnedPagesRequest request, bool followsHydration, CancellationToken cancellation)
     {
         var wanted = Partitions.AllBut(request.SkippedPartitions);
         var foreign = Foreign(request.OwnOnly, wanted);
@@ -145,7 +146,8 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         var parts = foreign.ConvertAll(shard => FetchAsync(request, shard, cancellation));
         if (own != Partitions.None || parts.Count == 0)
         {
-            parts.Add(local.ReadAsync(request.Pin, range, own, key => router.GroupOf(key) == request.OnlyGroup, cancellation));
+            parts.Add(local.ReadAsync(
+                request.Pin, range, own, key => router.GroupOf(key) == request.OnlyGroup, followsHydration, cancellation));
         }
 
         return parts.Aggregate((a, b) => PageMerge.MergeAsync(a, b, cancellation));
@@ -179,7 +181,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
 
     private async Task AddFreeSpaceAsync(StoreRows rows, string pin, Partitions shard, CancellationToken cancellation)
     {
-        var request = new GetBaseRequest { Segment = peers.Id(context.Group), Pin = pin, OwnOnly = true };
+        var request = new GetBaseRequest { Segment = peers.Id(context.Group), Pin = pin, OwnOnly = true, Rows = BaseRows.FreeSpace };
         Task asking = AskAsync(shard, async peer =>
         {
             using var call = peer.Snapshots.GetBase(request, deadline: DateTime.UtcNow + StreamTimeout, cancellationToken: cancellation);

@@ -1,4 +1,5 @@
 using Redoubt.Protocol.V1;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Snapshots;
 
@@ -27,6 +28,9 @@ internal sealed record BranchData
     public string Replaces { get; init; } = "";
 
     public string Owner { get; init; } = "";
+
+    /// <summary>Null: the root's.</summary>
+    public PgVersion? PgVersion { get; init; }
 
     public BranchStage Stage { get; init; }
 
@@ -70,6 +74,7 @@ internal sealed record BranchData
         Serial = branch.Serial,
         Replaces = branch.Replaces,
         Owner = branch.Owner,
+        PgVersion = branch.PgVersion == 0 ? null : (PgVersion)branch.PgVersion,
         Stage = (BranchStage)Math.Min(branch.Stage, (uint)BranchStage.Confirmed),
         IsHidden = branch.Hidden,
         Version = branch.Version,
@@ -89,6 +94,7 @@ internal sealed record BranchData
         Serial = Serial,
         Replaces = Replaces,
         Owner = Owner,
+        PgVersion = (uint)PgVersion.GetValueOrDefault(),
         Stage = (uint)Stage,
         Hidden = IsHidden,
         Version = Version,
@@ -108,8 +114,8 @@ internal sealed record BranchData
 
     /// <summary>True when both come from one proposal. Two attempts with one volume id may have chosen different points.</summary>
     public bool IsSameProposal(BranchData other) =>
-        (Parent, At, PinnedAt, Generation, Serial, Replaces)
-        == (other.Parent, other.At, other.PinnedAt, other.Generation, other.Serial, other.Replaces);
+        (Parent, At, PinnedAt, Generation, Serial, Replaces, PgVersion)
+        == (other.Parent, other.At, other.PinnedAt, other.Generation, other.Serial, other.Replaces, other.PgVersion);
 
     /// <summary>This with what another copy knows of the same proposal. The order of joining does not matter.</summary>
     public BranchData Join(BranchData other)

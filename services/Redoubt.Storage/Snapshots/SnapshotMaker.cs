@@ -127,7 +127,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     public Task<Answers<Pin>> PutAsync(ulong epoch, Pin[] pins, Action<RpcException>? failed, CancellationToken cancellation) => _poll.WriteAsync(
         (peer, id, generation) => peer.Snapshots.PutPinAsync(
             new PutPinRequest { Segment = id, Epoch = epoch, Pin = pins[id.Group], Generation = generation }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync,
-        pin => pins[0].Branch is null || pin.Branch is not null ? pin.Vote : null,
+        pin => SnapshotPin.BranchOf(pins[0]) is null || SnapshotPin.BranchOf(pin) is not null ? pin.Vote : null,
         failed,
         cancellation);
 
@@ -183,6 +183,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     }
 
     /// <summary>The pins of all groups at an LSN up to which everything is durable; null when too few copies say where it is in their group.</summary>
+    /// <exception cref="SnapshotException">The LSN lies inside the import of a major upgrade.</exception>
     public async Task<Pin[]?> LocateAsync(ulong epoch, ulong at, Pin pin, CancellationToken cancellation)
     {
         var ends = new ulong[] { at };
@@ -215,6 +216,12 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
             try
             {
                 var reply = await LocateAsync(peer, new SegmentId { Volume = volume, Group = (uint)group }, epoch, at, control: true, cancellation).ConfigureAwait(false);
+                if (reply.GroupEnd == end && reply.InsideUpgrade)
+                {
+                    throw new SnapshotException(
+                        Refusal.Horizon, $"the branch is only partly upgraded at {new Lsn(at)}; wait for its upgrade to end, or reset it");
+                }
+
                 if (reply.GroupEnd == end && !Counters.AreStale(reply.Control.Span, end))
                 {
                     return reply.Control;

@@ -56,6 +56,9 @@ internal sealed record SnapshotPin
 
     public SnapshotPin Deleted(long unixMs) => this with { DeletedUnixMs = unixMs, IsHeld = false, Control = [], Branch = Branch?.Tombstone() };
 
+    /// <summary>The branch data of a message, whichever field has it.</summary>
+    public static PinBranch? BranchOf(Pin pin) => pin.NewerBranch ?? pin.Branch;
+
     public static SnapshotPin Of(Pin pin) => new()
     {
         Id = pin.Id,
@@ -68,7 +71,7 @@ internal sealed record SnapshotPin
         Control = pin.Control.ToByteArray(),
         DeletedUnixMs = pin.DeletedUnixMs,
         IsHeld = pin.Held,
-        Branch = pin.Branch is { } branch ? BranchData.Of(branch) : null,
+        Branch = BranchOf(pin) is { } branch ? BranchData.Of(branch) : null,
     };
 
     public Pin ToMessage() => new()
@@ -83,6 +86,7 @@ internal sealed record SnapshotPin
         Control = UnsafeByteOperations.UnsafeWrap(Control),
         DeletedUnixMs = DeletedUnixMs,
         Held = IsHeld,
-        Branch = Branch?.ToMessage(),
+        Branch = Branch is { PgVersion: null } ? Branch.ToMessage() : null,
+        NewerBranch = Branch is { PgVersion: not null } ? Branch.ToMessage() : null,
     };
 }

@@ -178,7 +178,8 @@ internal sealed partial class Segment : IDisposable
         || (_scrubber.IsUrgent && _context.Seat is null);
 
     /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
-    public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier, _pinRepair);
+    public ParentSegment AsParent(string branch, ulong logEnd = 0) =>
+        new(branch, _context, _ledger, _slot, _applier, _pinRepair) { LogEnd = logEnd };
 
     /// <inheritdoc cref="Housekeeper.IsCollecting"/>
     public bool IsCollecting => _housekeeper.IsCollecting;

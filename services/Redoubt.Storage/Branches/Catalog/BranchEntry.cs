@@ -1,4 +1,5 @@
 using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
@@ -14,6 +15,9 @@ internal sealed record BranchEntry
 
     /// <summary>Where the branch's own WAL begins. Above the parent's pin, the WAL between is applied when a copy first opens it.</summary>
     public required ulong At { get; init; }
+
+    /// <summary>Null: the root's.</summary>
+    public PgVersion? PgVersion { get; init; }
 
     /// <summary>0: never.</summary>
     public long ExpiresUnixMs { get; init; }

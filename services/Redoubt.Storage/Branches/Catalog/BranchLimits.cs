@@ -2,6 +2,7 @@ using System.Text;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
@@ -36,6 +37,10 @@ internal static class BranchLimits
         Require(
             request.AtCase != CreateBranchRequest.AtOneofCase.UnixUs || (request.UnixUs >= 0 && request.UnixUs / 1000 <= LatestUnixMs),
             $"{request.UnixUs} is not a time in microseconds since 1970");
+        Require(
+            request.PgVersion == 0 || Enum.IsDefined((PgVersion)request.PgVersion),
+            $"this release does not run PostgreSQL {request.PgVersion}; name one of "
+            + string.Join(", ", Enum.GetValues<PgVersion>().Select(version => (int)version)));
         _ = BytesOf(request.MaxBytes);
     }
 

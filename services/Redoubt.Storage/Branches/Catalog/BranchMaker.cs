@@ -2,6 +2,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
@@ -56,8 +57,9 @@ internal sealed class BranchMaker(
         }
     }
 
-    private static bool IsOf(CreateBranchRequest request, SnapshotPin pin) =>
-        (CatalogView.NameOf(pin), pin.Branch!.Parent, pin.Branch.Replaces) == (request.Name, request.ParentVolume, request.Replaces);
+    private bool IsOf(CreateBranchRequest request, SnapshotPin pin) =>
+        (CatalogView.NameOf(pin), pin.Branch!.Parent, pin.Branch.Replaces) == (request.Name, request.ParentVolume, request.Replaces)
+        && (request.PgVersion == 0 || request.PgVersion == (uint)(pin.Branch.PgVersion ?? context.Options.PgVersion));
 
     private static SnapshotException Spent(CreateBranchRequest request, string why) =>
         new(Refusal.Contradiction, $"volume {request.Volume} {why}; repeat the request with a new volume id");
@@ -67,7 +69,7 @@ internal sealed class BranchMaker(
         var time = context.Time;
         for (long begun = time.GetTimestamp(), attempt = 1; ; attempt++)
         {
-            bool hearsAll = catalog.View.InForce.Count == 0 || request.Backup;
+            bool hearsAll = catalog.View.InForce.Count == 0 || request.Backup || VersionOf(request, catalog.View) is not null;
             var reading = await quorum.ReadAsync(cancellation, hearsAll).ConfigureAwait(false);
             if (reading.OlderCopy is { } older)
             {
@@ -90,14 +92,21 @@ internal sealed class BranchMaker(
             var view = catalog.View;
             var known = view.PinOf(request.Volume);
             RequirePossible(request, view, known);
+            if (known is null && VersionOf(request, view) is { } version && reading.WithoutVersions is { } unaware)
+            {
+                throw new SnapshotException(
+                    Refusal.OlderRelease,
+                    $"{unaware} runs a release that cannot hold a branch of PostgreSQL {(int)version}; upgrade all storage first");
+            }
+
             var (votes, pin) = await AttemptAsync(request, view, known, cancellation).ConfigureAwait(false);
             if (votes.IsQuorum)
             {
-                var made = catalog.View.Describe(SnapshotPin.Of(votes.Values.MaxBy(v => v.Value.Branch.Version).Value));
+                var made = catalog.View.Describe(votes.Values.Select(v => SnapshotPin.Of(v.Value)).MaxBy(p => p.Branch!.Version)!);
                 made.Copies = (uint)votes.Fewest;
                 if (known?.Branch!.Stage != BranchStage.Confirmed)
                 {
-                    context.Logger.BranchCreated(made.Name, made.Volume, new Wal.Lsn(made.Lsn), made.ParentVolume);
+                    context.Logger.BranchCreated(made.Name, made.Volume, new Lsn(made.Lsn), made.ParentVolume);
                 }
 
                 return made;
@@ -198,12 +207,24 @@ internal sealed class BranchMaker(
                 Serial = Math.Max(Math.Max(now, 1), view.Index.All.Select(p => (p.Branch?.Serial ?? 0) + 1).DefaultIfEmpty().Max()),
                 Replaces = request.Replaces,
                 Owner = request.Owner,
+                PgVersion = VersionOf(request, view),
                 ExpiresUnixMs = request.ExpiresUnixMs,
                 MaxBytes = BranchLimits.BytesOf(request.MaxBytes),
                 Backup = BackupSetting.Never.Changed(request.Backup, request.LastScript),
             },
         };
     }
+
+    /// <summary>What is asked for, or else the newer of the parent's and the replaced branch's; null: the root's.</summary>
+    private PgVersion? VersionOf(CreateBranchRequest request, CatalogView view)
+    {
+        var version = (PgVersion)(request.PgVersion != 0
+            ? request.PgVersion
+            : Math.Max(VersionOf(request.ParentVolume, view), VersionOf(request.Replaces, view)));
+        return version == context.Options.PgVersion ? null : version;
+    }
+
+    private uint VersionOf(string volume, CatalogView view) => (uint)(view.PinOf(volume)?.Branch!.PgVersion ?? context.Options.PgVersion);
 
     private void RequirePossible(CreateBranchRequest request, CatalogView view, SnapshotPin? known)
     {
@@ -243,6 +264,10 @@ internal sealed class BranchMaker(
                 : $"there is no parent with volume id {BranchLimits.Quote(request.ParentVolume)}");
         }
 
+        uint parents = VersionOf(request.ParentVolume, view);
+        BranchLimits.Require(
+            request.PgVersion == 0 || request.PgVersion >= parents,
+            $"a branch of PostgreSQL {parents} cannot have the older version {request.PgVersion}; name {parents} or a newer one");
         BranchLimits.RequireFuture(request.ExpiresUnixMs, quorum.NowUnixMs);
         if (known is null)
         {

@@ -72,13 +72,14 @@ internal sealed class CatalogQuorum
     public async Task<Reading> TryReadAsync(CancellationToken cancellation, bool hearsAll = false)
     {
         _poll.Learn(_ledger.Configuration);
-        string? older = null, withoutBackups = null;
+        string? older = null, withoutBackups = null, withoutVersions = null;
         var answers = await _poll.AskAsync(
             async (peer, id, _) =>
             {
                 var reply = await SyncAsync(peer, id, [], cancellation).ConfigureAwait(false);
                 older = reply.Digest.IsEmpty ? peer.Name : older;
                 withoutBackups = reply.BranchBackups ? withoutBackups : peer.Name;
+                withoutVersions = reply.BranchVersions ? withoutVersions : peer.Name;
                 return reply;
             },
             reply => reply.Vote,
@@ -93,7 +94,11 @@ internal sealed class CatalogQuorum
         }
 
         string? problem = answers.IsQuorum ? null : answers.Problem ?? "new ones have not joined yet";
-        return new Reading(problem, older, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0) { WithoutBackups = withoutBackups };
+        return new Reading(problem, older, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0)
+        {
+            WithoutBackups = withoutBackups,
+            WithoutVersions = withoutVersions,
+        };
     }
 
     /// <summary>Merges pins into those of a write quorum, and learns what those copies know afterwards.</summary>
@@ -105,9 +110,12 @@ internal sealed class CatalogQuorum
     {
         _poll.Learn(_ledger.Configuration);
         bool hasBackup = pins.Any(p => p.Branch is { IsHidden: false, Backup.Version: > 0 });
+        bool hasVersion = pins.Any(p => p.Branch is { PgVersion: not null });
         var answers = await _poll.WriteAsync(
             (peer, id, _) => SyncAsync(peer, id, pins, cancellation),
-            reply => reply.Digest.IsEmpty || (hasBackup && !reply.BranchBackups) ? null : reply.Vote,
+            reply => reply.Digest.IsEmpty || (hasBackup && !reply.BranchBackups) || (hasVersion && !reply.BranchVersions)
+                ? null
+                : reply.Vote,
             null,
             cancellation).ConfigureAwait(false);
         Merge(answers);
@@ -128,7 +136,7 @@ internal sealed class CatalogQuorum
             (peer, id, generation) => peer.Snapshots.PutPinAsync(
                 new PutPinRequest { Segment = id, Epoch = epoch, Pin = pin.ToMessage(), Generation = generation }, Options(cancellation))
                 .ResponseAsync,
-            answer => answer.Branch is null || answer.Branch.BackupVersion < pin.Branch!.Backup.Version ? null : answer.Vote,
+            answer => SnapshotPin.BranchOf(answer)?.BackupVersion >= pin.Branch!.Backup.Version ? answer.Vote : null,
             null,
             cancellation).ConfigureAwait(false);
 
@@ -163,7 +171,13 @@ internal sealed class CatalogQuorum
 
     private Task<SyncPinsReply> SyncAsync(Peer peer, SegmentId id, IEnumerable<SnapshotPin> pins, CancellationToken cancellation) =>
         peer.Snapshots.SyncPinsAsync(
-            new SyncPinsRequest { Segment = id, Digest = _ledger.PinIndex.Digest.Bytes, Pins = { pins.Select(p => p.ToMessage()) } },
+            new SyncPinsRequest
+            {
+                Segment = id,
+                Digest = _ledger.PinIndex.Digest.Bytes,
+                Pins = { pins.Select(p => p.ToMessage()) },
+                BranchVersions = true,
+            },
             Options(cancellation)).ResponseAsync;
 
     private void Merge(Answers<SyncPinsReply> answers)
@@ -182,5 +196,8 @@ internal sealed class CatalogQuorum
     {
         /// <summary>A copy whose program does not back up branches; null: none has answered.</summary>
         public string? WithoutBackups { get; init; }
+
+        /// <summary>A copy whose program has no branches of a newer major version; null: none has answered.</summary>
+        public string? WithoutVersions { get; init; }
     }
 }

@@ -16,11 +16,13 @@ internal sealed class CatalogView
         _children = InForce.ToLookup(p => p.Branch!.Parent);
         List<BranchEntry> entries = [];
 
-        // A parent's serial is below its children's. A child whose parent is unknown here cannot be opened yet.
+        // A parent's serial is below its children's. A child whose parent is unknown here cannot be opened yet, and nor can a branch
+        // of a major version that only a later release knows.
         foreach (var pin in InForce.Where(p => p.Branch!.Stage != BranchStage.Proposed))
         {
             var branch = pin.Branch!;
-            if (branch.Parent == root || _entries.ContainsKey(branch.Parent))
+            bool isKnown = branch.PgVersion is not { } version || Enum.IsDefined(version);
+            if (isKnown && (branch.Parent == root || _entries.ContainsKey(branch.Parent)))
             {
                 entries.Add(_entries[pin.Id] = new BranchEntry
                 {
@@ -28,6 +30,7 @@ internal sealed class CatalogView
                     Name = NameOf(pin),
                     Parent = branch.Parent,
                     At = branch.At,
+                    PgVersion = branch.PgVersion,
                     ExpiresUnixMs = branch.ExpiresUnixMs,
                     MaxBytes = branch.MaxBytes,
                     Generation = branch.Generation,
@@ -84,6 +87,7 @@ internal sealed class CatalogView
         ExpiresUnixMs = pin.Branch.ExpiresUnixMs,
         MaxBytes = (ulong)pin.Branch.MaxBytes,
         Owner = pin.Branch.Owner,
+        PgVersion = (uint)pin.Branch.PgVersion.GetValueOrDefault(),
         Hidden = pin.Branch.IsHidden,
         Backup = pin.Branch.Backup.IsOn ? new BranchBackup { AwaitsScripts = pin.Branch.Backup.LastScript.Length > 0 } : null,
     };

@@ -110,7 +110,8 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvi
         ulong last = 0;
         foreach (var entry in LogFrame.Parse(frame).Entries)
         {
-            last = entry.End.Value <= upTo && entry.Kind.EndsRecord() ? entry.End.Value : last;
+            // A point inside the import of a major upgrade is the one before that import.
+            last = entry.End.Value <= upTo && entry.Kind.EndsRecord() && entry.Kind != LogEntryKind.Import ? entry.End.Value : last;
         }
 
         return last;

@@ -161,7 +161,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     /// <summary>The entry of a branch of a branch has no counters, and one that release 0.2.0 made may have stale ones.</summary>
     private bool IsUsable(KnownPins known, Pin pin) =>
         known.Holders(pin.Id) >= shape.WriteQuorum && known.Of(0, pin.Id) is { } first
-        && (string.IsNullOrEmpty(first.Branch?.Parent) || first.Branch.Parent == volume)
+        && (SnapshotPin.BranchOf(first)?.Parent is not [_, ..] parent || parent == volume)
         && !Counters.AreStale(first.Control.Span, first.GroupEnd);
 
     private async Task<Reach> ReachAsync(CancellationToken cancellation)

@@ -8,6 +8,7 @@ using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Volumes;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
@@ -45,7 +46,7 @@ internal sealed class BackupJob : IDisposable
 
     public VolumeArchive Archive { get; }
 
-    /// <summary>True once this copy has seen that the branch's scripts have not run yet.</summary>
+    /// <summary>True once this copy has seen that the branch's upgrade or its scripts have not run yet.</summary>
     public bool AwaitsScripts => _awaitsScripts;
 
     public bool IsFailing => _endProblem.Length > 0 || Array.Exists(_groups, g => g.Report.Problem.Length > 0);
@@ -118,9 +119,14 @@ internal sealed class BackupJob : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    /// <summary>Only durable WAL is applied, so every pin that is made from now on has the scripts' changes.</summary>
+    /// <summary>Only durable WAL is applied, so every pin that is made from now on has the upgrade's and the scripts' changes.</summary>
     private static bool HasScripts(BranchEntry entry, VolumeHost volume)
     {
+        if (entry.PgVersion is { } version && !IsUpgraded(volume, version))
+        {
+            return false;
+        }
+
         if (entry.Backup.LastScript.Length == 0)
         {
             return true;
@@ -130,6 +136,14 @@ internal sealed class BackupJob : IDisposable
         byte[] name = StoreKeys.PathName(ScriptRecord.Path);
         return lease.Store.Newest(StoreKeys.SmallFile, name, lease.Store.ReadApplied(), out _) is [1, ..] file
             && ScriptRecord.Find([(ScriptRecord.Path, file.AsMemory(1))]).Contains(entry.Backup.LastScript);
+    }
+
+    private static bool IsUpgraded(VolumeHost volume, PgVersion version)
+    {
+        using var lease = volume.Segments[0].Store.Acquire();
+        ulong applied = lease.Store.ReadApplied();
+        return lease.Store.Newest(StoreKeys.Control, [], applied, out _) is { } stored
+            && ControlState.Decode(stored) is var control && control.Version == version && control.Lsn.Value <= applied;
     }
 
     /// <summary>A sleeping branch's archive is audited and trimmed as often as the root's is audited.</summary>
@@ -171,6 +185,12 @@ internal sealed class BackupJob : IDisposable
             volume.Segments.ForEach(s => s.Core.Ledger.HearDurable(epoch, new GroupPosition(ends[s.Group].At, ends[s.Group].GroupEnd)));
             _endProblem = "";
             return ends[0].At <= lsn;
+        }
+        catch (SnapshotException e) when (e.Refusal == Refusal.Horizon && _awaitsScripts)
+        {
+            // Its upgrade was interrupted, so there is nothing to archive.
+            _endProblem = "";
+            return true;
         }
         catch (SnapshotException e)
         {

@@ -104,6 +104,7 @@ internal sealed class BranchOpener : IDisposable
         var options = _root.Options with
         {
             Volume = branch.Id,
+            PgVersion = branch.Entry.PgVersion ?? _root.Options.PgVersion,
             DataDir = _folders.PathOf(branch.Id),
             LogFileBytes = StorageOptions.MinLogFileBytes,
             LogFilesGrowTo = Math.Max(_root.Options.LogFileBytes, StorageOptions.MinLogFileBytes),
@@ -133,7 +134,7 @@ internal sealed class BranchOpener : IDisposable
             Logger = branch.Logger,
             IsBackedUp = () => IsBackedUp(branch.Id),
             Seats = [.. parent.Segments.Select(s => _members.SeatOf(branch.Entry, s.Group))],
-            Parents = [.. parent.Segments.Select(s => s.AsParent(branch.Id))],
+            Parents = [.. parent.Segments.Select(s => s.AsParent(branch.Id, branch.Entry.At))],
         };
     }
 

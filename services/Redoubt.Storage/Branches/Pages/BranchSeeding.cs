@@ -70,7 +70,8 @@ internal static class BranchSeeding
                 (from, c) => log!(group, Math.Max(from, end.GroupEnd), at, c),
                 AwaitPages: parent.RequireAllPages);
             var progress = new SeedingProgress(options.Shape.Groups);
-            end = await SeedingLog.ApplyAsync(options, group, store, source, end, progress, cancellation).ConfigureAwait(false);
+            var parents = options with { PgVersion = parent.Version };
+            end = await SeedingLog.ApplyAsync(parents, group, store, source, end, progress, cancellation).ConfigureAwait(false);
             Finish(store, end);
         }
         catch (Exception e) when (e is StoreCorruptException { IsParents: false } or RocksDbException { IsCorruption: true })

@@ -236,11 +236,11 @@ internal sealed class CatalogVolume : IAsyncDisposable
         }
     }
 
-    private PageKey KeyOf(int group) => Enumerable.Range(0, 100)
+    public PageKey KeyOf(int group) => Enumerable.Range(0, 100)
         .Select(stripe => new PageKey(Table, Fork.Main, (uint)stripe * GroupRouter.StripeBlocks))
         .First(key => new GroupRouter(_writers.Count).GroupOf(key) == group);
 
-    private async Task<ulong> AppendAsync(byte[] record, int group)
+    public async Task<ulong> AppendAsync(byte[] record, int group)
     {
         var writer = _writers[group];
         _frames.Begin(1, new Lsn(writer.End));

@@ -19,6 +19,8 @@ internal sealed class TestPin(TestStore owner, SnapshotPin pin, ImmutableDiction
 
     public string PinId => pin.Id;
 
+    public PgVersion Version => PgVersion.Pg17;
+
     /// <summary>The store refuses, as one does that has not applied up to the pin.</summary>
     public bool IsAway { get; set; }
 

@@ -1,0 +1,94 @@
+using System.Text;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Tests.Branches.Catalog;
+using Redoubt.Storage.Upgrades;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Tests.Branches.Versions;
+
+/// <summary>The major version in the catalog of real storage servers.</summary>
+public sealed class BranchVersionTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Children_and_resets_inherit_it_and_the_format_is_11_while_it_is_stored()
+    {
+        await using var cluster = await CatalogVolume.StartAsync(1);
+        await CatalogVolume.RefusedAsync(
+            Refusal.Malformed, "does not run PostgreSQL 16", () => cluster.CreateAsync("a", r => r.PgVersion = 16));
+        Assert.Equal(0u, (await cluster.CreateAsync("same", r => r.PgVersion = 17)).PgVersion);
+        Assert.Equal(SegmentFile.FormatWithMemory, Format());
+
+        var request = cluster.Request("new");
+        request.PgVersion = 18;
+        var branch = await cluster.CreateAsync(request);
+        request.PgVersion = 17;
+        await CatalogVolume.RefusedAsync(Refusal.Malformed, "belongs to another request", () => cluster.CreateAsync(request));
+        await CatalogVolume.RefusedAsync(
+            Refusal.Malformed,
+            "older version 17",
+            () => cluster.CreateAsync("a", r => (r.ParentVolume, r.PgVersion) = (branch.Volume, 17)));
+        var child = await cluster.CreateAsync(cluster.Request("child", branch));
+        var reset = await cluster.CreateAsync("new", r => r.Replaces = branch.Volume);
+        await cluster.RestartAsync(() => Assert.Equal(11, Format()));
+        Assert.Equal([0u, 18u, 18u], (await cluster.ListAsync()).Select(b => b.PgVersion));
+        var state = await UpgradeWriter.RetryAsync(() => cluster.Volume.Client(0).GetStateAsync(new() { Volume = child.Volume }));
+        Assert.Equal(18u, state.PgVersion);
+
+        await cluster.DeleteAsync(child.Volume);
+        await cluster.DeleteAsync(reset.Volume);
+        await Task.WhenAll(cluster.UntilGoneAsync(branch.Volume), cluster.UntilGoneAsync(reset.Volume));
+        Assert.Equal(SegmentFile.FormatWithMemory, Format());
+
+        int? Format() => SegmentText.FormatOf(File.ReadAllBytes(Path.Combine(cluster.Volume.DataDir(0), "group-0", SegmentFile.FileName)));
+    }
+
+    [Fact]
+    public async Task A_copy_that_drops_the_field_neither_opens_the_branch_nor_reaps_its_parent()
+    {
+        await using var cluster = await CatalogVolume.StartAsync(3);
+        var parent = await cluster.CreateAsync("parent");
+        var request = cluster.Request("new", parent);
+        request.PgVersion = 18;
+        var older = new Tampering(message => (message as SyncPinsReply)?.BranchVersions = false);
+        var refused = await Assert.ThrowsAsync<SnapshotException>(
+            () => cluster.Through(0, copy => copy == 2 ? older : null).Maker.CreateAsync(request, Token));
+        Assert.Equal(Refusal.OlderRelease, refused.Refusal);
+
+        await cluster.CreateAsync(request);
+        await cluster.ListAsync();
+        var view = cluster.Branches(0).Catalog.View;
+        var (entry, above) = (view.Named("new")!, view.Named("parent")!);
+        var dropped = entry.ToMessage();
+        dropped.NewerBranch = null;
+        var theirs = new PinIndex([above, SnapshotPin.Of(dropped)]);
+        Assert.Null(new CatalogView(cluster.Root, theirs).Find(entry.Id));
+
+        // That copy's next release learns the entry.
+        var merge = new PinMerge(theirs, 0, 0);
+        merge.Learn(entry);
+        Assert.Equal(PgVersion.Pg18, new CatalogView(cluster.Root, new PinIndex(merge.Finish()!)).Find(entry.Id)!.PgVersion);
+
+        var hidden = above with { Branch = above.Branch! with { IsHidden = true } };
+        var hide = new SyncPinsRequest { Segment = cluster.Volume.Id(), Pins = { hidden.ToMessage() } };
+        Assert.Null((await cluster.Volume.Snapshots(0).SyncPinsAsync(hide, cancellationToken: Token)).Vote);
+        hide.BranchVersions = true;
+        Assert.NotNull((await cluster.Volume.Snapshots(0).SyncPinsAsync(hide, cancellationToken: Token)).Vote);
+    }
+
+    [Fact]
+    public void The_stored_file_of_format_11_is_read()
+    {
+        string data = Path.Combine(ReleaseFixture.Releases, "branch-version-format-11");
+        Assert.Null(FormatCheck.FindUnknown([data]));
+        var file = SegmentFile.Read(RealDisk.Instance, Path.Combine(data, "group-0"))!;
+        Assert.Equal(PgVersion.Pg18, Assert.Single(file.Pins, p => p.IsOfBranch()).Branch!.PgVersion);
+        Assert.StartsWith("redoubt-segment 11 ", Encoding.ASCII.GetString(file.Encode().Header), StringComparison.Ordinal);
+    }
+}
