@@ -5,6 +5,7 @@ using Redoubt.Cli.Commands.Branches;
 using Redoubt.Local;
 using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Commands;
@@ -24,7 +25,9 @@ internal static partial class PsqlCommand
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
             var uri = new Uri(await UriCommand.FindAsync(paths, parsed.GetValue(replica), parsed.GetValue(branch), cancellation));
-            string psql = PostgresBinaries.RequireClient("psql", ClusterSpec.Load(paths.Spec)?.Postgres ?? 17);
+            int? major = parsed.GetValue(branch) is not { } named ? null
+                : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, named), cancellation)).Branches[0].Postgres;
+            string psql = PostgresBinaries.RequireClient("psql", major ?? ClusterSpec.Load(paths.Spec)?.Postgres ?? 17);
 
             // As defaults, not as an argument: beside -d, psql would take a URI for a user's name and connect elsewhere.
             var start = new ProcessStartInfo(psql, parsed.GetValue(arguments) ?? []);

@@ -113,8 +113,9 @@ internal static class RestoreCommand
                 parsed.WarnNoEffect("without --in-place: --from names the archive, --as and --as-dir the new cluster", name, dir);
             }
 
+            bool isOwn = Guid.Parse(archive.Archive.Volume) == before?.Volume;
             spec = ArchiveRestore.Of(spec, archive, point, request.Follows);
-            spec = spec with { Copies = manifest?.Number("spec.storage.copies") ?? spec.Copies, Fork = puts ? InPlaceRestore.ForkOf(before!, point) : null };
+            spec = spec with { Copies = manifest?.Number("spec.storage.copies") ?? spec.Copies, Fork = puts ? InPlaceRestore.ForkOf(before!, point, isOwn) : null };
 
             // Another volume's archive may bring a shape that cannot be divided.
             spec = puts && spec is not { Copies: 6, Groups: 1 } ? spec with { PageCopies = null, PageShards = 1 } : spec;
@@ -122,7 +123,12 @@ internal static class RestoreCommand
             if (puts)
             {
                 // With its own past it stays the cluster that it is; with another volume's it is a copy of that one.
-                spec = Guid.Parse(archive.Archive.Volume) == before!.Volume ? spec with { CopyId = before.CopyId } : spec;
+                spec = isOwn ? spec with { CopyId = before!.CopyId } : spec;
+                if (spec.Postgres != before!.Postgres)
+                {
+                    Console.WriteLine($"{spec.Name} ran PostgreSQL {spec.Postgres} then, and does so again.");
+                }
+
                 await InPlaceRestore.RunAsync(before!, paths, folder => ArchiveRestore.Write(folder, spec, archive, point), cancellation);
             }
             else

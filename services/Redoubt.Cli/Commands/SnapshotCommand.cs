@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Redoubt.Local;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
@@ -22,7 +24,11 @@ internal static class SnapshotCommand
     /// <param name="Copies">Copies that can serve it, of the group that has fewest.</param>
     /// <param name="NeededBy">What reads it; null: nothing in particular.</param>
     /// <param name="Milliseconds">How long storage took to make it; null: it was there.</param>
-    private sealed record Shown(string Name, string Id, string Lsn, string Created, uint Copies, string? NeededBy, double? Milliseconds = null);
+    private sealed record Shown(string Name, string Id, string Lsn, string Created, uint Copies, string? NeededBy, double? Milliseconds = null)
+    {
+        /// <summary>Major version of a snapshot from before a major upgrade or a rollback; null: it is of the present volume.</summary>
+        public int? Postgres { get; init; }
+    }
 
     private static Command Make()
     {
@@ -32,7 +38,13 @@ internal static class SnapshotCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             string wanted = parsed.GetValue(snapshot) ?? DateTime.UtcNow.ToString("'snapshot-'yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
-            using var client = await SnapshotClient.OpenAsync(ClusterOptions.Paths(parsed, name, dir), cancellation);
+            var paths = ClusterOptions.Paths(parsed, name, dir);
+            if (Kept(paths).Any(kept => kept.Name == wanted))
+            {
+                throw new CliException($"There is a snapshot {wanted} of an earlier volume; choose another name, or delete that one.");
+            }
+
+            using var client = await SnapshotClient.OpenAsync(paths, cancellation);
             var made = await client.CreateAsync(wanted, "", "", cancellation);
             var shown = Show(made) with { Milliseconds = Math.Round(made.MakingUs / 1000.0, 1) };
             Print(parsed.GetValue(output)!, shown, () => Console.WriteLine(string.Create(
@@ -48,13 +60,14 @@ internal static class SnapshotCommand
         var command = new Command("list", "List the snapshots.\n\nExample: ./redoubt snapshot list -o json") { name, dir, output };
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var client = await SnapshotClient.OpenAsync(ClusterOptions.Paths(parsed, name, dir), cancellation);
-            var all = (await client.ListAsync(cancellation)).Select(Show).ToList();
+            var paths = ClusterOptions.Paths(parsed, name, dir);
+            using var client = await SnapshotClient.OpenAsync(paths, cancellation);
+            var all = Kept(paths).Concat((await client.ListAsync(cancellation)).Select(Show)).ToList();
             Print(parsed.GetValue(output)!, new { Snapshots = all }, () =>
             {
                 var table = new Table().RoundedBorder();
                 table.AddColumns("snapshot", "LSN", "made (UTC)", "copies", "needed by");
-                all.ForEach(s => table.AddRow(Markup.Escape(s.Name), s.Lsn, s.Created, s.Copies.ToString(CultureInfo.InvariantCulture), Markup.Escape(s.NeededBy ?? "")));
+                all.ForEach(s => table.AddRow(Markup.Escape(s.Name + (s.Postgres is { } major ? $" (PostgreSQL {major})" : "")), s.Lsn, s.Created, s.Copies.ToString(CultureInfo.InvariantCulture), Markup.Escape(s.NeededBy ?? "")));
                 AnsiConsole.Write(table);
             });
             return 0;
@@ -69,13 +82,29 @@ internal static class SnapshotCommand
         var command = new Command("delete", "Delete a snapshot and free its space.\n\nExample: ./redoubt snapshot delete before-upgrade") { snapshot, name, dir, output };
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var client = await SnapshotClient.OpenAsync(ClusterOptions.Paths(parsed, name, dir), cancellation);
+            var paths = ClusterOptions.Paths(parsed, name, dir);
+            if (Kept(paths).FirstOrDefault(s => s.Name == parsed.GetValue(snapshot)) is { } kept)
+            {
+                var answer = await ControlClient.AskAsync(paths, new ControlRequest("kept delete", kept.Name), cancellation);
+                Print(parsed.GetValue(output)!, new { Deleted = new[] { kept } }, () => Console.WriteLine($"{kept.Name} is deleted. {answer.Done}"));
+                return 0;
+            }
+
+            using var client = await SnapshotClient.OpenAsync(paths, cancellation);
             var gone = (await client.DeleteAsync(parsed.GetValue(snapshot)!, cancellation)).Snapshots.Select(Show).ToList();
             Print(parsed.GetValue(output)!, new { Deleted = gone }, () => gone.ForEach(s => Console.WriteLine($"{s.Name} of {s.Lsn} is deleted")));
             return 0;
         });
         return command;
     }
+
+    private static IEnumerable<Shown> Kept(ClusterPaths paths) => ClusterSpec.Load(paths.Spec) is { Kept: { } volumes } spec
+        ? volumes.SelectMany(volume => volume.Snapshots.Select(kept => Show(kept.ToSnapshot()) with
+        {
+            Postgres = volume.Postgres,
+            NeededBy = spec.Rollback?.Snapshot == kept.Name ? "upgrade --rollback" : null,
+        }))
+        : [];
 
     private static Shown Show(Snapshot snapshot) => new(
         snapshot.Name,

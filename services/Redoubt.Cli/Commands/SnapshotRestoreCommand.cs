@@ -39,7 +39,7 @@ internal static class SnapshotRestoreCommand
                 };
                 SnapshotRestore.RequireNew(wanted, paths);
                 _ = await ControlClient.StatusAsync(source, cancellation);
-                var of = ClusterSpec.Load(source.Spec)!;
+                var of = ClusterSpec.Load(source.Spec)!.HolderOf(parsed.GetValue(snapshot)!);
                 using var secrets = new DesiredSecrets(request, null, paths, isSourceNamed: true);
                 request = request with { Secrets = secrets };
                 var described = ManifestBootstrap.Inheriting(RestoreWithManifest.Describe(request, "the snapshot that is named"), of, request) with

@@ -92,6 +92,7 @@ internal static class StatusCommand
             Name = spec.Name, Phase = ClusterPhases.Stopped, Postgres = spec.Postgres, Copies = spec.Copies, WriteQuorum = spec.WriteQuorum, ReadQuorum = spec.ReadQuorum, Groups = spec.Groups,
             Streams = new StreamFolder(paths).DescribeAll(spec.Name) is [_, ..] streams ? streams : null,
             Import = await ImportClient.ReadAsync(paths, cancellation),
+            Upgrade = UpgradeStatus.Of(spec),
         };
     }
 
@@ -110,9 +111,33 @@ internal static class StatusCommand
             Console.WriteLine(string.Join('\n', [$"The {import.Title()} is in the phase {import.Progress()}", .. import.WarningLines()]));
         }
 
+        foreach (string line in status.Upgrade is { } upgrade ? Lines(upgrade) : [])
+        {
+            Console.WriteLine(line);
+        }
+
         if (status.Streams is { } streams)
         {
             Streams.StreamText.PrintTable(streams);
+        }
+    }
+
+    private static IEnumerable<string> Lines(UpgradeStatus upgrade)
+    {
+        if (upgrade.To is { } major)
+        {
+            yield return $"The upgrade to PostgreSQL {major} is in the phase {upgrade.Phase}{(upgrade.Stage is { } stage ? $" ({stage})" : "")}.";
+        }
+
+        if (upgrade.Rollback is { } point)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture, $"./redoubt upgrade --rollback returns to PostgreSQL {point.Postgres} ")
+                + string.Create(CultureInfo.InvariantCulture, $"as of {point.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC ({point.Snapshot}).");
+        }
+
+        if (upgrade.KeptSnapshots.Count > 0)
+        {
+            yield return $"Earlier volumes stay on disk until ./redoubt snapshot delete has removed: {string.Join(", ", upgrade.KeptSnapshots)}.";
         }
     }
 
@@ -124,11 +149,11 @@ internal static class StatusCommand
         var table = new Table().RoundedBorder().Title(
             Markup.Escape($"{status.Name}: {status.Phase}, PostgreSQL {status.Postgres}, epoch {status.Epoch}, VDL {status.Vdl ?? "-"}, quorum {status.WriteQuorum} of {status.Copies}"));
         table.AddColumns("process", "zone", "pid", "state", "SCL", "applied", "restarts");
-        foreach (var member in status.Processes.Concat(status.Branches?.Processes ?? []))
+        foreach (var member in status.Processes.Concat(status.Branches?.Processes ?? []).Concat(status.Upgrade?.Processes ?? []))
         {
             string Each(Func<ClusterStatus.Segment, string> value) => member.Segments is { Count: > 0 } segments ? string.Join('\n', segments.Select(value)) : "";
             table.AddRow(
-                Markup.Escape(member.Name),
+                Markup.Escape(member.Postgres is { } major ? $"{member.Name} (PostgreSQL {major})" : member.Name),
                 (member.Zone ?? "") + (status.PageLayout is null ? "" : Each(Pages)),
                 member.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-",
                 Markup.Escape((member.Message ?? (member.KeptAwakeBy is { } reason ? $"stays awake, because {reason}" : null)) is { } message ? $"{member.State}: {message}" : member.State),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Redoubt.Control.Values;
+using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Requests;
@@ -82,7 +83,7 @@ internal static class UpCommand
         request = ManifestBootstrap.AssignKeys(request);
         using var secrets = request.Manifest is null ? null : new DesiredSecrets(request, existing, paths);
         request = request with { Secrets = secrets };
-        var spec = DesiredSpec.Of(existing, request);
+        var spec = DesiredSpec.Of(existing, request, paths);
         if (request.Manifest is not null)
         {
             StreamCompatibility.Require(request.Manifest, spec, paths);
@@ -112,8 +113,13 @@ internal static class UpCommand
         {
             spec = await ManifestBootstrap.PrepareAsync(spec, request, paths, cancellation);
         }
-        else if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: not null })
+        else if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } running })
         {
+            if (running.Upgrade?.To is { } major)
+            {
+                throw new CliException($"{spec.Name} is being upgraded to PostgreSQL {major}; run this again when that has ended.");
+            }
+
             var status = await RunningCluster.ApplyAsync(existing, spec, secrets, paths, cancellation);
             if (existing.Gateway is null)
             {

@@ -17,7 +17,7 @@ internal static class LogsCommand
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
         var process = new Argument<string?>("PROCESS")
         {
-            Description = "compute, replica-N, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader or supervisor "
+            Description = "compute, replica-N, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader, upgrade or supervisor "
                 + "(default: all, in time order).",
             Arity = ArgumentArity.ZeroOrOne,
         };

@@ -5,6 +5,7 @@ using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
 using Redoubt.Cli.Commands.Imports;
 using Redoubt.Cli.Commands.Streams;
+using Redoubt.Cli.Commands.Upgrades;
 using Redoubt.Cli.Inspect;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Values;
@@ -62,6 +63,7 @@ internal static class CommandTree
             ArchiveCommand.Create(),
             RestoreCommand.Create(),
             PromoteCommand.Create(),
+            UpgradeCommand.Create(),
             StorageCommand.Create(),
             TestCommand.Create(),
             SimulateCommand.Create(),

@@ -42,13 +42,13 @@ internal sealed class InPlaceRestore(ClusterSpec before, ClusterPaths paths, Clu
                 break;
         }
 
-        return RestoreFiles.Needing(paths, spec!) is not { Count: > 0 } needing ? spec! with { Folders = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
+        return RestoreFiles.Needing(paths, spec!) is not { Count: > 0 } needing ? spec!.WithoutUpgrades() with { Folders = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
             : throw new CliException($"{string.Join(", ", needing)} still copies pages from {name}; wait until that is done.");
     }
 
     /// <summary>The ancestry of the volume that takes the place of a cluster's.</summary>
-    /// <exception cref="CliException">The point is of another major version.</exception>
-    public static VolumeFork ForkOf(ClusterSpec before, RestorePoint point) => point.Base.PgVersion == before.Postgres
+    /// <exception cref="CliException">The point is of another major version, and not of the cluster's own past.</exception>
+    public static VolumeFork ForkOf(ClusterSpec before, RestorePoint point, bool isOwn) => isOwn || point.Base.PgVersion == before.Postgres
         ? new VolumeFork(before.Volume.ToString("D"), point.Base.Volume, new Lsn(point.At).ToString(), point.Time == 0 ? null : TransactionTime.ToMoment(point.Time))
         : throw new CliException($"The archive is from PostgreSQL {point.Base.PgVersion}, and {before.Name} has {before.Postgres}; restore it as a new cluster, with --as.");
 

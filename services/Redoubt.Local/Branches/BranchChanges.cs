@@ -27,6 +27,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         var inherited = parent is null ? null : host.Folder.Require(parent);
         string database = request.ScriptDatabase ?? host.Stored.AppDatabase ?? "postgres";
         var wanted = new CreateBranchRequest { Name = name, MaxBytes = (ulong)(request.MaxBytes ?? 0), Backup = request.Backup == true };
+        wanted.PgVersion = (uint)(request.Postgres ?? 0);
         return await MakeAsync(wanted, parent, request.At, volume => BranchRecord.New(name, volume) with
         {
             ParentLineage = inherited?.Lineage,
@@ -45,6 +46,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         var inherited = parent is null ? [] : host.Folder.Require(parent).Scripts;
         var wanted = new CreateBranchRequest { Name = old.Name, MaxBytes = old.MaxBytes, Replaces = old.Volume };
         wanted.Backup = old.Backup is not null;
+        wanted.PgVersion = host.VersionOf(old) > (parent is null ? host.Spec.Postgres : host.VersionOf(parent)) ? old.PgVersion : 0;
         var made = await MakeAsync(wanted, parent, request.At, volume => record with
         {
             Scripts = [.. inherited, .. record.Scripts.Where(s => s.Id == old.Volume).Select(script => script with { Id = volume })],

@@ -2,8 +2,10 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Redoubt.Control.Status;
+using Redoubt.Control.Upgrades;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Branches;
 using Redoubt.Protocol.Tls;
@@ -44,6 +46,9 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
 
     /// <summary>Why it has given up.</summary>
     public string? Failure => _failure;
+
+    /// <summary>What its agent has last said about the branch's major upgrade.</summary>
+    public UpgradeReport? Upgrade { get; private set; }
 
     /// <summary>Completes when the process and its files are gone.</summary>
     public Task Ended => _ended.Task;
@@ -114,6 +119,8 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
         var process = _stop.IsCancellationRequested ? null : _process;
         _report = process is null ? null : await host.Status.ProbeAsync(process);
         string? said = _report is { State: ProcessStates.Failed, Message: [_, ..] message } ? message : null;
+        Upgrade = _report?.Upgrade ?? Upgrade;
+        said = Upgrade is { Stage: UpgradeStages.Failed, Failure: { } why } ? why : said;
         return (_report?.ScriptError ?? said ?? process?.Failure) is { } failure ? throw new CliException(failure) : new BranchDemand.View(
             MayRun: !_stop.IsCancellationRequested, _process is not null, IsWanted: !_certified.IsRunning, _report,
             ReleaseAfter: _sleepAfterMs > 0 ? TimeSpan.FromMilliseconds(2 * _sleepAfterMs) : null);
@@ -124,11 +131,13 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
         switch (step)
         {
             case BranchDemand.Step.Start:
+                int version = host.VersionOf(branch);
+                string? newer = version == host.Spec.Postgres ? null : await PostgresBinaries.EnsureAsync(version, _log!.Note, cancellation);
                 lock (_writing)
                 {
                     var record = host.Folder.Require(branch);
                     _sleepAfterMs = record.SleepAfterMs;
-                    _process = new ManagedProcess(_files.Prepare(record), host.Spawner, _log!);
+                    _process = new ManagedProcess(_files.Prepare(record, newer), host.Spawner, _log!);
                 }
 
                 _certified.Start();

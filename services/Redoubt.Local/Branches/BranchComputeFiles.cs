@@ -3,6 +3,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
+using Redoubt.Control.Upgrades;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
@@ -22,7 +23,9 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     public string Folder { get; } = host.Folder.ComputeFolder(branch.Volume);
 
     /// <summary>Writes all files, and says how the process is started.</summary>
-    public ManagedProcess.Definition Prepare(BranchRecord record)
+    /// <param name="record">The branch's.</param>
+    /// <param name="newerBin">The programs of its major version; null: it has the cluster's.</param>
+    public ManagedProcess.Definition Prepare(BranchRecord record, string? newerBin)
     {
         UserFolders.Create(Folder);
         IssueCertificates();
@@ -61,6 +64,13 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
             [Variables.SuperuserPasswordFile] = In("superuser-password"),
             [Variables.AppPasswordFile] = primary.Environment.GetValueOrDefault(Variables.AppUser) is [_, ..] ? In("app-password") : "",
         };
+        if (newerBin is not null)
+        {
+            var upgrade = new UpgradeEnvironment { OldBin = primary.Environment[Variables.PgBin] };
+            environment = ClusterDefinition.Merge(
+                environment, upgrade.ToVariables(), [new(Variables.PgVersion, $"{branch.PgVersion}"), new(Variables.PgBin, newerBin)]);
+        }
+
         return primary with { Name = name, Role = BranchCompute.Role, DataDir = In("data"), Http = http, Environment = environment };
     }
 
@@ -73,6 +83,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         var settings = new GatewaySettings([gateway[Variables.LinkListen]], sleepAfterMs == 0 ? null : sleepAfterMs)
         {
             ClientAddress = gateway[Variables.Listen],
+            Volume = host.Spec.GatewayVolume?.ToString("D"),
         };
         ClusterFiles.Replace(In("gateway.json"), settings.ToJson());
     }
@@ -88,7 +99,8 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         string trusted = File.ReadAllText(host.Paths.AuthorityCertificate);
         using var authority = CertificateAuthority.Load(trusted, File.ReadAllText(host.Paths.AuthorityKey));
         var (now, lifetime) = (DateTimeOffset.UtcNow, CertificateAuthority.Lifetime);
-        Write("tls", authority.IssueForBranch(ClusterPaths.ComputeRole, branch.Volume, host.Root, now, lifetime));
+        string? gateway = host.Spec.GatewayVolume?.ToString("D");
+        Write("tls", authority.IssueForBranch(ClusterPaths.ComputeRole, branch.Volume, host.Root, now, lifetime, gateway));
         Write("server", authority.IssueForHosts([$"{branch.Name}.branch.localhost"], now, lifetime));
 
         void Write(string folder, IssuedCertificate issued) =>

@@ -31,7 +31,8 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
         var (paths, of) = (new ClusterPaths(target.Folder), host.Stored);
         SnapshotRestore.RequireNew(target.Name, paths);
         SnapshotRestore.RequireUnusedName(host.Paths, of, target.Name);
-        _copy = (SnapshotRestore.Like(of, target.Name, target.Port, groups: null) with { Primary = "compute", Replicas = [] }, paths);
+        var like = SnapshotRestore.Like(of, target.Name, target.Port, groups: null);
+        _copy = (like with { Primary = "compute", Replicas = [], Postgres = host.VersionOf(branch) }, paths);
         host.RequireQuorum();
         await Workflow.RunAsync(Detach.Plan, this, host.Stopping);
         return Branch ?? branch;

@@ -2,6 +2,7 @@ using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
+using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
 
@@ -37,6 +38,9 @@ internal sealed record BranchHost(
 
     /// <summary>The cluster as its file has it now: <c>up</c> changes it while the cluster runs.</summary>
     public ClusterSpec Stored => ClusterSpec.Load(Paths.Spec) ?? Spec;
+
+    /// <summary>The major version of a branch.</summary>
+    public int VersionOf(Branch branch) => branch.PgVersion == 0 ? Spec.Postgres : (int)branch.PgVersion;
 
     /// <exception cref="CliException">Storage refuses the call, or does not answer.</exception>
     public Task<T> AskAsync<T>(Task<T> call) => LocalStorage.AskAsync(call, Spec.Name, Options);

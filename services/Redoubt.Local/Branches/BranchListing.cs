@@ -1,6 +1,5 @@
 using System.Globalization;
 using Redoubt.Control.Status;
-using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Orchestration.Branches;
@@ -23,8 +22,9 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
     public async Task<BranchesStatus?> StatusAsync()
     {
         int count = catalog.IsKnown ? catalog.Live.Count : host.Folder.Volumes.Count();
-        var processes = computes.All.Select(compute => compute.Process).OfType<ManagedProcess>();
-        return count == 0 ? null : new BranchesStatus(count, await Task.WhenAll(processes.Select(host.Status.DescribeAsync)));
+        var processes = computes.All.Select(c => (c.Process, Version: host.VersionOf(c.Branch))).Where(c => c.Process is not null);
+        return count == 0 ? null : new BranchesStatus(count, await Task.WhenAll(processes.Select(async c =>
+            await host.Status.DescribeAsync(c.Process!) with { Postgres = c.Version == host.Spec.Postgres ? null : c.Version })));
     }
 
     private static string Time(long unixMs) =>
@@ -40,6 +40,7 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
             Parent = branch.ParentVolume == host.Root ? host.Spec.Name : branch.ParentName,
             Lsn = new Lsn(branch.Lsn).ToString(),
             State = state,
+            Postgres = host.VersionOf(branch),
             Uri = BranchUri.Of(gatewayPort, branch.Name, record?.Password ?? "", database),
             Bytes = (long)branch.Bytes,
             Expires = branch.ExpiresUnixMs == 0 ? null : Time(branch.ExpiresUnixMs),

@@ -46,6 +46,9 @@ internal sealed class LocalBranches : IAsyncDisposable
 
     public BranchComputes Computes { get; }
 
+    /// <summary>The names of the branches; those of the records until storage has answered.</summary>
+    public IReadOnlyList<string> Names => _catalog.IsKnown ? [.. _catalog.Live.Select(branch => branch.Name)] : _host.Folder.Names();
+
     /// <summary>Begins the background work.</summary>
     public void Start()
     {

@@ -5,6 +5,7 @@ internal sealed class LogFile(string path) : IDisposable
 {
     private const long MaxBytes = 16 << 20;
     private readonly Lock _gate = new();
+    private string _path = path;
     private FileStream _file = Open(path);
 
     /// <summary>Copies a stream of a child to its end.</summary>
@@ -21,6 +22,20 @@ internal sealed class LogFile(string path) : IDisposable
 
     /// <summary>Adds a line of the supervisor itself.</summary>
     public void Note(string line) => Write(System.Text.Encoding.UTF8.GetBytes($"{DateTime.UtcNow:yyyy-MM-ddTHH:mm:ss.fffZ} supervisor: {line}\n"));
+
+    /// <summary>Goes on under another name, and leaves the present one to another process.</summary>
+    public void MoveTo(string other)
+    {
+        lock (_gate)
+        {
+            if (File.Exists(_path))
+            {
+                File.Move(_path, other, overwrite: true);
+            }
+
+            _path = other;
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose()
@@ -43,8 +58,8 @@ internal sealed class LogFile(string path) : IDisposable
             if (_file.Length > MaxBytes)
             {
                 _file.Dispose();
-                File.Move(path, path + ".1", overwrite: true);
-                _file = Open(path);
+                File.Move(_path, _path + ".1", overwrite: true);
+                _file = Open(_path);
             }
 
             _file.Write(bytes);

@@ -50,6 +50,9 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     /// <summary>It has changed its role by itself, or shall at its next start.</summary>
     public void Become(Definition next) => Is = next;
 
+    /// <summary>Gives its log another name.</summary>
+    public void MoveLog(string path) => log.MoveTo(path);
+
     /// <summary>Says something of it in its log.</summary>
     public void Note(string line) => log.Note(line);
 

@@ -11,6 +11,9 @@ internal sealed record BranchRecord
     /// <summary>Storage's <c>owner</c> of a branch without scripts. Only such a branch may open after its record is lost.</summary>
     public const string PlainOwner = "local";
 
+    /// <summary>Storage's <c>owner</c> of a major upgrade's temporary branch, which has no record and is not the user's.</summary>
+    public const string UpgradeOwner = "upgrade";
+
     public required string Name { get; init; }
 
     /// <summary>Its first volume. A reset keeps it, so it tells a branch that was reset from a new one of the same name.</summary>

@@ -19,14 +19,20 @@ internal static class ClusterCertificates
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
+    /// <summary>Makes what a spec's volume is missing, and renews what ends soon.</summary>
+    /// <exception cref="CliException">Files are damaged, or cannot be written.</exception>
+    public static void Ensure(ClusterPaths paths, ClusterSpec spec, DateTimeOffset now, bool isDown, bool hasGateway = false) =>
+        Ensure(paths.For(spec), spec.Volume, now, isDown, hasGateway, spec.GatewayVolume);
+
     /// <summary>Makes what is missing, and renews what ends soon.</summary>
     /// <param name="paths">Of the cluster.</param>
     /// <param name="volume">Its volume.</param>
     /// <param name="now">The time.</param>
     /// <param name="isDown">No process runs: the authority may change too.</param>
     /// <param name="hasGateway">A gateway needs a certificate for its links to agents.</param>
+    /// <param name="gatewayVolume">By which the gateway is known; null: the volume.</param>
     /// <exception cref="CliException">Files are damaged, or cannot be written.</exception>
-    public static void Ensure(ClusterPaths paths, Guid volume, DateTimeOffset now, bool isDown, bool hasGateway = false)
+    public static void Ensure(ClusterPaths paths, Guid volume, DateTimeOffset now, bool isDown, bool hasGateway = false, Guid? gatewayVolume = null)
     {
         try
         {
@@ -58,8 +64,10 @@ internal static class ClusterCertificates
                 Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
                 var issued = role == ClusterPaths.ServerRole
                     ? authority.IssueForHosts(["localhost", "127.0.0.1", "::1"], now, CertificateAuthority.Lifetime)
-                    : role == ClusterPaths.GatewayRole ? authority.IssueServerOnly(role, volume.ToString("D"), now, CertificateAuthority.Lifetime)
-                    : authority.Issue(role, volume.ToString("D"), serves: role == ClusterPaths.StorageRole, now, CertificateAuthority.Lifetime);
+                    : role == ClusterPaths.GatewayRole ? authority.IssueServerOnly(role, (gatewayVolume ?? volume).ToString("D"), now, CertificateAuthority.Lifetime)
+                    : authority.Issue(
+                        role, volume.ToString("D"), serves: role == ClusterPaths.StorageRole, now, CertificateAuthority.Lifetime,
+                        role == ClusterPaths.ComputeRole && gatewayVolume != volume ? gatewayVolume?.ToString("D") : null);
                 Write(folder, issued with { Certificate = issued.Certificate + chain }, clients ?? trusted);
             }
         }

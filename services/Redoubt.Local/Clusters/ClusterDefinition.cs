@@ -24,6 +24,13 @@ internal static class ClusterDefinition
     public static IReadOnlyList<ManagedProcess.Definition> Build(ClusterSpec spec, ClusterPaths paths, string pgBin, string shim, int port)
     {
         ClusterFiles.Write(spec, paths);
+        return Define(spec, paths, pgBin, shim, port);
+    }
+
+    /// <summary>As <see cref="Build"/>, but no file is written: storage in index order, then the primary.</summary>
+    public static IReadOnlyList<ManagedProcess.Definition> Define(ClusterSpec spec, ClusterPaths paths, string pgBin, string shim, int port)
+    {
+        paths = paths.For(spec);
         string scheme = spec.WithoutTls ? "http" : "https";
         int[] ports = FreePorts.Take((2 * spec.Copies) + 1);
         string[] endpoints = [.. Enumerable.Range(0, spec.Copies).Select(i => $"127.0.0.1:{ports[2 * i]}")];
@@ -47,7 +54,7 @@ internal static class ClusterDefinition
             {
                 Index = i,
                 Zone = ZoneOf(i),
-                DataDir = paths.Process(spec.Folders?.GetValueOrDefault(name) ?? name),
+                DataDir = paths.DataOf(spec.Folders?.GetValueOrDefault(name) ?? name),
                 Listen = endpoints[i],
                 HttpListen = $"127.0.0.1:{ports[(2 * i) + 1]}",
                 Archive = spec.Archive ?? "",
@@ -112,7 +119,7 @@ internal static class ClusterDefinition
         Role = role,
         Follow = "",
         CopyId = spec.CopyId?.ToString("D") ?? "",
-        DataDir = paths.Process(name),
+        DataDir = paths.For(spec).DataOf(name),
         HttpListen = $"127.0.0.1:{httpPort}",
         PgBin = pgBin,
         Shim = shim,
@@ -128,7 +135,7 @@ internal static class ClusterDefinition
         RolePasswordsDir = new SecretFolder(paths).RolePasswords,
         DeclaredFile = paths.Declared,
         DiskSizeFile = paths.CacheSize,
-        VolumeMarkerFile = paths.VolumeMarker,
+        VolumeMarkerFile = paths.For(spec).VolumeMarker,
         LeaseMs = spec.LeaseMs,
         GatewayFile = paths.Gateway,
         ImportFile = new ImportFolder(paths).OrderFile,

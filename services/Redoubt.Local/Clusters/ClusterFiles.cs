@@ -15,10 +15,11 @@ internal static class ClusterFiles
     public static void Write(ClusterSpec spec, ClusterPaths paths)
     {
         Directory.CreateDirectory(paths.Logs);
+        Directory.CreateDirectory(paths.For(spec).VolumeFiles);
         new SecretFolder(paths).Complete(spec);
         if (!spec.WithoutTls)
         {
-            ClusterCertificates.Ensure(paths, spec.Volume, DateTimeOffset.UtcNow, isDown: true);
+            ClusterCertificates.Ensure(paths, spec, DateTimeOffset.UtcNow, isDown: true);
         }
 
         _ = WriteConfiguration(spec, paths);

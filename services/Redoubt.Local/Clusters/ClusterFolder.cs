@@ -37,8 +37,11 @@ internal static partial class ClusterFolder
 
     /// <summary>Whether an entry of that name in a cluster's folder is, or may become, the cluster's own.</summary>
     public static bool IsReserved(string name) =>
-        name is "cluster.json" or "logs" or "tls" or "branches" or "streams" or "needed-by"
+        name is "cluster.json" or "logs" or "tls" or "branches" or "streams" or "needed-by" or "volumes" or "upgrade"
         || ProcessFolder().IsMatch(name) || ClusterFile().IsMatch(name);
+
+    /// <summary>Whether an entry of that name in a cluster's folder is the folder of a process.</summary>
+    public static bool IsOfProcess(string name) => ProcessFolder().IsMatch(name);
 
     /// <summary>Deletes what Redoubt has made in the folder, and the folder if nothing else is in it.</summary>
     /// <returns>What stays: mount points, emptied, and the names of entries that are not Redoubt's.</returns>
@@ -51,6 +54,8 @@ internal static partial class ClusterFolder
             .. Delete(paths.Logs, LogFileName()),
             .. Delete(paths.Tls, TlsEntry()),
             .. Delete(paths.Branches, BranchEntry()),
+            .. Delete(paths.Upgrade, BranchEntry()),
+            .. Delete(paths.Volumes, VolumeEntry()),
             .. new StreamFolder(paths).Destroy(),
             .. Directory.Exists(paths.NeededBy) ? Folders.Delete(paths.NeededBy) : [],
             .. DeleteEntries(paths.Folder, ProcessFolder()),
@@ -74,6 +79,7 @@ internal static partial class ClusterFolder
     {
         File.Delete(paths.VolumeMarker);
         File.Delete(paths.Membership);
+        _ = Delete(paths.Volumes, VolumeEntry());
         _ = DeleteEntries(paths.Folder, ProcessFolder());
         string[] roles = [ClusterPaths.StorageRole, ClusterPaths.ComputeRole, ClusterPaths.GatewayRole];
         foreach (string folder in roles.Select(paths.TlsOf).Where(Directory.Exists))
@@ -120,12 +126,15 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(compute|gateway|replica-\d+|storage-\d+(\.\d+)?)\z")]
     private static partial Regex ProcessFolder();
 
-    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|(branch|stream)-[a-z0-9-]+"
-        + @"|certificates|gateway|membership|restore|supervisor)\.log(\.1)?\z")]
+    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+|\.[0-9a-f]{8})?|(branch|stream)-[a-z0-9-]+"
+        + @"|certificates|gateway|membership|restore|supervisor|upgrade)\.log(\.1)?\z")]
     private static partial Regex LogFileName();
 
     [GeneratedRegex(@"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.(json|detach)(\.new)?)?\z")]
     private static partial Regex BranchEntry();
+
+    [GeneratedRegex(@"^volume-[0-9a-f]{8}\z")]
+    private static partial Regex VolumeEntry();
 
     [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|gateway|server|source)\z")]
     private static partial Regex TlsEntry();

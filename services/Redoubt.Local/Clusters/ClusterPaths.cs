@@ -13,6 +13,18 @@ public sealed partial record ClusterPaths(string Folder)
 {
     private const int LongestSocketPath = 100;
 
+    /// <summary>The <see cref="ClusterSpec.VolumeFolder"/> of the volume whose files are meant; see <see cref="For"/>.</summary>
+    public string? VolumeFolder { get; init; }
+
+    /// <summary>Has a folder for each volume but the first.</summary>
+    public string Volumes => Path.Combine(Folder, "volumes");
+
+    /// <summary>Folder of the volume's membership, marker, restore file and certificates.</summary>
+    public string VolumeFiles => VolumeFolder is null ? Folder : Path.Combine(Volumes, VolumeFolder);
+
+    /// <summary>Exists while a major upgrade may have left something in storage. It has a folder for each of its agents.</summary>
+    public string Upgrade => Path.Combine(Folder, "upgrade");
+
     /// <summary>What the cluster is.</summary>
     public string Spec => Path.Combine(Folder, "cluster.json");
 
@@ -32,7 +44,7 @@ public sealed partial record ClusterPaths(string Folder)
     public const string GatewayRole = "gateway";
 
     /// <summary>Where that cluster is, as storage processes read it.</summary>
-    public string Restore => Path.Combine(Folder, "restore.json");
+    public string Restore => Path.Combine(VolumeFiles, "restore.json");
 
     /// <summary>A file for each cluster that copies from this one: its folder.</summary>
     public string NeededBy => Path.Combine(Folder, "needed-by");
@@ -74,10 +86,10 @@ public sealed partial record ClusterPaths(string Folder)
     public string CacheSize => Path.Combine(Folder, "cache-size");
 
     /// <summary>Exists once the cluster has had a database: empty storage folders are lost disks from then on.</summary>
-    public string VolumeMarker => Path.Combine(Folder, "volume-created");
+    public string VolumeMarker => Path.Combine(VolumeFiles, "volume-created");
 
     /// <summary>The newest configuration of the volume that the supervisor has issued.</summary>
-    public string Membership => Path.Combine(Folder, "membership.json");
+    public string Membership => Path.Combine(VolumeFiles, "membership.json");
 
     /// <summary>Folder of the logs, one a process.</summary>
     public string Logs => Path.Combine(Folder, "logs");
@@ -94,7 +106,10 @@ public sealed partial record ClusterPaths(string Folder)
     }
 
     /// <summary>What the processes of a role show and trust.</summary>
-    public string TlsOf(string role) => Path.Combine(Tls, role);
+    public string TlsOf(string role) => role is ServerRole or GatewayRole ? Path.Combine(Tls, role) : Path.Combine(VolumeFiles, "tls", role);
+
+    /// <summary>These paths with the files of a spec's volume.</summary>
+    public ClusterPaths For(ClusterSpec spec) => this with { VolumeFolder = spec.VolumeFolder };
 
     /// <summary>What this program shows the storage processes; null: TLS is off.</summary>
     /// <exception cref="CliException">Its files cannot be used.</exception>
@@ -102,7 +117,7 @@ public sealed partial record ClusterPaths(string Folder)
     {
         try
         {
-            return spec.WithoutTls ? null : TlsIdentity.Open(TlsOf(ComputeRole), spec.Volume.ToString("D"));
+            return spec.WithoutTls ? null : TlsIdentity.Open(For(spec).TlsOf(ComputeRole), spec.Volume.ToString("D"));
         }
         catch (TlsFilesException e)
         {
@@ -125,6 +140,12 @@ public sealed partial record ClusterPaths(string Folder)
 
     /// <summary>Folder of one process.</summary>
     public string Process(string name) => Path.Combine(Folder, name);
+
+    /// <summary>Where one process has its data of the volume.</summary>
+    public string DataOf(string name) => Path.Combine(Folder, name, VolumeFolder ?? "");
+
+    /// <summary>The inverse of <see cref="DataOf"/>, for any volume.</summary>
+    public string NameOf(string data) => Path.GetRelativePath(Folder, data).Split('/')[0];
 
     /// <summary>Log file of one process.</summary>
     public string LogOf(string name) => Path.Combine(Logs, name + ".log");

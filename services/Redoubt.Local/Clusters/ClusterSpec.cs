@@ -12,19 +12,19 @@ namespace Redoubt.Local.Clusters;
 /// <summary>What a local cluster is: kept in <c>cluster.json</c>, so that <c>up</c> after <c>down</c> needs no flags.</summary>
 public sealed record ClusterSpec
 {
-    /// <summary>Only a cluster with fewer page copies than copies has it.</summary>
-    private const int CurrentFormat = 2;
+    /// <summary>Only a cluster with a <see cref="VolumeFolder"/> has it, and only one with fewer page copies than copies has format 2.</summary>
+    private const int CurrentFormat = 3;
 
     /// <summary>Format of the file; one without a number has format 1. A member that a release may neither ignore nor drop needs a new one.</summary>
-    public int Format => Layout == PageLayout.Full ? 1 : CurrentFormat;
+    public int Format => VolumeFolder is not null ? CurrentFormat : Layout == PageLayout.Full ? 1 : 2;
 
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Volume id, made once.</summary>
+    /// <summary>Id of its present volume.</summary>
     public required Guid Volume { get; init; }
 
-    /// <summary>Major version of PostgreSQL; fixed.</summary>
+    /// <summary>Major version of PostgreSQL; fixed for a volume.</summary>
     public int Postgres { get; init; } = 17;
 
     /// <summary>Copies of everything: 6, 3 or 1; fixed.</summary>
@@ -120,6 +120,18 @@ public sealed record ClusterSpec
     /// <summary>The ancestry of its volume, for the archive; null: no in-place restore has made the volume.</summary>
     public Control.Restores.VolumeFork? Fork { get; init; }
 
+    /// <summary>Name of the subfolders with its volume's files; null: no major upgrade has given it another volume.</summary>
+    public string? VolumeFolder { get; init; }
+
+    /// <summary>The volume by which its gateway is known, which is the one before its first major upgrade; null: its own.</summary>
+    public Guid? GatewayVolume { get; init; }
+
+    /// <summary>Its earlier volumes, oldest first; null: none is kept.</summary>
+    public IReadOnlyList<KeptVolume>? Kept { get; init; }
+
+    /// <summary>Null unless an upgrade has made its volume, and the snapshot from before is kept.</summary>
+    public RollbackPoint? Rollback { get; init; }
+
     /// <summary>The archive that it follows, read-only; null: it has a primary.</summary>
     public FollowedArchive? Follows { get; init; }
 
@@ -142,6 +154,9 @@ public sealed record ClusterSpec
 
     /// <summary>The source that the cluster still depends on; a cluster that has all its pages and a primary counts as new.</summary>
     internal VolumeOrigin Origin => Follows?.Origin ?? RestoredFrom?.Origin ?? new VolumeOrigin.New();
+
+    /// <summary>The snapshots of its earlier volumes.</summary>
+    internal IEnumerable<KeptSnapshot> KeptSnapshots => Kept?.SelectMany(kept => kept.Snapshots) ?? [];
 
     /// <summary>Held in a supervisor from reading <c>cluster.json</c> until it is saved again.</summary>
     internal static Lock Updating { get; } = new();
@@ -166,6 +181,28 @@ public sealed record ClusterSpec
         PageCopies = other.PageCopies,
         PageShards = other.PageShards,
     };
+
+    /// <summary>This spec with another one's volumes, which the supervisor changes in a major upgrade and after it.</summary>
+    public ClusterSpec WithVolumesOf(ClusterSpec other) => this with
+    {
+        Volume = other.Volume,
+        Postgres = other.Postgres,
+        VolumeFolder = other.VolumeFolder,
+        GatewayVolume = other.GatewayVolume,
+        RestoredFrom = other.RestoredFrom,
+        Fork = other.Fork,
+        Kept = other.Kept,
+        Rollback = other.Rollback,
+    };
+
+    /// <summary>This spec for a folder that has no earlier volume.</summary>
+    public ClusterSpec WithoutUpgrades() => this with { VolumeFolder = null, GatewayVolume = null, Kept = null, Rollback = null };
+
+    /// <summary>Whether that is its present volume or a kept one.</summary>
+    public bool Has(Guid volume) => Volume == volume || Kept?.Any(kept => kept.Volume == volume) == true;
+
+    /// <summary>The cluster as it was with the volume that has a snapshot; itself unless that is an earlier one.</summary>
+    public ClusterSpec HolderOf(string snapshot) => Kept?.FirstOrDefault(k => k.Snapshots.Any(s => s.Name == snapshot))?.In(this) ?? this;
 
     /// <summary>Reads cluster.json; null when there is none. A member that it lacks gets its default.</summary>
     /// <exception cref="CliException">It is damaged, or has a newer format.</exception>

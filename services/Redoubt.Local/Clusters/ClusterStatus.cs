@@ -58,6 +58,9 @@ public sealed record ClusterStatus
     /// <summary>Null while there has been no import or export.</summary>
     public Control.Imports.ImportStatus? Import { get; init; }
 
+    /// <summary>Null while no major upgrade is under way and no earlier volume is kept.</summary>
+    public UpgradeStatus? Upgrade { get; init; }
+
     /// <summary>Bytes between compute and storage since compute started.</summary>
     public Traffic? Network { get; init; }
 
@@ -99,6 +102,9 @@ public sealed record ClusterStatus
 
         /// <summary><c>primary</c>, <c>replica</c>, <c>storage</c>, <c>gateway</c>, <c>stream</c>, <c>reader</c>; <c>branch</c> in <see cref="ClusterStatus.Branches"/>.</summary>
         public required string Role { get; init; }
+
+        /// <summary>Major version of a branch whose version is not the cluster's.</summary>
+        public int? Postgres { get; init; }
 
         /// <summary>Zone of storage.</summary>
         public string? Zone { get; init; }

@@ -25,7 +25,7 @@ internal static class RestoreFiles
     [
         .. Directory.EnumerateFiles(source.NeededBy)
             .Select(file => Path.GetFileName(file))
-            .Where(name => ClusterSpec.Load(FolderOf(source, name).Spec)?.RestoredFrom?.ClusterVolume == spec.Volume),
+            .Where(name => ClusterSpec.Load(FolderOf(source, name).Spec)?.RestoredFrom is { } from && spec.Has(from.ClusterVolume)),
     ];
 
     /// <summary>What the cluster that is registered under a name copies; null: there is none, or it cannot be read.</summary>

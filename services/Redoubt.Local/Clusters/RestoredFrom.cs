@@ -19,6 +19,12 @@ public sealed record RestoredFrom(string Cluster, string? Folder, Guid Volume, s
     /// <summary>Volume of the cluster that has that branch.</summary>
     public Guid? Root { get; init; }
 
+    /// <summary>The <see cref="Folder"/> of a source that is a kept volume of the same cluster.</summary>
+    public const string OwnFolder = ".";
+
+    /// <summary>Whether the source is such a volume.</summary>
+    internal bool IsOwn => Folder == OwnFolder;
+
     /// <summary>Volume of the cluster in <see cref="Folder"/>.</summary>
     internal Guid ClusterVolume => Root ?? Volume;
 

@@ -17,7 +17,7 @@ internal static class StoredFormats
         string[] folders =
         [
             .. Enumerable.Range(0, spec.Copies).Select(i => $"storage-{i}")
-                .Select(name => paths.Process(spec.Folders?.GetValueOrDefault(name) ?? name)).Where(Directory.Exists),
+                .Select(name => paths.For(spec).DataOf(spec.Folders?.GetValueOrDefault(name) ?? name)).Where(Directory.Exists),
         ];
         if (folders.Length == 0)
         {

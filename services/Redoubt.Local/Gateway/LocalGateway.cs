@@ -26,6 +26,8 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
         ["REDOUBT_GATEWAY_STOP_TIMEOUT_MS"] = "5000",
     };
 
+    private ClusterSpec _cluster = cluster;
+    private LocalGatewaySpec? _wanted;
     private LogFile? _log;
     private volatile ManagedProcess? _process;
 
@@ -37,6 +39,7 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
     /// <exception cref="CliException">No port is free, or its certificate cannot be written.</exception>
     public async Task ApplyAsync(LocalGatewaySpec? wanted)
     {
+        _wanted = wanted;
         if (wanted is null)
         {
             File.Delete(paths.Gateway);
@@ -46,9 +49,9 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
 
         if (_process is null)
         {
-            if (!cluster.WithoutTls)
+            if (!_cluster.WithoutTls)
             {
-                ClusterCertificates.Ensure(paths, cluster.Volume, DateTimeOffset.UtcNow, isDown: false, hasGateway: true);
+                ClusterCertificates.Ensure(paths, _cluster, DateTimeOffset.UtcNow, isDown: false, hasGateway: true);
             }
 
             var process = new ManagedProcess(Define(wanted.Port), spawner, _log ??= new LogFile(paths.LogOf(Name)));
@@ -60,8 +63,16 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
         var settings = new GatewaySettings([variables[Variables.LinkListen]], wanted.SleepAfterMs)
         {
             ClientAddress = variables[Variables.Listen],
+            Volume = _cluster.GatewayVolume?.ToString("D"),
         };
         ClusterFiles.Replace(paths.Gateway, settings.ToJson());
+    }
+
+    /// <summary>Writes the file for the computes of the volume that a major upgrade has made. The process goes on as it is.</summary>
+    public Task SwitchAsync(ClusterSpec upgraded)
+    {
+        _cluster = _cluster.WithVolumesOf(upgraded);
+        return ApplyAsync(_wanted);
     }
 
     /// <inheritdoc/>
@@ -88,9 +99,9 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
         var settings = new GatewayEnvironment
         {
             Name = Name,
-            Volume = cluster.Volume.ToString(),
-            TlsDir = cluster.WithoutTls ? null : paths.TlsOf(Name),
-            ServerTlsDir = cluster.WithoutTls ? "" : paths.TlsOf(ClusterPaths.ServerRole),
+            Volume = (_cluster.GatewayVolume ?? _cluster.Volume).ToString(),
+            TlsDir = _cluster.WithoutTls ? null : paths.TlsOf(Name),
+            ServerTlsDir = _cluster.WithoutTls ? "" : paths.TlsOf(ClusterPaths.ServerRole),
             Listen = $"127.0.0.1:{port}",
             LinkListen = $"127.0.0.1:{own[0]}",
             HttpListen = $"127.0.0.1:{own[1]}",
@@ -99,6 +110,6 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
             Name, ProcessRoles.Gateway, null, paths.Process(Name), settings.HttpListen, null, RepositoryLayout.Service("Redoubt.Gateway"),
             [], ClusterDefinition.Merge(
                 ClusterDefinition.Runtime(), PromptStop, settings.ToVariables(),
-                TuningVariables.For(ProcessRoles.Gateway, cluster.Settings)));
+                TuningVariables.For(ProcessRoles.Gateway, _cluster.Settings)));
     }
 }

@@ -8,6 +8,9 @@ internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
     /// <summary>The parent; null: the cluster.</summary>
     public string? From { get; init; }
 
+    /// <summary>A newer major version than the parent's.</summary>
+    public int? Postgres { get; init; }
+
     /// <summary>Where in the parent's history; null: now.</summary>
     public BranchPoint? At { get; init; }
 

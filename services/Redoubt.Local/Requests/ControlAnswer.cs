@@ -10,6 +10,7 @@ namespace Redoubt.Local.Requests;
 /// <param name="Branches">Of "branch".</param>
 /// <param name="Streams">Of "stream".</param>
 /// <param name="Import">Of "import".</param>
+/// <param name="Upgrade">Of "upgrade".</param>
 internal sealed record ControlAnswer(
     string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null,
-    ImportAnswer? Import = null);
+    ImportAnswer? Import = null, UpgradeAnswer? Upgrade = null);

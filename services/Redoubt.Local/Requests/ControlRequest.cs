@@ -5,9 +5,10 @@ namespace Redoubt.Local.Requests;
 /// <summary>What the command line asks the supervisor.</summary>
 /// <param name="Command">
 /// status, starting (status as far as a waiting up needs it), down, reload, replace, replica add, replica remove, failover, switchover,
-/// promote, gateway, layout, sleep, wake, branch, stream, import, or a drill.
+/// promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, kept status, kept delete, or a drill.
 /// </param>
-/// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add.</param>
+/// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add;
+/// the volume of kept status; the snapshot of kept delete.</param>
 /// <param name="Amount">Of a drill.</param>
 /// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
 /// <param name="Branch">Of branch.</param>
@@ -16,7 +17,13 @@ namespace Redoubt.Local.Requests;
 /// <param name="PageCopies">Of layout; null: all.</param>
 /// <param name="PageShards">Of layout.</param>
 /// <param name="Import">Of import.</param>
+/// <param name="Upgrade">Of upgrade.</param>
 internal sealed record ControlRequest(
     string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null,
     StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null,
-    ImportRequest? Import = null);
+    ImportRequest? Import = null, UpgradeRequest? Upgrade = null)
+{
+    /// <summary>Asks for a status with the storage of a volume. That of a kept one is started, and runs while it is asked for.</summary>
+    public static ControlRequest StatusOf(ClusterPaths paths, Guid? volume) =>
+        paths.TryLoad()?.Kept?.Any(kept => kept.Volume == volume) == true ? new("kept status", $"{volume}") : new("status");
+}

@@ -17,6 +17,9 @@ internal sealed record ListedBranch
     /// <summary>It has everything of its parent up to here.</summary>
     public required string Lsn { get; init; }
 
+    /// <summary>Its major version of PostgreSQL; null from release 0.2.0.</summary>
+    public int? Postgres { get; init; }
+
     public required string State { get; init; }
 
     public required string Uri { get; init; }

@@ -43,10 +43,14 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
     public async Task<Hydration.View> ObserveAsync(CancellationToken cancellation)
     {
         await Task.Delay(LookEvery, cancellation);
-        return new(_from is null, [.. (await status()).Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => new CopyView(
-            p.Name, p.State == ProcessStates.Ready, p is { State: ProcessStates.Ready, Segments.Count: > 0 } && p.Segments.All(s => s.State == SegmentStates.Complete),
-            p.Segments?.Any(s => s.Hydrating is not null) == true))]);
+        return new(_from is null, CopiesOf((await status()).Processes));
     }
+
+    /// <summary>The storage processes among these, as the workflow sees them.</summary>
+    public static IReadOnlyList<CopyView> CopiesOf(IEnumerable<ClusterStatus.Member> processes) =>
+        [.. processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => new CopyView(
+            p.Name, p.State == ProcessStates.Ready, p is { State: ProcessStates.Ready, Segments.Count: > 0 } && p.Segments.All(s => s.State == SegmentStates.Complete),
+            p.Segments?.Any(s => s.Hydrating is not null) == true))];
 
     public async Task DoAsync(Hydration.Step step, CancellationToken cancellation)
     {
@@ -54,7 +58,8 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
         switch (step)
         {
             case Hydration.Step.FollowSource when from.Origin is VolumeOrigin.Snapshot { Holder: { } folder }
-                && await ControlClient.TryAskAsync(new ClusterPaths(folder), new ControlRequest("status"), cancellation) is { Status: { } source }:
+                && new ClusterPaths(folder) is var holder
+                && await ControlClient.TryAskAsync(holder, ControlRequest.StatusOf(holder, from.ClusterVolume), cancellation) is { Status: { } source }:
                 RestoreFiles.Write(paths, from, spec.WithoutTls, source.Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => p.Endpoint!));
                 break;
             case Hydration.Step.ReleaseSource when await ReleaseAsync(spec.Name, from, isCopied: true, cancellation) is { } problem:
@@ -83,13 +88,13 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
     /// <returns>Why not; null: it is done, or the source is gone.</returns>
     private static async Task<string?> ReleaseAsync(string name, RestoredFrom from, bool isCopied, CancellationToken cancellation)
     {
-        if (from.Origin is not VolumeOrigin.Snapshot { Holder: { } folder })
+        if (from.IsOwn || from.Origin is not VolumeOrigin.Snapshot { Holder: { } folder })
         {
             return null;
         }
 
         var source = new ClusterPaths(folder);
-        if (ClusterSpec.Load(source.Spec)?.Volume != from.ClusterVolume)
+        if (ClusterSpec.Load(source.Spec)?.Has(from.ClusterVolume) != true)
         {
             return null;
         }
@@ -102,7 +107,7 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
                 return null;
             }
 
-            using var client = await SnapshotClient.OpenAsync(source, cancellation);
+            using var client = await SnapshotClient.OpenAsync(source, from.Volume, cancellation);
             if ((await client.ListAsync(cancellation)).Any(s => s.Name == from.PinName))
             {
                 await client.DeleteAsync(from.PinName!, cancellation);

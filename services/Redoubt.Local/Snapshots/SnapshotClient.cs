@@ -18,10 +18,15 @@ internal sealed class SnapshotClient(ClusterSpec spec, IEnumerable<(string Name,
 
     /// <summary>Of a cluster that runs.</summary>
     /// <exception cref="CliException">It does not.</exception>
-    public static async Task<SnapshotClient> OpenAsync(ClusterPaths paths, CancellationToken cancellation)
+    public static Task<SnapshotClient> OpenAsync(ClusterPaths paths, CancellationToken cancellation) => OpenAsync(paths, null, cancellation);
+
+    /// <summary>Of one volume of a cluster that runs; null: the present one.</summary>
+    /// <exception cref="CliException">It does not run.</exception>
+    public static async Task<SnapshotClient> OpenAsync(ClusterPaths paths, Guid? volume, CancellationToken cancellation)
     {
-        var status = await ControlClient.StatusAsync(paths, cancellation);
+        var status = (await ControlClient.AskAsync(paths, ControlRequest.StatusOf(paths, volume), cancellation)).Status!;
         var spec = ClusterSpec.Load(paths.Spec)!;
+        spec = spec.Kept?.FirstOrDefault(kept => kept.Volume == volume)?.In(spec) ?? spec;
         return new SnapshotClient(spec, status.Processes.Where(p => p is { Role: ProcessRoles.Storage, Pid: not null }).Select(p => (p.Name, p.Endpoint!)), paths.Identity(spec));
     }
 

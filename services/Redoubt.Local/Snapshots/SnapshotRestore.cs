@@ -51,14 +51,14 @@ internal static class SnapshotRestore
     {
         RequireNew(name, paths);
         _ = await ControlClient.StatusAsync(source, cancellation);
-        return await PrepareAsync(source, snapshot, Like(ClusterSpec.Load(source.Spec)!, name, port, groups), paths, cancellation);
+        return await PrepareAsync(source, snapshot, Like(ClusterSpec.Load(source.Spec)!.HolderOf(snapshot), name, port, groups), paths, cancellation);
     }
 
     /// <summary>A new cluster with another one's settings.</summary>
     /// <exception cref="CliException">The port or the groups are not possible.</exception>
     public static ClusterSpec Like(ClusterSpec of, string name, int? port, int? groups)
     {
-        var spec = of with
+        var spec = of.WithoutUpgrades() with
         {
             Name = name,
             Volume = Guid.NewGuid(),
@@ -87,11 +87,12 @@ internal static class SnapshotRestore
     public static async Task<ClusterSpec> PrepareAsync(
         ClusterPaths source, string snapshot, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
-        var status = await ControlClient.StatusAsync(source, cancellation);
-        var of = ClusterSpec.Load(source.Spec)!;
+        var holder = ClusterSpec.Load(source.Spec)?.HolderOf(snapshot);
+        var status = (await ControlClient.AskAsync(source, ControlRequest.StatusOf(source, holder?.Volume), cancellation)).Status!;
+        var of = holder!;
         string name = spec.Name;
         RequireUnusedName(source, of, name);
-        using var client = await SnapshotClient.OpenAsync(source, cancellation);
+        using var client = await SnapshotClient.OpenAsync(source, of.Volume, cancellation);
 
         // A restore that was broken off before there was a cluster has left one that nobody needs.
         string neededBy = $"cluster {name}, until all is copied";

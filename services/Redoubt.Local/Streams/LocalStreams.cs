@@ -33,6 +33,14 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         return null;
     });
 
+    /// <summary>Stops all processes until <see cref="StartAsync"/>, which gives them the cluster's volume as it is then.</summary>
+    public Task SuspendAsync() => AloneAsync(async () =>
+    {
+        await Task.WhenAll(_streams.Select(stream => stream.DisposeAsync().AsTask()));
+        _streams = [];
+        return null;
+    });
+
     /// <exception cref="CliException">It is refused, or has failed.</exception>
     public async Task<StreamAnswer> HandleAsync(StreamRequest request)
     {

@@ -53,6 +53,7 @@ internal sealed class ControlServer : IAsyncDisposable
         try
         {
             var request = JsonSerializer.Deserialize(await reader.ReadLineAsync(_stop.Token) ?? "", ControlJson.Line.ControlRequest)!;
+            _supervisor.Upgrades.RequireCompatible(request);
             answer = request.Command switch
             {
                 "status" => new ControlAnswer(null, 0, await _supervisor.StatusAsync(), null),
@@ -71,6 +72,9 @@ internal sealed class ControlServer : IAsyncDisposable
                 "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!)),
                 "stream" => new ControlAnswer(null, 0, null, null, Streams: await _supervisor.Streams.HandleAsync(request.Stream!)),
                 "import" => new ControlAnswer(null, 0, null, null, Import: await _supervisor.Import.HandleAsync(request.Import!)),
+                "upgrade" => new ControlAnswer(null, 0, null, null, Upgrade: await _supervisor.Upgrades.HandleAsync(request.Upgrade!)),
+                "kept status" => new ControlAnswer(null, 0, await _supervisor.Kept.StatusAsync(Guid.Parse(request.Target!)), null),
+                "kept delete" => new ControlAnswer(null, 0, null, await _supervisor.Kept.DeleteAsync(request.Target!)),
                 "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),
                 _ => new ControlAnswer(null, 0, null, await _supervisor.DrillAsync(request.Command, request.Target ?? "", request.Amount)),
             };

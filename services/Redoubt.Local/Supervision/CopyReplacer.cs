@@ -87,7 +87,7 @@ internal sealed class CopyReplacer(
                 _stage = CopyReplacement.Stage.None;
                 break;
             case CopyReplacement.Step.AwaitMember when joining.Failure is { } failure:
-                string log = paths.LogOf(Path.GetFileName(joining.Is.DataDir));
+                string log = paths.LogOf(paths.NameOf(joining.Is.DataDir));
                 throw new CliException($"The new {old.Is.Name} cannot start: {failure.TrimEnd('.')}; see {log}");
             case CopyReplacement.Step.AwaitBranches when _stalled.Elapsed > StallTimeout:
                 string state = _lacking.Incomplete is { } n ? $"still lacks {Plural.Of(n, "branch", "branches")}" : "does not answer";
@@ -98,9 +98,11 @@ internal sealed class CopyReplacer(
         }
     }
 
-    private static string[] OtherDisks(ManagedProcess.Definition holder) => Array.FindAll(
-        Directory.GetDirectories(Path.GetDirectoryName(holder.DataDir)!),
-        folder => folder != holder.DataDir && Path.GetFileName(folder).Split('.')[0] == holder.Name);
+    private string[] OtherDisks(ManagedProcess.Definition holder) =>
+    [
+        .. Directory.GetDirectories(paths.Folder).Select(paths.NameOf).Where(disk => disk.Split('.')[0] == holder.Name)
+            .Select(paths.DataOf).Where(folder => folder != holder.DataDir && Directory.Exists(folder)),
+    ];
 
     /// <summary>One that does not run is not waited for.</summary>
     private async Task<CopyView> ViewAsync(ManagedProcess copy, bool isAsked)

@@ -22,7 +22,6 @@ internal sealed class LocalIssuer(
     ClusterSpec spec, ClusterPaths paths, StorageClient client,
     Func<(IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor)> storage, LogFile log)
 {
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan SlowPoll = TimeSpan.FromMilliseconds(500);
 
     /// <summary>For so long after a start or a new configuration, every tick is a round.</summary>
@@ -37,6 +36,9 @@ internal sealed class LocalIssuer(
     private readonly Stopwatch _sinceChange = new();
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private TaskCompletionSource<List<ManagedProcess>>? _wanted;
+
+    /// <summary>Between two rounds while a volume starts.</summary>
+    public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(40);
 
     /// <summary>Which copies shall hold which pages. Call <see cref="Resume"/> after a change.</summary>
     public PageLayout Layout { get; set; } = spec.Layout;
@@ -58,7 +60,7 @@ internal sealed class LocalIssuer(
     {
         string volume = spec.Volume.ToString("D"), said = "";
         var issuer = new ConfigurationIssuer(
-            volume, VolumeShape.ForCopies(spec.Copies, spec.Groups), new ConfigurationFile(paths.Membership, volume))
+            volume, VolumeShape.ForCopies(spec.Copies, spec.Groups), new ConfigurationFile(paths.For(spec).Membership, volume))
         {
             Issued = configuration =>
             {
@@ -100,7 +102,7 @@ internal sealed class LocalIssuer(
                 sinceRound.Restart();
                 if (e.Message != said)
                 {
-                    log.Note($"{paths.Membership}: {said = e.Message}");
+                    log.Note($"{paths.For(spec).Membership}: {said = e.Message}");
                 }
             }
 
@@ -145,7 +147,7 @@ internal sealed class LocalIssuer(
         }
 
         issuer.Layout = Layout;
-        var round = await issuer.StepAsync(targets, mayCreate: !File.Exists(paths.VolumeMarker), cancellation);
+        var round = await issuer.StepAsync(targets, mayCreate: !File.Exists(paths.For(spec).VolumeMarker), cancellation);
         return ([.. wanted.Where((_, copy) => round.Members[copy])], round.IsSettled && !isStarting);
     }
 

@@ -20,7 +20,9 @@ internal sealed partial class Supervisor
         var old = Only(Find(target), ProcessRoles.Storage, "replace");
         if (!await _replacing.WaitAsync(0))
         {
-            throw new CliException("Another storage process is being replaced; wait until that is done.");
+            throw new CliException(Upgrades.IsUnderWay
+                ? $"{_spec.Name} is being upgraded; wait until that is done."
+                : "Another storage process is being replaced; wait until that is done.");
         }
 
         var replacer = Replacer(old, CopyReplacement.Stage.Wanted);
@@ -74,7 +76,7 @@ internal sealed partial class Supervisor
         }
     }
 
-    private CopyReplacer Replacer(ManagedProcess holder, CopyReplacement.Stage stage) => new(holder, stage, StorageProcesses, _issuer, _status, _paths)
+    private CopyReplacer Replacer(ManagedProcess holder, CopyReplacement.Stage stage) => new(holder, stage, StorageProcesses, _volume.Issuer, _status, _paths.For(_spec))
     {
         Record = name => Change(now => now with { Replacing = name }),
         StartSuccessor = () => StartSuccessorAsync(holder),
@@ -86,7 +88,7 @@ internal sealed partial class Supervisor
         var next = Successor(old.Is);
         Directory.CreateDirectory(next.DataDir);
         Folders.Empty(next.DataDir);
-        var log = new LogFile(_paths.LogOf(Path.GetFileName(next.DataDir)));
+        var log = new LogFile(_paths.LogOf(_paths.NameOf(next.DataDir)));
         _logs.Add(log);
         await (_successor = new ManagedProcess(next, _spawner, log)).StartAsync();
     }
@@ -94,7 +96,7 @@ internal sealed partial class Supervisor
     private async Task SwitchAsync(ManagedProcess old, ManagedProcess successor)
     {
         var next = successor.Is;
-        Change(now => now with { Folders = new Dictionary<string, string>(now.Folders ?? new Dictionary<string, string>()) { [next.Name] = Path.GetFileName(next.DataDir) } });
+        Change(now => now with { Folders = new Dictionary<string, string>(now.Folders ?? new Dictionary<string, string>()) { [next.Name] = _paths.NameOf(next.DataDir) } });
         lock (_places)
         {
             _processes = [.. _processes.Select(p => p == old ? successor : p)];
@@ -115,12 +117,12 @@ internal sealed partial class Supervisor
         await Streams.FollowClusterAsync();
     }
 
-    private static ManagedProcess.Definition Successor(ManagedProcess.Definition old)
+    private ManagedProcess.Definition Successor(ManagedProcess.Definition old)
     {
         int[] ports = FreePorts.Take(2);
         string listen = $"127.0.0.1:{ports[0]}", http = $"127.0.0.1:{ports[1]}", endpoint = $"{new Uri(old.Endpoint!).Scheme}://{listen}";
-        string[] parts = Path.GetFileName(old.DataDir).Split('.');
-        string folder = Path.Combine(Path.GetDirectoryName(old.DataDir)!, $"{parts[0]}.{(parts.Length > 1 ? int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture) : 0) + 1}");
+        string[] parts = _paths.NameOf(old.DataDir).Split('.');
+        string folder = _paths.For(_spec).DataOf($"{parts[0]}.{(parts.Length > 1 ? int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture) : 0) + 1}");
         return old with
         {
             DataDir = folder,

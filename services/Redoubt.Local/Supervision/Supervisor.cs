@@ -9,7 +9,7 @@ using Redoubt.Local.Imports;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Toolchain;
-using Redoubt.Orchestration.Storage;
+using Redoubt.Local.Upgrades;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Supervision;
@@ -26,7 +26,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private static readonly TimeSpan StartingPause = TimeSpan.FromMilliseconds(30);
     private readonly Spawner _spawner = new();
     private readonly ClusterPaths _paths;
-    private ClusterSpec _spec;
+    private volatile ClusterSpec _spec;
     private readonly int _port;
     private readonly FileStream _lock;
 
@@ -41,10 +41,10 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private readonly Task _certificates;
     private readonly Task _hydration;
     private readonly ReadPort _reads;
-    private readonly LocalIssuer _issuer;
-    private readonly Task _issuing;
+    private volatile VolumeStorage _volume;
+    private readonly LogFile _membershipLog;
+    private readonly KeptVolumes _kept;
     private readonly LocalGateway _gateway;
-    private readonly StorageClient _storage;
 
     private Supervisor(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess.Definition> definitions, int port, FileStream held)
     {
@@ -59,9 +59,10 @@ internal sealed partial class Supervisor : IAsyncDisposable
             return new ManagedProcess(definition, _spawner, log);
         })];
         _gateway = new LocalGateway(spec, paths, port, _spawner);
-        _storage = LocalStorage.Open(() => StorageProcesses().Copies.Where(p => p.Pid is not null).Select(p => (p.Is.Name, p.Is.Endpoint!)), paths.Identity(spec));
-        Branches = new LocalBranches(
-            new BranchHost(spec, paths, _spawner, _status, _storage, () => _processes, () => _gateway.Process, SetGatewayAsync, _stop.Token));
+        _logs.Add(_membershipLog = new LogFile(paths.LogOf("membership")));
+        _volume = new VolumeStorage(spec, paths, StorageProcesses, _membershipLog);
+        _spawner.Started += () => _volume.Issuer.Resume();
+        Branches = NewBranches();
         var host = new StreamHost(
             paths, _spawner, _status, () => _spec, () => _processes[^1], () => Replicas, () => _gateway.Process, WakeAsync, _changing);
         (Streams, Import) = (new LocalStreams(host), new LocalImport(host, _stop.Token));
@@ -69,12 +70,10 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _logs.Add(_log);
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
         _reads = new ReadPort(spec.ReadPort, FreshReplicasAsync);
-        _logs.Add(new LogFile(paths.LogOf("membership")));
-        _issuer = new LocalIssuer(spec, paths, _storage, StorageProcesses, _logs[^1]);
-        _spawner.Started += _issuer.Resume;
-        _issuing = Task.Run(() => _issuer.RunAsync(_stop.Token));
+        _kept = new KeptVolumes(this, _membershipLog);
+        Upgrades = new LocalUpgrades(this);
         _hydration = Task.CompletedTask;
-        if (spec.RestoredFrom is not null)
+        if (spec.RestoredFrom is { IsOwn: false })
         {
             var log = new LogFile(paths.LogOf("restore"));
             _logs.Add(log);
@@ -86,7 +85,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public CancellationToken Stopping => _stop.Token;
 
     /// <summary>The cluster's branches.</summary>
-    public LocalBranches Branches { get; }
+    public LocalBranches Branches { get; private set; }
 
     /// <summary>The cluster's change streams.</summary>
     public LocalStreams Streams { get; }
@@ -130,10 +129,12 @@ internal sealed partial class Supervisor : IAsyncDisposable
             supervisor.Change(now => now with { ReadPort = supervisor._reads.Port, Replicas = replicas });
         }
 
+        await supervisor._kept.StartAsync();
         await supervisor._gateway.ApplyAsync(spec.Gateway);
         await Task.WhenAll(supervisor._processes.Concat(supervisor._replicas).Select(process => process.StartAsync()));
         supervisor.Branches.Start();
         await supervisor.Streams.StartAsync();
+        supervisor.Upgrades.Sweep();
         if (spec.Replacing is not null)
         {
             await supervisor._replacing.WaitAsync();
@@ -152,6 +153,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         var branches = Branches.StatusAsync();
         var (processes, replicas) = Places();
         var status = await WithPortsAsync(await _status.ReadAsync(_spec, processes, replicas, _port));
+        status = Upgrades.AddTo(status, _kept.Members);
         return await Streams.AddToAsync(status with { Branches = await branches, Import = (await Import.ObserveAsync()).Status });
     }
 
@@ -196,8 +198,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public string SetLayout(int? pageCopies, int pageShards)
     {
         Change(now => now with { PageCopies = pageCopies, PageShards = pageShards });
-        _issuer.Layout = _spec.Layout;
-        _issuer.Resume();
+        _volume.Issuer.Layout = _spec.Layout;
+        _volume.Issuer.Resume();
         return "stored";
     }
 
@@ -270,7 +272,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 return $"killed {Names(targets)}";
             case "stop":
                 await Task.WhenAll(targets.Select(t => Task.Run(() => t.KillAsync(stay: true, wipe: false))));
-                _issuer.Resume();
+                _volume.Issuer.Resume();
                 return $"stopped {Names(targets)}; ./redoubt drill start {(targets is [var one] && target == ProcessRoles.Primary ? one.Is.Name : target)} brings it back";
             case "start":
                 await Task.WhenAll(targets.Select(t => t.StartAsync()));
@@ -287,7 +289,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 // Storage keeps the switch: compute is cut off when no copy hears it.
                 var switches = targets.SelectMany(t => t.Is.Role == ProcessRoles.Storage ? [t] : _processes.Where(p => p.Is.Role == ProcessRoles.Storage)).Distinct();
                 await Task.WhenAll(switches.Where(t => t.Pid is not null).Select(t => PostAsync(t, kind)));
-                _issuer.Resume();
+                _volume.Issuer.Resume();
                 return $"{kind}ed {Names(targets)}";
             case "slow":
                 await PostAsync(Only(targets, ProcessRoles.Storage, kind), $"slow?ms={amount}");
@@ -306,18 +308,19 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>Stops everything, compute first: what it has acknowledged is on the quorum, and it may still write a shutdown checkpoint.</summary>
     public async ValueTask DisposeAsync()
     {
+        await Upgrades.DisposeAsync();
         await Import.ObserveAsync(); // records its phase for the time that the cluster is stopped
         await Streams.DisposeAsync();
         await _reads.DisposeAsync();
         var branches = Branches.DisposeAsync().AsTask();
         await Task.WhenAll(ProcessesAndReplicas().Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)).Append(_gateway.DisposeAsync().AsTask()).Append(branches));
         await Task.WhenAll(_processes.Where(p => p.Is.Role == ProcessRoles.Storage).Append(_successor).OfType<ManagedProcess>().Select(p => p.StopAsync(StoragePatience)));
+        await _kept.DisposeAsync();
         await _stop.CancelAsync();
         await _certificates;
         await _hydration;
-        await _issuing;
         await _replacing.WaitAsync(); // whoever has it ends now
-        _storage.Dispose();
+        await _volume.DisposeAsync();
         _status.Dispose();
         _http.Dispose();
         _logs.ForEach(log => log.Dispose());
@@ -373,7 +376,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             {
                 try
                 {
-                    ClusterCertificates.Ensure(paths, _spec.Volume, DateTimeOffset.UtcNow, isDown: false, hasGateway: _gateway.Process is not null);
+                    ClusterCertificates.Ensure(paths, _spec, DateTimeOffset.UtcNow, isDown: false, hasGateway: _gateway.Process is not null);
                 }
                 catch (CliException e)
                 {

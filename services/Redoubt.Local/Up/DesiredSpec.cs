@@ -19,8 +19,9 @@ internal static class DesiredSpec
 
     /// <param name="existing">What is on disk; null: the cluster is new.</param>
     /// <param name="request">What is asked.</param>
+    /// <param name="paths">Where it is, for advice.</param>
     /// <exception cref="CliException">It cannot be, or cannot change so.</exception>
-    public static ClusterSpec Of(ClusterSpec? existing, UpRequest request)
+    public static ClusterSpec Of(ClusterSpec? existing, UpRequest request, ClusterPaths? paths = null)
     {
         var manifest = request.Manifest;
         int Fixed(string option, int? given, string path, int? has, int fallback)
@@ -34,6 +35,13 @@ internal static class DesiredSpec
                         $"{existing!.Name} has {option} {has}, which cannot change to {asked}; leave the option out, "
                         + "or make another cluster with --name.",
                         CliException.WrongUsage));
+        }
+
+        if ((request.Postgres ?? manifest?.Number("spec.postgres.version")) is { } major && major > existing?.Postgres)
+        {
+            string advice = $"{existing.Name} has PostgreSQL {existing.Postgres}, which up cannot change to {major}; "
+                + $"run ./redoubt upgrade --postgres {major} {paths?.Options(existing.Name) ?? $"--name {existing.Name}"} first";
+            throw request.Postgres is null ? manifest!.Refusal("spec.postgres.version", advice) : new CliException(advice, CliException.WrongUsage);
         }
 
         var spec = existing ?? new ClusterSpec { Name = request.Name, Volume = Guid.NewGuid() };

@@ -146,9 +146,10 @@ internal static class ManifestBootstrap
             if (await ControlClient.TryAskAsync(neighbour, new ControlRequest("status"), cancellation) is { Status: not null })
             {
                 using var client = await SnapshotClient.OpenAsync(neighbour, cancellation);
-                if ((await client.ListAsync(cancellation)).Any(found => found.Name == snapshot))
+                if ((await client.ListAsync(cancellation)).Any(found => found.Name == snapshot)
+                    || ClusterSpec.Load(neighbour.Spec)!.KeptSnapshots.Any(kept => kept.Name == snapshot))
                 {
-                    holders.Add((neighbour, ClusterSpec.Load(neighbour.Spec)!));
+                    holders.Add((neighbour, ClusterSpec.Load(neighbour.Spec)!.HolderOf(snapshot)));
                 }
             }
         }

@@ -22,7 +22,7 @@ internal static class RunningCluster
         if (reloads || spec with { Parameters = before.Parameters, Replicas = before.Replicas } != before)
         {
             var now = ClusterSpec.Load(paths.Spec)!;
-            (spec.WithRuntimeStateOf(now) with { RestoredFrom = now.RestoredFrom }).Save(paths.Spec);
+            spec.WithRuntimeStateOf(now).WithVolumesOf(now).Save(paths.Spec);
         }
 
         bool hasNewSecrets = ApplySecrets(secrets, before, spec, paths);
@@ -78,7 +78,7 @@ internal static class RunningCluster
 
         if (isChanged && isFollowed && !before.WithoutTls)
         {
-            ClusterCertificates.Ensure(paths, spec.Volume, DateTimeOffset.UtcNow, isDown: false);
+            ClusterCertificates.Ensure(paths, spec, DateTimeOffset.UtcNow, isDown: false);
         }
 
         if (isChanged)

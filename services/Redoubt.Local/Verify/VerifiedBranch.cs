@@ -28,6 +28,7 @@ internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlC
             var cluster = await ControlClient.StatusAsync(paths, cancellation);
             var status = cluster with
             {
+                Postgres = answer.Branches[0].Postgres ?? cluster.Postgres,
                 Endpoints = new ClusterStatus.Addresses(answer.Compute!.Uri, []),
                 Processes =
                 [

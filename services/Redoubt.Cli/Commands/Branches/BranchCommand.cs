@@ -130,7 +130,7 @@ internal static class BranchCommand
             }
             else
             {
-                AnsiConsole.Write(Table(answer.Branches));
+                AnsiConsole.Write(Table(answer.Branches, ClusterSpec.Load(paths.Spec)!.Postgres));
             }
         });
         return command;
@@ -179,7 +179,7 @@ internal static class BranchCommand
         return command;
     }
 
-    private static Table Table(IReadOnlyList<ListedBranch> branches)
+    private static Table Table(IReadOnlyList<ListedBranch> branches, int postgres)
     {
         var table = new Table().RoundedBorder().Caption(CommandName.AsTyped("./redoubt uri --branch NAME prints a URI."));
         table.AddColumns("branch", "parent", "LSN", "state", "size", "limit", "expires (UTC)");
@@ -190,7 +190,7 @@ internal static class BranchCommand
             string backup = branch.Backup is not { } shown ? "off" : $"{shown.State}{(shown.Message is null ? "" : ": ")}{shown.Message}";
             table.AddRow(
             [
-                branch.Name,
+                branch.Postgres > postgres ? $"{branch.Name} (PostgreSQL {branch.Postgres})" : branch.Name,
                 branch.Parent,
                 branch.Lsn,
                 Markup.Escape(branch.Message is { } message ? $"{branch.State}: {message}" : branch.State),

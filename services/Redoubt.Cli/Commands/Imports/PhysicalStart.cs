@@ -50,7 +50,7 @@ internal static class PhysicalStart
         using var snapshots = await SnapshotClient.OpenAsync(paths, cancellation);
         string? obstacle = spec.RestoredFrom is not null ? "still copies pages from its restore source"
             : new StreamFolder(paths).Names() is [_, ..] ? "has change streams"
-            : await snapshots.ListAsync(cancellation) is [_, ..] ? "has snapshots"
+            : spec.Kept is not null || await snapshots.ListAsync(cancellation) is [_, ..] ? "has snapshots"
             : null;
         if (obstacle is not null)
         {
@@ -67,7 +67,7 @@ internal static class PhysicalStart
         {
             _ = await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation);
             var old = ClusterSpec.Load(paths.Spec)!;
-            var spec = old with
+            var spec = old.WithoutUpgrades() with
             {
                 Volume = Guid.NewGuid(),
                 Replicas = [.. old.Replicas.Where(replica => replica.AsOf is null)],

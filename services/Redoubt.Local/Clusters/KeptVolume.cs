@@ -1,0 +1,48 @@
+using Redoubt.Control.Restores;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>A volume that a cluster had before a major upgrade or a rollback. It is kept for as long as one of its snapshots is.</summary>
+/// <param name="Volume">Its id. This and the next six are as they were in the <see cref="ClusterSpec"/>.</param>
+/// <param name="Postgres">Its major version.</param>
+/// <param name="VolumeFolder">Where it is.</param>
+/// <param name="Folders">The disks that have replaced earlier ones.</param>
+/// <param name="PageCopies">Copies that hold each page; null: all.</param>
+/// <param name="PageShards">Its shards.</param>
+/// <param name="Fork">Its ancestry.</param>
+/// <param name="Snapshots">Oldest first. The last one is its last state.</param>
+public sealed record KeptVolume(
+    Guid Volume, int Postgres, string? VolumeFolder, IReadOnlyDictionary<string, string>? Folders, int? PageCopies, int PageShards,
+    VolumeFork? Fork, IReadOnlyList<KeptSnapshot> Snapshots)
+{
+    /// <summary>The kept volume from which it still copies pages; null: it has all.</summary>
+    public RestoredFrom? RestoredFrom { get; init; }
+
+    /// <summary>The volumes of the branches that have ended with it, until their records are deleted.</summary>
+    public IReadOnlyList<string>? Branches { get; init; }
+
+    /// <summary>Its snapshots are all taken, and the archive has its last record. Its storage runs until then.</summary>
+    public bool IsSettled { get; init; }
+
+    /// <summary>The present volume of a cluster.</summary>
+    public static KeptVolume Of(ClusterSpec spec, IReadOnlyList<KeptSnapshot> snapshots, IReadOnlyList<string> branches) =>
+        new(spec.Volume, spec.Postgres, spec.VolumeFolder, spec.Folders, spec.PageCopies, spec.PageShards, spec.Fork, snapshots)
+        {
+            RestoredFrom = spec.RestoredFrom,
+            Branches = branches.Count == 0 ? null : branches,
+        };
+
+    /// <summary>A cluster as it would be with this volume.</summary>
+    public ClusterSpec In(ClusterSpec spec) => spec with
+    {
+        Volume = Volume,
+        Postgres = Postgres,
+        VolumeFolder = VolumeFolder,
+        Folders = Folders,
+        PageCopies = PageCopies,
+        PageShards = PageShards,
+        Fork = Fork,
+        RestoredFrom = RestoredFrom,
+        Archive = IsSettled ? null : spec.Archive,
+    };
+}

@@ -1,0 +1,124 @@
+using Redoubt.Control.Environments;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Upgrades;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Processes;
+
+namespace Redoubt.Local.Supervision;
+
+/// <content>The cluster gets another volume while its gateway and its ports stay (docs/decisions/0200).</content>
+internal sealed partial class Supervisor : IUpgradeHost
+{
+    private readonly Dictionary<string, LogFile> _laterLogs = [];
+
+    /// <summary>The cluster's major upgrades.</summary>
+    public LocalUpgrades Upgrades { get; }
+
+    /// <summary>Its earlier volumes.</summary>
+    public KeptVolumes Kept => _kept;
+
+    ClusterSpec IUpgradeHost.Spec => _spec;
+
+    ClusterPaths IUpgradeHost.Paths => _paths;
+
+    StatusReader IUpgradeHost.Status => _status;
+
+    StorageClient IUpgradeHost.Client => _volume.Client;
+
+    IReadOnlyList<ManagedProcess> IUpgradeHost.Storage => StorageProcesses().Copies;
+
+    ManagedProcess IUpgradeHost.Primary => _processes[^1];
+
+    IReadOnlyList<ManagedProcess> IUpgradeHost.Replicas => _replicas;
+
+    SemaphoreSlim IUpgradeHost.Changing => _changing;
+
+    SemaphoreSlim IUpgradeHost.Replacing => _replacing;
+
+    public ManagedProcess NewProcess(ManagedProcess.Definition definition, string log) => new(definition, _spawner, LaterLog(log));
+
+    public void Note(string line) => LaterLog(UpgradeJob.Name).Note(line);
+
+    public void ChangeVolumes(Func<ClusterSpec, ClusterSpec> change)
+    {
+        lock (ClusterSpec.Updating)
+        {
+            var stored = ClusterSpec.Load(_paths.Spec) ?? _spec;
+            var spec = change(_spec.WithVolumesOf(stored));
+            stored.WithRuntimeStateOf(spec).WithVolumesOf(spec).Save(_paths.Spec);
+            _spec = spec;
+            NativeIo.SyncDirectory(_paths.Folder);
+        }
+    }
+
+    async Task<Func<Task>> IUpgradeHost.SwitchAsync(Func<ClusterSpec, ClusterSpec> change, string bin)
+    {
+        var (old, volume, storage, primary, replicas) = (_spec, _volume, StorageProcesses().Copies, _processes[^1], _replicas);
+        var next = change(old);
+        var definitions = ClusterDefinition.Define(next, _paths, bin, primary.Is.Environment[Variables.Shim], _port);
+        VolumeSwitch.Point(_paths, next, storage);
+        ChangeVolumes(change);
+
+        await volume.StopIssuingAsync();
+        _kept.Adopt(old, storage);
+        List<ManagedProcess> copies = [.. definitions.SkipLast(1).Select(NewStorage)];
+        primary.Become(definitions[^1]);
+        lock (_places)
+        {
+            _processes = [.. copies, primary];
+            _replicas = [.. replicas.Where(Follows)];
+        }
+
+        foreach (var replica in _replicas)
+        {
+            var recorded = next.Replicas.Single(r => r.Name == replica.Is.Name);
+            replica.Become(ClusterDefinition.Replica(recorded, recorded.Port!.Value, next, _paths, primary.Is));
+        }
+
+        _volume = new VolumeStorage(next, _paths, StorageProcesses, _membershipLog, isAwaited: true);
+        await _gateway.SwitchAsync(next);
+        await Task.WhenAll(_processes.Select(process => process.StartAsync()));
+        return async () =>
+        {
+            _kept.Notify();
+            await Branches.DisposeAsync();
+            await volume.DisposeAsync();
+            _kept.ForgetBranches();
+            (Branches = NewBranches()).Start();
+            if (_gateway.Process is { } gateway)
+            {
+                await WaitUntilLinkedAsync(gateway);
+            }
+        };
+    }
+
+    private LocalBranches NewBranches() => new(new BranchHost(
+        _spec, _paths, _spawner, _status, _volume.Client, () => _processes, () => _gateway.Process, SetGatewayAsync, _stop.Token));
+
+    /// <summary>Its log is a new file: the one that had its name has gone with the old volume.</summary>
+    private ManagedProcess NewStorage(ManagedProcess.Definition definition)
+    {
+        var log = new LogFile(_paths.LogOf(definition.Name));
+        lock (_laterLogs)
+        {
+            _logs.Add(log);
+        }
+
+        return new ManagedProcess(definition, _spawner, log);
+    }
+
+    private LogFile LaterLog(string name)
+    {
+        lock (_laterLogs)
+        {
+            if (!_laterLogs.TryGetValue(name, out var log))
+            {
+                _logs.Add(_laterLogs[name] = log = new LogFile(_paths.LogOf(name)));
+            }
+
+            return log;
+        }
+    }
+}

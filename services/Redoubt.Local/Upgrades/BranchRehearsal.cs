@@ -1,0 +1,67 @@
+using System.Globalization;
+using Redoubt.Control.Upgrades;
+using Redoubt.Local.Requests;
+using Redoubt.Orchestration.Upgrades;
+
+namespace Redoubt.Local.Upgrades;
+
+/// <summary><c>upgrade --rehearse</c>: an ordinary branch of the new version, whose agent upgrades it and then serves it.</summary>
+internal static class BranchRehearsal
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <exception cref="CliException">The branch cannot be made.</exception>
+    public static async Task<UpgradeResult> RunAsync(IUpgradeHost host, UpgradeProgress progress, CancellationToken stop)
+    {
+        var (name, checks) = (progress.Request.Branch!, new UpgradeChecks(host));
+        var result = new UpgradeResult(host.Spec.Postgres, progress.Request.Postgres);
+        _ = await checks.AskPrimaryAsync();
+        var made = await host.Branches.HandleAsync(new BranchRequest(BranchVerb.Create, name) { Postgres = result.To });
+        if (made.Notice is { } notice)
+        {
+            progress.Say(notice);
+        }
+
+        progress.Say($"Upgrading the branch {name} to PostgreSQL {result.To}, while {host.Spec.Name} serves");
+        var starting = host.Branches.HandleAsync(new BranchRequest(BranchVerb.Start, name));
+        while (!starting.IsCompleted && !progress.IsCancelled)
+        {
+            await Task.Delay(PollInterval, stop);
+        }
+
+        var compute = host.Branches.Computes.Of(made.Branches[0].Volume);
+        try
+        {
+            var branch = progress.IsCancelled ? throw new CliException("it was cancelled") : (await starting).Branches[0];
+            var report = compute?.Process is { } process ? (await host.Status.AskComputeAsync(process))?.Upgrade : null;
+            if (report is not { Stage: UpgradeStages.Done })
+            {
+                throw new CliException("its agent reports no upgrade");
+            }
+
+            double pause = Math.Round(MajorUpgrade.ExpectedPause(report).TotalSeconds, 1);
+            var findings = UpgradeChecks.Merge(checks.Findings(), checks.Findings(report));
+            progress.Say(string.Create(CultureInfo.InvariantCulture, $"The rehearsal has succeeded; expect a pause of {pause:0.0} s"));
+            progress.Name(findings);
+            return result with
+            {
+                Branch = branch,
+                Findings = findings,
+                ExpectedPauseSeconds = pause,
+                StagesMs = report.StagesMs,
+                Output = report.Output,
+            };
+        }
+        catch (CliException e)
+        {
+            _ = await host.Branches.HandleAsync(new BranchRequest(BranchVerb.Delete, name));
+            await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            string why = compute?.Upgrade?.Failure ?? compute?.Failure ?? e.Message.Split("; see ")[0];
+            return result with
+            {
+                Failure = $"The rehearsal has failed, and its branch is deleted: {why.TrimEnd('.')}.",
+                Output = compute?.Upgrade?.Output,
+            };
+        }
+    }
+}

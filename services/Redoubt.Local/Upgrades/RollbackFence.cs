@@ -1,0 +1,64 @@
+using System.Diagnostics;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Streams;
+
+namespace Redoubt.Local.Upgrades;
+
+/// <summary>A rollback without consent must lose nothing, so its last count is made on a primary that no client can reach.</summary>
+internal static class RollbackFence
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60), PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Leaves the primary stopped for the command, which stops the cluster. It serves again if that does not come.</summary>
+    /// <returns>The wait for that stop.</returns>
+    /// <exception cref="CliException">A client has committed meanwhile; the primary serves again.</exception>
+    public static async Task<Task> CloseAsync(IUpgradeHost host, CancellationToken stop)
+    {
+        long nextXid = host.Spec.Rollback?.NextXid ?? throw new CliException($"{host.Spec.Name} has no upgrade to roll back.");
+        await host.Changing.WaitAsync(stop);
+        var (primary, open) = (host.Primary, host.Primary.Is);
+        var lost = new LostCommits(Commits: null);
+        try
+        {
+            await primary.StopAsync(Timeout);
+            primary.Become(open with
+            {
+                Environment = new Dictionary<string, string>(open.Environment)
+                {
+                    [Variables.Port] = $"{FreePorts.Take(1)[0]}",
+                    [Variables.GatewayFile] = "",
+                },
+            });
+            await primary.StartAsync();
+            for (var clock = Stopwatch.StartNew(); clock.Elapsed < Timeout; await Task.Delay(PollInterval, stop))
+            {
+                if (await host.Status.SaysAsync(primary) is (_, ProcessStates.Ready))
+                {
+                    lost = await LostCommits.CountAsync(StreamHost.ConnectionTo(primary, "postgres"), nextXid, stop);
+                    break;
+                }
+            }
+        }
+        finally
+        {
+            await primary.StopAsync(Timeout);
+            primary.Become(open);
+            if (lost.Commits != 0)
+            {
+                await ReopenAsync(host, TimeSpan.Zero, stop);
+            }
+        }
+
+        return lost.Commits == 0 ? ReopenAsync(host, Timeout, stop)
+            : throw new CliException($"{lost.Describe()} {host.Spec.Name} is unchanged; repeat the command with --force.");
+    }
+
+    private static async Task ReopenAsync(IUpgradeHost host, TimeSpan after, CancellationToken stop)
+    {
+        await Task.Delay(after, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (stop.IsCancellationRequested ? Task.CompletedTask : host.Primary.StartAsync());
+        host.Changing.Release();
+    }
+}

@@ -1,0 +1,76 @@
+using Redoubt.Control.Upgrades;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Upgrades;
+
+/// <summary>What one upgrade or rehearsal has told its user so far. Thread-safe.</summary>
+/// <param name="request">What has started it.</param>
+/// <param name="log">Gets each line too.</param>
+internal sealed class UpgradeProgress(UpgradeRequest request, Action<string> log)
+{
+    private readonly List<string> _lines = [];
+    private readonly HashSet<UpgradeFinding> _named = [];
+    private readonly ChangeSignal _changed = new();
+    private volatile UpgradeResult? _result;
+    private volatile bool _isCancelled;
+
+    public UpgradeRequest Request => request;
+
+    public bool HasEnded => _result is not null;
+
+    public bool IsCancelled => _isCancelled;
+
+    public void Cancel() => _isCancelled = true;
+
+    public void Say(string line)
+    {
+        log(line);
+        lock (_lines)
+        {
+            _lines.Add(line);
+        }
+
+        _changed.Raise();
+    }
+
+    /// <summary>Says those that it has not said yet.</summary>
+    public void Name(IEnumerable<UpgradeFinding> findings)
+    {
+        foreach (var finding in findings.Where(_named.Add))
+        {
+            bool isOpen = !request.Force && UpgradeFindingKinds.NeedingConsent.Contains(finding.Kind);
+            Say($"  {(isOpen ? "Needs --force: " : "")}{finding.Message}");
+        }
+    }
+
+    public void End(UpgradeResult result)
+    {
+        log(result.Failure ?? "done");
+        if (result.Output is { } output)
+        {
+            log(output);
+        }
+
+        _result = result;
+        _changed.Raise();
+    }
+
+    /// <summary>Waits until there is more than the caller has.</summary>
+    public async Task<UpgradeAnswer> NextAsync(int seen)
+    {
+        while (true)
+        {
+            var (next, result) = (_changed.Next, _result);
+            lock (_lines)
+            {
+                if (_lines.Count > seen || result is not null)
+                {
+                    return new UpgradeAnswer([.. _lines.Skip(seen)], result);
+                }
+            }
+
+            await next;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+using Grpc.Core;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Processes;
+
+namespace Redoubt.Local.Upgrades;
+
+/// <summary>Deletes what an upgrade has left that did not reach its switch. Nothing else records such an attempt.</summary>
+internal static class UpgradeSweep
+{
+    /// <summary>How the <c>needed_by</c> of an attempt's snapshots begins.</summary>
+    public const string NeededBy = "a major upgrade";
+
+    /// <summary>No upgrade may be under way.</summary>
+    /// <exception cref="RpcException">Storage does not answer.</exception>
+    /// <exception cref="IOException">A file cannot be deleted.</exception>
+    public static async Task RunAsync(IUpgradeHost host, CancellationToken cancellation)
+    {
+        if (!Directory.Exists(host.Paths.Upgrade))
+        {
+            return;
+        }
+
+        ProcessTree.WaitUntilGone(
+            [.. ProcessTree.BeginKillIn(host.Paths.Upgrade, "pg_upgrade"), .. ProcessTree.BeginKillIn(host.Paths.Upgrade, "postgres")]);
+        var (client, root) = (host.Client, host.Spec.Volume.ToString("D"));
+        var asked = Directory.GetDirectories(host.Paths.Upgrade).Select(folder => Path.GetFileName(folder));
+        var listed = await client.ListBranchesAsync(root, asked, cancellation);
+        foreach (var branch in listed.Branches.Concat(listed.Undecided).Where(branch => branch.Owner == BranchRecord.UpgradeOwner))
+        {
+            _ = await DeleteBranchAsync(client, root, branch.Volume, cancellation);
+        }
+
+        await DropSnapshotsAsync(client, root, root, cancellation);
+        _ = Folders.Delete(host.Paths.Upgrade);
+    }
+
+    /// <summary>Deletes a temporary branch, which may be gone.</summary>
+    /// <exception cref="RpcException">Storage does not answer.</exception>
+    public static async Task<CallResult> DeleteBranchAsync(StorageClient client, string root, string volume, CancellationToken cancellation)
+    {
+        if ((await client.ListBranchesAsync(root, [volume], cancellation)).Branches.Any(branch => branch.Volume == volume))
+        {
+            await DropSnapshotsAsync(client, root, volume, cancellation);
+        }
+
+        return await client.CallAsync(root, new StorageCall.Delete(volume), cancellation);
+    }
+
+    /// <summary>Drops the snapshots that attempts have taken of a volume.</summary>
+    /// <exception cref="RpcException">Storage does not answer.</exception>
+    public static async Task DropSnapshotsAsync(StorageClient client, string root, string volume, CancellationToken cancellation)
+    {
+        var all = await client.ListSnapshotsAsync(volume, cancellation);
+        foreach (var snapshot in all.Where(snapshot => snapshot.NeededBy.StartsWith(NeededBy, StringComparison.Ordinal)))
+        {
+            _ = await client.CallAsync(root, new StorageCall.DropSnapshot(volume, snapshot.Name), cancellation);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using Redoubt.Control.Restores;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.Local.Upgrades;
+
+/// <summary>The spec and the files of a cluster that gets a new volume, restored from a snapshot in one of its own volumes.</summary>
+internal static class VolumeSwitch
+{
+    /// <summary>The cluster with a new volume, as far as that is known before its source.</summary>
+    public static ClusterSpec Next(ClusterSpec spec, Guid volume, int postgres) => spec with
+    {
+        Volume = volume,
+        Postgres = postgres,
+        VolumeFolder = VolumeFolders.NameOf(volume),
+        GatewayVolume = spec.GatewayVolume ?? spec.Volume,
+        Replicas = [.. spec.Replicas.Where(replica => replica.AsOf is null)],
+        Rollback = null,
+    };
+
+    /// <summary>The cluster back at its rollback point. Its present volume is kept.</summary>
+    /// <param name="spec">Has a rollback point.</param>
+    /// <param name="snapshots">Those of the present volume, as far as they are known.</param>
+    /// <param name="branches">The volumes that still have a branch's record.</param>
+    public static ClusterSpec Back(ClusterSpec spec, IEnumerable<Snapshot> snapshots, IReadOnlyList<string> branches)
+    {
+        var point = spec.Rollback!;
+        var old = spec.HolderOf(point.Snapshot);
+        var pin = spec.KeptSnapshots.First(snapshot => snapshot.Name == point.Snapshot);
+        List<KeptSnapshot> known = [.. UsersOwn(snapshots)];
+        string name = FreeName("before-rollback", spec, known.Select(snapshot => snapshot.Name));
+        var last = new KeptSnapshot(name, null, 0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), 0);
+        return Next(spec, Guid.NewGuid(), point.Postgres) with
+        {
+            RestoredFrom = new RestoredFrom(spec.Name, RestoredFrom.OwnFolder, old.Volume, pin.Name, pin.Id, pin.Name),
+            Fork = new VolumeFork(spec.Volume.ToString("D"), old.Volume.ToString("D"), new Lsn(pin.Lsn).ToString(), point.Time),
+            Kept = [.. spec.Kept!, KeptVolume.Of(spec, [.. known, last], branches)],
+        };
+    }
+
+    /// <summary>Those that no restore, archive or upgrade has taken for itself.</summary>
+    public static IEnumerable<KeptSnapshot> UsersOwn(IEnumerable<Snapshot> snapshots) =>
+        snapshots.Where(snapshot => snapshot.NeededBy.Length == 0).Select(KeptSnapshot.Of);
+
+    /// <summary>That name, with a number if a snapshot of any volume has it.</summary>
+    public static string FreeName(string wanted, ClusterSpec spec, IEnumerable<string> present)
+    {
+        HashSet<string> taken = [.. present, .. spec.KeptSnapshots.Select(snapshot => snapshot.Name)];
+        return Enumerable.Range(2, taken.Count).Select(number => $"{wanted}-{number}").Prepend(wanted).First(name => !taken.Contains(name));
+    }
+
+    /// <summary>Makes the folder and the certificates of a spec's volume.</summary>
+    public static void Prepare(ClusterPaths paths, ClusterSpec spec)
+    {
+        Directory.CreateDirectory(paths.For(spec).VolumeFiles);
+        if (!spec.WithoutTls)
+        {
+            ClusterCertificates.Ensure(paths, spec, DateTimeOffset.UtcNow, isDown: false);
+        }
+    }
+
+    /// <summary>Issues the certificate by which a volume's storage reads its source.</summary>
+    public static void Certify(ClusterPaths paths, ClusterSpec spec, ClusterSpec source) => RestoreFiles.IssueCertificate(
+        paths, source, paths.For(spec), spec.RestoredFrom is { Root: not null } from ? from.Volume.ToString("D") : null);
+
+    /// <summary>Tells a volume's storage where its source is.</summary>
+    public static void Point(ClusterPaths paths, ClusterSpec spec, IEnumerable<ManagedProcess> source) =>
+        RestoreFiles.Write(paths.For(spec), spec.RestoredFrom!, spec.WithoutTls, source.Select(process => process.Is.Endpoint!));
+}
