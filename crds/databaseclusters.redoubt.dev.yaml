@@ -107,13 +107,13 @@ spec:
                   default: {}
                   properties:
                     version:
-                      description: PostgreSQL major version, 17 or 18. Immutable.
+                      description: PostgreSQL major version, 17, 18 or 19 (a preview). Immutable.
                       type: integer
                       format: int32
                       default: 17
                       x-kubernetes-validations:
-                        - rule: self in [17, 18]
-                          message: spec.postgres.version is not a version that Redoubt runs; write 17 or 18
+                        - rule: self in [17, 18, 19]
+                          message: spec.postgres.version is not a version that Redoubt runs; write 17, 18 or 19
                         - rule: self == oldSelf
                           message: spec.postgres.version cannot change; make a new cluster of the other version and move the data with pg_dump
                     image:
@@ -156,6 +156,7 @@ spec:
                         ssl_cert_file: {x-kubernetes-int-or-string: true}
                         ssl_key_file: {x-kubernetes-int-or-string: true}
                         ssl_ca_file: {x-kubernetes-int-or-string: true}
+                        hosts_file: {x-kubernetes-int-or-string: true}
                         wal_log_hints: {x-kubernetes-int-or-string: true}
                         wal_init_zero: {x-kubernetes-int-or-string: true}
                         wal_sync_method: {x-kubernetes-int-or-string: true}
@@ -200,8 +201,8 @@ spec:
                           message: include, include_dir and include_if_exists are not parameters; write each parameter into spec.postgres.parameters
                         - rule: "!has(self.archive_mode) && !has(self.archive_command) && !has(self.archive_library) && !has(self.restore_command) && !has(self.primary_conninfo) && !has(self.primary_slot_name) && !has(self.hot_standby)"
                           message: parameters of WAL archiving and standby servers (archive_mode, archive_command, archive_library, restore_command, primary_conninfo, primary_slot_name, hot_standby) are not supported; remove them, because the storage segments keep the WAL
-                        - rule: "!has(self.ssl) && !has(self.ssl_cert_file) && !has(self.ssl_key_file) && !has(self.ssl_ca_file)"
-                          message: TLS is on, with a certificate of the cluster's own CA or that of spec.tls.secretName; remove ssl, ssl_cert_file, ssl_key_file and ssl_ca_file
+                        - rule: "!has(self.ssl) && !has(self.ssl_cert_file) && !has(self.ssl_key_file) && !has(self.ssl_ca_file) && !has(self.hosts_file)"
+                          message: TLS is on, with a certificate of the cluster's own CA or that of spec.tls.secretName; remove ssl, ssl_cert_file, ssl_key_file, ssl_ca_file and hosts_file
                         - rule: "!has(self.wal_log_hints) && !has(self.wal_init_zero) && !has(self.wal_sync_method) && !has(self.summarize_wal) && !has(self.debug_io_direct) && !has(self.unix_socket_permissions) && !has(self.checkpoint_flush_after) && !has(self.backend_flush_after) && !has(self.bgwriter_flush_after) && !has(self.wal_writer_flush_after)"
                           message: a parameter in spec.postgres.parameters is about writing WAL and pages to the local disk, which is only a cache, and is fixed (wal_log_hints, wal_init_zero, wal_sync_method, summarize_wal, debug_io_direct, unix_socket_permissions, …_flush_after); remove it
                         - rule: "!has(self.logging_collector) && !has(self.log_destination) && !has(self.log_directory) && !has(self.log_filename)"

@@ -1,4 +1,4 @@
-# PostgreSQL from your own image, here the official one with pgvector. The image needs PostgreSQL 17 or 18 and glibc (Debian, Ubuntu or
+# PostgreSQL from your own image, here the official one with pgvector. The image needs PostgreSQL 17, 18 or 19 and glibc (Debian, Ubuntu or
 # RHEL 9 or later, not Alpine). An init container copies the agent into it. To add other extensions, build an image:
 #   FROM postgres:17-trixie
 #   RUN apt-get update && apt-get install -y postgresql-17-cron && rm -rf /var/lib/apt/lists/*

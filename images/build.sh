@@ -32,7 +32,7 @@ build() { # build DOCKERFILE OPTIONS
 }
 
 build images/Dockerfile -t "${prefix}redoubt:$tag"
-for major in 17 18; do
+for major in 17 18 19; do
   build images/Dockerfile.compute --build-arg "PG_MAJOR=$major" -t "${prefix}redoubt-compute:$tag-pg$major"
 done
-printf '%s\n' "${prefix}redoubt:$tag" "${prefix}redoubt-compute:$tag-pg17" "${prefix}redoubt-compute:$tag-pg18"
+printf '%s\n' "${prefix}redoubt:$tag" "${prefix}redoubt-compute:$tag-pg"{17,18,19}

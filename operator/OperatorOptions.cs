@@ -70,6 +70,7 @@ public sealed record OperatorOptions
             {
                 [17] = Required("REDOUBT_COMPUTE_IMAGE_PG17", $"redoubt-compute:{ProductVersion.Current}-pg17"),
                 [18] = Required("REDOUBT_COMPUTE_IMAGE_PG18", $"redoubt-compute:{ProductVersion.Current}-pg18"),
+                [19] = settings.Optional("REDOUBT_COMPUTE_IMAGE_PG19") ?? $"redoubt-compute:{ProductVersion.Current}-pg19",
             },
             Namespace = settings.Optional("POD_NAMESPACE") ?? "redoubt-system",
             WatchNamespace = settings.Optional("REDOUBT_WATCH_NAMESPACE"),

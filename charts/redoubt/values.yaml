@@ -12,7 +12,7 @@ image:
 computeImage:
   # Image of the compute pods.
   name: redoubt-compute
-  # Tag of that image, to which -pg17 or -pg18 is appended. Defaults to the chart's appVersion.
+  # Tag of that image, to which -pg17, -pg18 or -pg19 is appended. Defaults to the chart's appVersion.
   tag: ""
 
 # Registry credentials of the operator's pods, as a list of {name: SECRET}. Clusters use spec.images.pullSecrets.

@@ -39,7 +39,7 @@ public sealed record VolumeSettings(string Volume, VolumeShape Shape, PgVersion 
             throw new ConfigurationException("REDOUBT_COPIES and the quorums: " + e.Message);
         }
 
-        var version = (PgVersion)settings.Number("REDOUBT_PG_VERSION", 17, 18, 17);
+        var version = (PgVersion)settings.Number("REDOUBT_PG_VERSION", 17, 19, 17);
         var segments = SegmentEndpoint.ParseAll(settings.Required("REDOUBT_SEGMENTS"), copies);
         try
         {

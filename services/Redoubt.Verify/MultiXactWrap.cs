@@ -1,4 +1,3 @@
-using System.Globalization;
 using Redoubt.Verify.Pages;
 using Redoubt.Wal;
 
@@ -6,7 +5,7 @@ namespace Redoubt.Verify;
 
 /// <summary>
 /// Lets a stopped server's next multixact members lie shortly before the end of their range of 2^32, as if it had made that many:
-/// what <c>pg_resetwal -O</c> does. A workload then wraps around.
+/// what <c>pg_resetwal -O</c> does. A workload then wraps around, or since 19 goes on beyond 32 bits.
 /// </summary>
 internal static class MultiXactWrap
 {
@@ -19,7 +18,7 @@ internal static class MultiXactWrap
         uint offset = uint.MaxValue - membersLeft;
         string controlPath = Path.Combine(dataFolder, "global", "pg_control");
         byte[] file = File.ReadAllBytes(controlPath);
-        ControlFile.SetNextMultiOffset(file, offset);
+        ControlFile.SetNextMultiOffset(version, file, offset);
         var control = ControlState.FromControlFile(version, file);
         var checkpoint = control.MakeShutdownCheckpoint(version, DateTimeOffset.UtcNow);
         string wal = Path.Combine(dataFolder, "pg_wal");
@@ -41,7 +40,7 @@ internal static class MultiXactWrap
 
         File.WriteAllBytes(controlPath, control.MakeControlFile(version, checkpoint));
         using var members = File.Create(Path.Combine(
-            dataFolder, SlruFile.Folder(Fork.SlruMultiXactMembers), SlruFile.Of(Fork.SlruMultiXactMembers, offset).ToString("X4", CultureInfo.InvariantCulture)));
+            dataFolder, RelPath.SlruFile(version, Fork.SlruMultiXactMembers, SlruFile.Of(Fork.SlruMultiXactMembers, offset))));
         members.SetLength(SlruFile.Pages * PageRedo.PageSize);
     }
 }

@@ -202,7 +202,7 @@ public sealed class RedoOracle
 
         public void PreparedFinished(ulong fullXid) => Cluster.Prepared.Remove(fullXid);
 
-        public void SlruTruncated(Fork slru, uint firstPage) => Cluster.Pages.TruncateSlru(slru, firstPage);
+        public void SlruTruncated(Fork slru, uint firstPage) => Cluster.Pages.TruncateSlru(oracle.Version, slru, firstPage);
 
         public void MembersTruncated(uint from, uint to) => Cluster.Pages.TruncateMembers(from, to);
 

@@ -231,6 +231,7 @@ public sealed class StandbyComparison
         Field("oldest commit timestamp xid", ours.OldestCommitTimestampXid, theirs.OldestCommitTimestampXid);
         Field("newest commit timestamp xid", ours.NewestCommitTimestampXid, theirs.NewestCommitTimestampXid);
         Field("wal_level", ours.WalLevel, theirs.WalLevel);
+        Field("logical decoding", ours.IsLogicalDecodingOn, theirs.IsLogicalDecodingOn);
         Field("max_connections", ours.MaxConnections, theirs.MaxConnections);
         Field("max_prepared_transactions", ours.MaxPreparedTransactions, theirs.MaxPreparedTransactions);
         Field("track_commit_timestamp", ours.TrackCommitTimestamp, theirs.TrackCommitTimestamp);

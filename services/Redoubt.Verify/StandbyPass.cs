@@ -32,7 +32,7 @@ internal static class StandbyPass
 
             standby.CopyDataFrom(primary.DataFolder);
             var control = VerifyRedo.ReadControl(primary);
-            uint firstMember = control.NextMultiXactOffset;
+            ulong firstMember = control.NextMultiXactOffset;
             using var cluster = new ClusterState(primary.DataFolder, folder);
             var oracle = new RedoOracle(options.Version, cluster, control, options.Apply)
             {
@@ -48,7 +48,7 @@ internal static class StandbyPass
             var worked = Stopwatch.GetElapsedTime(started);
             var end = VerifyRedo.ReadControl(primary);
             follower.ReadTo(end.Lsn);
-            if (options.Workloads.Count == 0 && end.NextMultiXactOffset >= firstMember)
+            if (options.Workloads.Count == 0 && (uint)end.NextMultiXactOffset >= firstMember)
             {
                 throw new StockPostgresException($"The built-in workload did not wrap around the range of multixact members: from {firstMember} to {end.NextMultiXactOffset}.");
             }

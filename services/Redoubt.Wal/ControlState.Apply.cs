@@ -11,6 +11,7 @@ public sealed partial class ControlState
     private const byte ParameterChange = 0x60;
     private const byte FpwChange = 0x80;
     private const byte EndOfRecovery = 0x90;
+    private const byte LogicalDecodingChange = 0xF0;
     private const byte SlruTruncate = 0x10;
     private const byte MultiXactCreate = 0x20;
     private const byte MultiXactTruncate = 0x30;
@@ -31,7 +32,7 @@ public sealed partial class ControlState
     /// <summary>From where on a standby replays that begins with an online checkpoint; null: the record is none.</summary>
     /// <exception cref="WalFormatException">The record's inside contradicts itself.</exception>
     public static Lsn? RedoOf(in WalRecord record) =>
-        record.Rmgr == RmgrId.Xlog && (record.Info & 0xF0) == CheckpointOnline ? new Lsn(CheckPointFields.UInt64(CheckPointOf(record), CheckPointFields.Redo)) : null;
+        record.Rmgr == RmgrId.Xlog && (record.Info & 0xF0) == CheckpointOnline ? new Lsn(Data(record).UInt64()) : null;
 
     private bool ApplyXlog(in WalRecord record)
     {
@@ -54,13 +55,9 @@ public sealed partial class ControlState
             case ParameterChange:
                 return ApplyParameterChange(Data(record).Take(26));
             case FpwChange:
-            {
-                byte on = Data(record).Byte();
-                bool changed = _now[CheckPointFields.FullPageWrites] != on;
-                _now[CheckPointFields.FullPageWrites] = on;
-                return changed;
-            }
-
+                return SetFlag(CheckPointFields.FullPageWrites, Data(record).Byte());
+            case LogicalDecodingChange when CheckPointFields.LogicalDecoding is { } field:
+                return SetFlag(field, Data(record).Byte());
             case EndOfRecovery:
             {
                 var data = Data(record);
@@ -74,6 +71,13 @@ public sealed partial class ControlState
         }
     }
 
+    private bool SetFlag(int field, byte value)
+    {
+        bool changed = _now[field] != value;
+        _now[field] = value;
+        return changed;
+    }
+
     private void ApplyOnlineCheckpoint(in WalRecord record, ReadOnlySpan<byte> checkPoint)
     {
         // The oid counter of an online checkpoint may be stale, the others are minimums (xlog_redo).
@@ -83,9 +87,7 @@ public sealed partial class ControlState
             SetNextFullXid(nextXid);
         }
 
-        AdvanceMulti(
-            CheckPointFields.UInt32(checkPoint, CheckPointFields.NextMulti),
-            CheckPointFields.UInt32(checkPoint, CheckPointFields.NextMultiOffset));
+        AdvanceMulti(CheckPointFields.UInt32(checkPoint, CheckPointFields.NextMulti), MultiOffsetOf(checkPoint));
         AdvanceOldestMulti(
             CheckPointFields.UInt32(checkPoint, CheckPointFields.OldestMulti),
             CheckPointFields.UInt32(checkPoint, CheckPointFields.OldestMultiDb));
@@ -227,9 +229,7 @@ public sealed partial class ControlState
         if (info == MultiXactCreate)
         {
             var data = Data(record);
-            uint multi = data.UInt32();
-            uint offset = data.UInt32();
-            int members = data.Count(8);
+            var (multi, offset, members) = MultiXactRecord.ReadCreate(_version, ref data);
             bool changed = AdvanceMulti(multi + 1, offset + (uint)members);
             for (; members > 0; members--)
             {
@@ -242,10 +242,8 @@ public sealed partial class ControlState
 
         if (info == MultiXactTruncate)
         {
-            var data = Data(record);
-            uint db = data.UInt32();
-            data.UInt32();
-            return AdvanceOldestMulti(data.UInt32(), db);
+            var (db, oldest, _, _) = MultiXactRecord.ReadTruncate(_version, record.Start, MainDataOf(record));
+            return AdvanceOldestMulti(oldest, db);
         }
 
         return false;
@@ -265,7 +263,7 @@ public sealed partial class ControlState
         return next >= XidMath.FirstNormal && AdvancePast(next == XidMath.FirstNormal ? uint.MaxValue : next - 1);
     }
 
-    private bool AdvanceMulti(uint nextMulti, uint nextOffset)
+    private bool AdvanceMulti(uint nextMulti, ulong nextOffset)
     {
         bool changed = false;
         if (XidMath.MultiPrecedes(NextMultiXact, nextMulti))
@@ -274,9 +272,15 @@ public sealed partial class ControlState
             changed = Set(CheckPointFields.NextMulti, Math.Max(nextMulti, 1));
         }
 
-        if (XidMath.MultiPrecedes(NextMultiXactOffset, nextOffset))
+        bool wraps = Format.MultiXactOffsetSize == sizeof(uint);
+        if (wraps && XidMath.MultiPrecedes((uint)NextMultiXactOffset, (uint)nextOffset))
         {
-            changed |= Set(CheckPointFields.NextMultiOffset, nextOffset);
+            changed |= Set(CheckPointFields.NextMultiOffset, (uint)nextOffset);
+        }
+        else if (!wraps && nextOffset > NextMultiXactOffset)
+        {
+            CheckPointFields.Put(_now, CheckPointFields.NextMultiOffset, nextOffset);
+            changed = true;
         }
 
         return changed;
@@ -290,7 +294,7 @@ public sealed partial class ControlState
         XidMath.Precedes(OldestXid, oldest)
         && (Set(CheckPointFields.OldestXid, oldest) | Set(CheckPointFields.OldestXidDb, db));
 
-    private static ReadOnlySpan<byte> CheckPointOf(in WalRecord record) => Data(record).Take(CheckPointFields.Length);
+    private ReadOnlySpan<byte> CheckPointOf(in WalRecord record) => Data(record).Take(CheckPointFields.Length);
 
     private static ByteReader Data(in WalRecord record)
     {

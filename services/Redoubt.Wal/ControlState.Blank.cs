@@ -8,7 +8,7 @@ public sealed partial class ControlState
     public static ControlState Blank(PgVersion version) => new(
         version,
         new byte[VersionFormat.Of(version).ControlCrcOffset],
-        new byte[CheckPointFields.Length],
-        new byte[CheckPointFields.Length],
-        new byte[CheckPointFields.Length]);
+        new byte[VersionFormat.Of(version).CheckPoint.Length],
+        new byte[VersionFormat.Of(version).CheckPoint.Length],
+        new byte[VersionFormat.Of(version).CheckPoint.Length]);
 }

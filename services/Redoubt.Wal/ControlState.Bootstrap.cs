@@ -6,7 +6,7 @@ namespace Redoubt.Wal;
 public sealed partial class ControlState
 {
     // XLogRecord, short data header, CheckPoint.
-    private const int CheckpointRecordLength = WalRecord.HeaderLength + 2 + CheckPointFields.Length;
+    private uint CheckpointRecordLength => (uint)(WalRecord.HeaderLength + 2 + CheckPointFields.Length);
 
     /// <summary>The bytes of a shutdown-checkpoint record that continues the log at <see cref="Lsn"/>, contiguous, the record's start
     /// and end, and the checkpoint's place for pg_control. <see cref="MakeWalSegments"/> puts page headers around it.</summary>
@@ -232,7 +232,7 @@ public sealed partial class ControlState
     }
 
     /// <summary>Where a checkpoint record begins that has nothing but a page's header between its end and a position.</summary>
-    private static Lsn CheckpointStartBefore(Lsn next)
+    private Lsn CheckpointStartBefore(Lsn next)
     {
         int length = (int)WalAddress.Align8(CheckpointRecordLength), offset = WalAddress.PageOffset(next), header = WalAddress.PageHeaderLength(next);
         return new Lsn(next.Value - (ulong)(offset == 0 || offset - header >= length ? length : length + header));

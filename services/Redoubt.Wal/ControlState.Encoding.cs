@@ -31,14 +31,15 @@ public sealed partial class ControlState
     /// <exception cref="WalFormatException">Damaged, or of an unknown version.</exception>
     public static ControlState Decode(ReadOnlySpan<byte> encoded)
     {
-        if (encoded.Length < EncodedHeader || encoded[0] != EncodingVersion || encoded[1] is not ((byte)PgVersion.Pg17 or (byte)PgVersion.Pg18))
+        if (encoded.Length < EncodedHeader || encoded[0] != EncodingVersion || !Enum.IsDefined((PgVersion)encoded[1]))
         {
             throw Bad("The stored control state is of an unknown version.");
         }
 
         var version = (PgVersion)encoded[1];
         int controlLength = VersionFormat.Of(version).ControlCrcOffset;
-        int length = EncodedHeader + (3 * CheckPointFields.Length) + controlLength + 4;
+        int n = VersionFormat.Of(version).CheckPoint.Length;
+        int length = EncodedHeader + (3 * n) + controlLength + 4;
         if (encoded.Length != length
             || BinaryPrimitives.ReadUInt32LittleEndian(encoded[^4..]) != Crc32C.Compute(encoded[..^4]))
         {
@@ -46,7 +47,6 @@ public sealed partial class ControlState
         }
 
         var checkPoints = encoded[EncodedHeader..];
-        const int n = CheckPointFields.Length;
         return new ControlState(
             version,
             checkPoints.Slice(3 * n, controlLength).ToArray(),

@@ -28,6 +28,7 @@ public sealed partial class ControlState
     private ControlState(PgVersion version, byte[] control, byte[] now, byte[] lastCheckPoint, byte[] lastOnline)
     {
         _version = version;
+        Format = VersionFormat.Of(version);
         _control = control;
         _now = now;
         _lastCheckPoint = lastCheckPoint;
@@ -62,7 +63,7 @@ public sealed partial class ControlState
     public uint NextMultiXact => Now(CheckPointFields.NextMulti);
 
     /// <summary>Next multixact member offset.</summary>
-    public uint NextMultiXactOffset => Now(CheckPointFields.NextMultiOffset);
+    public ulong NextMultiXactOffset => MultiOffsetOf(_now);
 
     /// <summary>Oldest transaction id that a table may still hold unfrozen.</summary>
     public uint OldestXid => Now(CheckPointFields.OldestXid);
@@ -78,6 +79,9 @@ public sealed partial class ControlState
 
     /// <summary><c>wal_level</c>: 0 minimal, 1 replica, 2 logical.</summary>
     public int WalLevel => (int)Control(ControlFields.WalLevel);
+
+    /// <summary>Whether WAL has what logical decoding needs. Since 19 a logical slot turns that on at <c>wal_level</c> replica too.</summary>
+    public bool IsLogicalDecodingOn => CheckPointFields.LogicalDecoding is { } at ? _now[at] != 0 : WalLevel >= 2;
 
     /// <summary><c>wal_log_hints</c>.</summary>
     public bool WalLogHints => _control[ControlFields.WalLogHints] != 0;
@@ -118,6 +122,12 @@ public sealed partial class ControlState
     /// <summary>Redo point of the last online checkpoint.</summary>
     public Lsn LastOnlineCheckpointRedo => new(CheckPointFields.UInt64(_lastOnline, CheckPointFields.Redo));
 
+    private VersionFormat Format { get; }
+
+    private CheckPointFields CheckPointFields => Format.CheckPoint;
+
+    private ControlFields ControlFields => Format.Control;
+
     /// <summary>The 64-bit transaction id that a 32-bit one near the present stands for.</summary>
     public ulong FullXid(uint xid) => NextFullXid + (ulong)(long)(int)(xid - (uint)NextFullXid);
 
@@ -144,23 +154,24 @@ public sealed partial class ControlState
         }
 
         byte[] control = pgControl[..length].ToArray();
-        byte[] checkPoint = control.AsSpan(ControlFields.CheckPointCopy, CheckPointFields.Length).ToArray();
-        var state = new ControlState(version, control, checkPoint, (byte[])checkPoint.Clone(), new byte[CheckPointFields.Length]);
+        byte[] checkPoint = control.AsSpan(ControlFields.CheckPointCopy, format.CheckPoint.Length).ToArray();
+        var state = new ControlState(version, control, checkPoint, (byte[])checkPoint.Clone(), new byte[checkPoint.Length]);
         if (state.Control(ControlFields.State) != ControlFields.StateShutDown)
         {
             throw Bad($"pg_control says that the cluster was not shut down cleanly (state {state.Control(ControlFields.State)}).");
         }
 
-        if (state.Control(ControlFields.BlockSize) != PageRedo.PageSize
-            || state.Control(ControlFields.XlogBlockSize) != WalAddress.PageSize
-            || state.Control(ControlFields.XlogSegmentSize) != WalAddress.SegmentSize)
+        if (state.Control(format.Control.BlockSize) != PageRedo.PageSize
+            || state.Control(format.Control.XlogBlockSize) != WalAddress.PageSize
+            || state.Control(format.Control.XlogSegmentSize) != WalAddress.SegmentSize)
         {
             throw Bad("The cluster was built with a block or segment size other than 8 KiB and 16 MiB.");
         }
 
+        _ = Redo.Slru.MembersPage(Lsn.Invalid, state.NextMultiXactOffset);
         state.LastCheckpointStart = new Lsn(BinaryPrimitives.ReadUInt64LittleEndian(control.AsSpan(ControlFields.CheckPoint)));
         state.LastRecordStart = state.LastCheckpointStart;
-        state.Lsn = WalAddress.RecordEnd(state.LastCheckpointStart, CheckpointRecordLength);
+        state.Lsn = WalAddress.RecordEnd(state.LastCheckpointStart, state.CheckpointRecordLength);
         return state;
     }
 
@@ -204,6 +215,10 @@ public sealed partial class ControlState
     private static WalFormatException Bad(string message) => new(Lsn.Invalid, message);
 
     private uint Now(int field) => CheckPointFields.UInt32(_now, field);
+
+    private ulong MultiOffsetOf(ReadOnlySpan<byte> checkPoint) => Format.MultiXactOffsetSize == sizeof(ulong)
+        ? CheckPointFields.UInt64(checkPoint, CheckPointFields.NextMultiOffset)
+        : CheckPointFields.UInt32(checkPoint, CheckPointFields.NextMultiOffset);
 
     private uint Control(int field) => BinaryPrimitives.ReadUInt32LittleEndian(_control.AsSpan(field));
 

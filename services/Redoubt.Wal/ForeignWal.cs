@@ -37,7 +37,13 @@ public static class ForeignWal
         int crcAt = VersionFormat.Of(version).ControlCrcOffset;
         Span<byte> file = pgControl.ToArray();
         BinaryPrimitives.WriteUInt32LittleEndian(file[ControlFields.State..], ControlFields.StateShutDown);
-        BinaryPrimitives.WriteUInt32LittleEndian(file[ControlFields.DataChecksumVersion..], 0);
+        var fields = VersionFormat.Of(version).Control;
+        BinaryPrimitives.WriteUInt32LittleEndian(file[fields.DataChecksumVersion..], 0);
+        if (fields.InitialChecksumVersion is { } initial)
+        {
+            BinaryPrimitives.WriteUInt32LittleEndian(file[initial..], 0);
+        }
+
         ReplaceTimelines(file[ControlFields.CheckPointCopy..]);
         BinaryPrimitives.WriteUInt32LittleEndian(file[crcAt..], Crc32C.Compute(file[..crcAt]));
         var control = ControlState.FromControlFile(version, file);

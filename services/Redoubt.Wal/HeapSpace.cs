@@ -21,7 +21,7 @@ public enum SpaceEffect
 public static class HeapSpace
 {
     /// <summary>What a change does to its page's room, told from the record alone.</summary>
-    public static SpaceEffect Of(in BlockChange change)
+    public static SpaceEffect Of(PgVersion version, in BlockChange change)
     {
         if (change.Key.Fork != Fork.Main)
         {
@@ -35,8 +35,10 @@ public static class HeapSpace
                 // Of an update across pages, the old page (block 1) keeps its bytes until it is pruned.
                 return change.BlockId == 0 && op is HeapRecord.Insert or HeapRecord.Update or HeapRecord.HotUpdate
                     ? SpaceEffect.Changed : SpaceEffect.None;
-            case RmgrId.Heap2 when op is HeapRecord.PruneOnAccess or HeapRecord.PruneVacuumScan or HeapRecord.PruneVacuumCleanup:
-                return HeapRecord.Frees(change.MainData) ? SpaceEffect.Freed : SpaceEffect.None;
+            case RmgrId.Heap2 when HeapRecord.IsPrune(change.Info):
+                int flags = HeapRecord.PruneFlags(version, change.MainData);
+                return (flags & HeapRecord.PruneFrees) != 0 ? SpaceEffect.Freed
+                    : (flags & HeapRecord.PruneAllVisible) != 0 ? SpaceEffect.Changed : SpaceEffect.None;
             case RmgrId.Heap2 when op is HeapRecord.MultiInsert || (op == HeapRecord.Visible && change.BlockId == 1):
                 return SpaceEffect.Changed;
             default:

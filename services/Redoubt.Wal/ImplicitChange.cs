@@ -14,10 +14,10 @@ public enum ImplicitChange : byte
     /// <summary>Commit-log status: 1 byte status, then 4 bytes per xid on this page.</summary>
     XidStatus = 3,
 
-    /// <summary>Multixact offset: 4 bytes multixact id, 4 bytes member offset.</summary>
+    /// <summary>Multixact offset: 4 bytes multixact id, then the member offset as the page has it, 4 bytes or since 19 8.</summary>
     MultiXactOffset = 4,
 
-    /// <summary>Multixact members on this page: 4 bytes first member offset, then 5 bytes per member (4 bytes xid, 1 byte status).</summary>
+    /// <summary>Multixact members on this page: 4 bytes first member offset (since 19, within the page), then 5 bytes per member (4 bytes xid, 1 byte status).</summary>
     MultiXactMembers = 5,
 
     /// <summary>Commit timestamp: 8 bytes timestamp, 2 bytes origin, then 4 bytes per xid on this page.</summary>

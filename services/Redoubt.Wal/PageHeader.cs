@@ -11,14 +11,8 @@ internal readonly record struct PageHeader(ushort Magic, ushort Info, uint Remai
     /// <summary><c>XLP_LONG_HEADER</c>.</summary>
     public const ushort LongHeader = 0x0002;
 
-    /// <summary><c>XLP_BKP_REMOVABLE</c>.</summary>
-    public const ushort BackupRemovable = 0x0004;
-
-    /// <summary><c>XLP_FIRST_IS_OVERWRITE_CONTRECORD</c>.</summary>
-    public const ushort FirstIsOverwriteContRecord = 0x0008;
-
-    /// <summary><c>XLP_ALL_FLAGS</c>.</summary>
-    public const ushort AllFlags = 0x000F;
+    /// <summary><c>XLP_FIRST_IS_OVERWRITE_CONTRECORD</c>, whose bit depends on the version.</summary>
+    public bool OverwritesContRecord { get; init; }
 
     /// <summary>Writes the header of the page that starts at <paramref name="page"/>, short or long as its place demands; returns its length.</summary>
     public static int Write(
@@ -47,6 +41,7 @@ internal readonly record struct PageHeader(ushort Magic, ushort Info, uint Remai
 internal sealed class PageHeaderReader(PgVersion version)
 {
     private readonly ushort _magic = VersionFormat.Of(version).PageMagic;
+    private readonly ushort _overwriteFlag = VersionFormat.Of(version).OverwriteFlag;
 
     /// <summary>Timeline of the last header read.</summary>
     public uint Timeline { get; private set; }
@@ -77,7 +72,7 @@ internal sealed class PageHeaderReader(PgVersion version)
         }
 
         bool isLong = (header.Info & PageHeader.LongHeader) != 0;
-        if ((header.Info & ~PageHeader.AllFlags) != 0 || isLong != (length == WalAddress.LongHeaderLength))
+        if (header.Info >= 2 * _overwriteFlag || isLong != (length == WalAddress.LongHeaderLength))
         {
             return $"Page flags {header.Info:X4} cannot be right for this place.";
         }
@@ -95,6 +90,7 @@ internal sealed class PageHeaderReader(PgVersion version)
             return "The segment was written with another wal_segment_size or XLOG_BLCKSZ than 16 MiB and 8 KiB.";
         }
 
+        header = header with { OverwritesContRecord = (header.Info & _overwriteFlag) != 0 };
         Timeline = BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]);
         return null;
     }

@@ -39,13 +39,13 @@ public static class PageRedo
         switch (change.Rmgr)
         {
             case BlockChange.Implicit:
-                ImplicitRedo.Apply(change, page);
+                ImplicitRedo.Apply(version, change, page);
                 break;
             case RmgrId.Heap:
-                HeapRedo.Apply(change, page);
+                HeapRedo.Apply(version, change, page);
                 break;
             case RmgrId.Heap2:
-                Heap2Redo.Apply(change, page);
+                Heap2Redo.Apply(version, change, page);
                 break;
             case RmgrId.Sequence:
                 SequenceRedo.Apply(change, page);

@@ -8,4 +8,7 @@ public enum PgVersion
 
     /// <summary>PostgreSQL 18 (<c>XLOG_PAGE_MAGIC</c> 0xD118).</summary>
     Pg18 = 18,
+
+    /// <summary>PostgreSQL 19 (<c>XLOG_PAGE_MAGIC</c> 0xD122).</summary>
+    Pg19 = 19,
 }

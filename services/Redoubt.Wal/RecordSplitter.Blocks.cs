@@ -9,7 +9,8 @@ public static partial class RecordSplitter
     private const int ReferenceLength = 6;
     private const byte FullPageImage = 0xB0;
 
-    private static unsafe void SplitBlocks<TSink>(scoped in WalRecord record, scoped in RecordParts parts, ControlState control, ref TSink sink)
+    private static unsafe void SplitBlocks<TSink>(
+        PgVersion version, scoped in WalRecord record, scoped in RecordParts parts, ControlState control, ref TSink sink)
         where TSink : struct, IRecordSink, allows ref struct
     {
         byte* scratch = stackalloc byte[RecordParts.MaxBlockId * ReferenceLength];
@@ -29,7 +30,7 @@ public static partial class RecordSplitter
 
             var flags = FlagsOf(block);
             bool restores = (flags & BlockChangeFlags.ApplyImage) != 0;
-            if (record.Rmgr == RmgrId.Heap2 && (record.Info & 0x70) == HeapRecord.Visible && (control.WalLogHints || control.DataChecksumVersion != 0))
+            if (HeapRecord.OnlySetsVisible(version, record.Rmgr, record.Info, mainData) && (control.WalLogHints || control.DataChecksumVersion != 0))
             {
                 flags |= BlockChangeFlags.HintsLogged;
             }

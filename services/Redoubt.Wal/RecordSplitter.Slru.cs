@@ -121,7 +121,7 @@ public static partial class RecordSplitter
         }
     }
 
-    private static void SplitMultiXact<TSink>(scoped in WalRecord record, byte kind, ReadOnlySpan<byte> data, ref TSink sink)
+    private static void SplitMultiXact<TSink>(PgVersion version, scoped in WalRecord record, byte kind, ReadOnlySpan<byte> data, ref TSink sink)
         where TSink : struct, IRecordSink, allows ref struct
     {
         switch (kind)
@@ -130,60 +130,59 @@ public static partial class RecordSplitter
                 EmitZeroPage(record, Fork.SlruMultiXactOffsets, PageNumber(record, data), ref sink);
                 break;
             case ZeroMembersPage:
-                EmitZeroPage(record, Fork.SlruMultiXactMembers, PageNumber(record, data), ref sink);
+                uint page = new ByteReader(record.Start, data).Int64() < Slru.MostMembersPages
+                    ? PageNumber(record, data) : throw Slru.TooManyMembers(record.Start);
+                EmitZeroPage(record, Fork.SlruMultiXactMembers, page, ref sink);
                 break;
             case CreateMultiXact:
-                SplitCreateMultiXact(record, data, ref sink);
+                SplitCreateMultiXact(version, record, data, ref sink);
                 break;
             case TruncateMultiXact:
             {
-                var reader = new ByteReader(record.Start, data);
-                reader.Take(8);
-                uint oldest = reader.UInt32();
-                uint firstMember = reader.UInt32();
-                uint oldestMember = reader.UInt32();
+                var (_, oldest, fromPage, toPage) = MultiXactRecord.ReadTruncate(version, record.Start, data);
 
                 // PerformOffsetsTruncation keeps the page of the multixact before the oldest.
                 uint before = oldest == 1 ? uint.MaxValue : oldest - 1;
-                sink.MembersTruncated(Slru.MembersPage(firstMember), Slru.MembersPage(oldestMember));
-                sink.SlruTruncated(Fork.SlruMultiXactOffsets, before / Slru.OffsetsPerPage);
+                sink.MembersTruncated(fromPage, toPage);
+                sink.SlruTruncated(Fork.SlruMultiXactOffsets, before / Slru.OffsetsPerPage(version));
                 break;
             }
         }
     }
 
     /// <summary><c>RecordNewMultiXact</c>: the multixact's offset, the next one's (where its members end), and the members.</summary>
-    private static unsafe void SplitCreateMultiXact<TSink>(scoped in WalRecord record, ReadOnlySpan<byte> data, ref TSink sink)
+    private static unsafe void SplitCreateMultiXact<TSink>(PgVersion version, scoped in WalRecord record, ReadOnlySpan<byte> data, ref TSink sink)
         where TSink : struct, IRecordSink, allows ref struct
     {
         var reader = new ByteReader(record.Start, data);
-        uint multi = reader.UInt32();
-        uint offset = reader.UInt32();
-        int members = reader.Count(8);
+        var (multi, offset, members) = MultiXactRecord.ReadCreate(version, ref reader);
         if (multi == 0)
         {
             throw new WalFormatException(record.Start, "The record makes multixact 0, which does not exist.");
         }
 
-        EmitMultiXactOffset(record, multi, offset, ref sink);
+        bool isWide = version >= PgVersion.Pg19;
+        ulong wrap = isWide ? ulong.MaxValue : uint.MaxValue;
+        ulong nextOffset = (offset + (uint)members) & wrap;
+        _ = Slru.MembersPage(record.Start, Math.Max(offset, nextOffset)); // refused before any of it is applied
+        EmitMultiXactOffset(version, record, multi, offset, ref sink);
         uint next = multi == uint.MaxValue ? 1 : multi + 1;
-        uint nextOffset = offset + (uint)members;
-        EmitMultiXactOffset(record, next, nextOffset == 0 ? 1 : nextOffset, ref sink);
+        EmitMultiXactOffset(version, record, next, nextOffset == 0 ? 1 : nextOffset, ref sink);
 
         const int PerChunk = 100;
         byte* scratch = stackalloc byte[4 + (5 * PerChunk)];
         var arguments = new Span<byte>(scratch, 4 + (5 * PerChunk));
         while (members > 0)
         {
-            uint page = Slru.MembersPage(offset);
-            BinaryPrimitives.WriteUInt32LittleEndian(arguments, offset);
+            uint page = Slru.MembersPage(record.Start, offset);
+            BinaryPrimitives.WriteUInt32LittleEndian(arguments, (uint)(isWide ? offset % Slru.MembersPerPage : offset));
             int at = 4;
-            while (members > 0 && at < arguments.Length && Slru.MembersPage(offset) == page)
+            while (members > 0 && at < arguments.Length && Slru.MembersPage(record.Start, offset) == page)
             {
                 BinaryPrimitives.WriteUInt32LittleEndian(arguments[at..], reader.UInt32());
                 arguments[at + 4] = (byte)reader.UInt32();
                 at += 5;
-                offset++;
+                offset = (offset + 1) & wrap;
                 members--;
             }
 
@@ -197,19 +196,19 @@ public static partial class RecordSplitter
         }
     }
 
-    private static unsafe void EmitMultiXactOffset<TSink>(scoped in WalRecord record, uint multi, uint offset, ref TSink sink)
+    private static unsafe void EmitMultiXactOffset<TSink>(PgVersion version, scoped in WalRecord record, uint multi, ulong offset, ref TSink sink)
         where TSink : struct, IRecordSink, allows ref struct
     {
-        byte* scratch = stackalloc byte[8];
-        var arguments = new Span<byte>(scratch, 8);
+        byte* scratch = stackalloc byte[12];
+        var arguments = new Span<byte>(scratch, 12);
         BinaryPrimitives.WriteUInt32LittleEndian(arguments, multi);
-        BinaryPrimitives.WriteUInt32LittleEndian(arguments[4..], offset);
+        BinaryPrimitives.WriteUInt64LittleEndian(arguments[4..], offset);
         EmitImplicit(
             record,
-            PageKey.Slru(Fork.SlruMultiXactOffsets, multi / Slru.OffsetsPerPage),
+            PageKey.Slru(Fork.SlruMultiXactOffsets, multi / Slru.OffsetsPerPage(version)),
             ImplicitChange.MultiXactOffset,
             BlockChangeFlags.None,
-            arguments,
+            arguments[..(4 + VersionFormat.Of(version).MultiXactOffsetSize)],
             ref sink);
     }
 

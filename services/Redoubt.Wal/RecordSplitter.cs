@@ -44,7 +44,7 @@ public static partial class RecordSplitter
                 SplitSlru(record, kind, parts.MainData, Fork.SlruCommitTs, ref sink);
                 break;
             case RmgrId.MultiXact:
-                SplitMultiXact(record, kind, parts.MainData, ref sink);
+                SplitMultiXact(version, record, kind, parts.MainData, ref sink);
                 break;
             case RmgrId.Database:
                 SplitDatabase(record, kind, parts.MainData, ref sink);
@@ -60,10 +60,10 @@ public static partial class RecordSplitter
                 break;
             case RmgrId.Heap or RmgrId.Heap2:
                 ClearVisibilityMap(record, parts, ref sink);
-                SplitBlocks(record, parts, control, ref sink);
+                SplitBlocks(version, record, parts, control, ref sink);
                 break;
             default:
-                SplitBlocks(record, parts, control, ref sink);
+                SplitBlocks(version, record, parts, control, ref sink);
                 break;
         }
     }

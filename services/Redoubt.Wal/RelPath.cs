@@ -63,8 +63,9 @@ public static class RelPath
     /// <summary>Folder of an SLRU.</summary>
     public static string SlruFolder(Fork slru) => Array.Find(Slrus, s => s.Fork == slru).Folder ?? throw new ArgumentOutOfRangeException(nameof(slru));
 
-    /// <summary>An SLRU's file.</summary>
-    public static string SlruFile(Fork slru, uint file) => string.Create(CultureInfo.InvariantCulture, $"{SlruFolder(slru)}/{file:X4}");
+    /// <summary>An SLRU's file. Since 19 those of multixact members have long names.</summary>
+    public static string SlruFile(PgVersion version, Fork slru, uint file) =>
+        $"{SlruFolder(slru)}/{file.ToString(version >= PgVersion.Pg19 && slru == Fork.SlruMultiXactMembers ? "X15" : "X4", CultureInfo.InvariantCulture)}";
 
     /// <summary>The key of a file's first page; false when the path names no relation or SLRU file that storage knows.</summary>
     public static bool TryParse(ReadOnlySpan<char> path, out PageKey first)
@@ -80,7 +81,9 @@ public static class RelPath
             if (path.StartsWith(folder) && path.Length > folder.Length + 1 && path[folder.Length] == '/')
             {
                 var name = path[(folder.Length + 1)..];
-                if (name.Length is < 4 or > 6 || !uint.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uint file))
+                if ((name.Length is < 4 or > 6 && (name.Length, slru) != (15, Fork.SlruMultiXactMembers))
+                    || !uint.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uint file)
+                    || file >= Redo.Slru.MostMembersPages / SlruPagesPerFile)
                 {
                     return false;
                 }

@@ -2,7 +2,15 @@ namespace Redoubt.Wal;
 
 public static partial class RmgrNames
 {
-    /// <summary>The tables of the <c>*_identify</c> functions (access/rmgrdesc), the same in 17 and 18; null for what has no name.</summary>
+    /// <summary>Null also for a kind that only other versions have.</summary>
+    private static string? KnownKind(PgVersion version, byte rmgr, byte info) => (rmgr, info) switch
+    {
+        (RmgrId.Xlog, 0xC0 or 0xF0) when version < PgVersion.Pg19 => null,
+        (RmgrId.Heap2, 0x40) or (RmgrId.Gist, 0x70) when version >= PgVersion.Pg19 => null,
+        _ => KnownKind(rmgr, info),
+    };
+
+    /// <summary>The tables of the <c>*_identify</c> functions (access/rmgrdesc) of all versions; null for what has no name.</summary>
     private static string? KnownKind(byte rmgr, byte info) => rmgr switch
     {
         RmgrId.Xlog => info switch
@@ -19,8 +27,10 @@ public static partial class RmgrNames
             0x90 => "END_OF_RECOVERY",
             0xA0 => "FPI_FOR_HINT",
             0xB0 => "FPI",
+            0xC0 => "ASSIGN_LSN",
             0xD0 => "OVERWRITE_CONTRECORD",
             0xE0 => "CHECKPOINT_REDO",
+            0xF0 => "LOGICAL_DECODING_STATUS_CHANGE",
             _ => null,
         },
         RmgrId.Transaction => (info & 0x70) switch

@@ -30,12 +30,12 @@ public static partial class RmgrNames
             return ((ImplicitChange)info).ToString();
         }
 
-        return KnownKind(rmgr, (byte)(info & 0xF0))
+        return KnownKind(version, rmgr, (byte)(info & 0xF0))
             ?? string.Create(CultureInfo.InvariantCulture, $"UNKNOWN ({info & 0xF0:x2})");
     }
 
     /// <summary>True when stock PostgreSQL writes records of this kind.</summary>
-    public static bool IsKnownKind(PgVersion version, byte rmgr, byte info) => KnownKind(rmgr, (byte)(info & 0xF0)) is not null;
+    public static bool IsKnownKind(PgVersion version, byte rmgr, byte info) => KnownKind(version, rmgr, (byte)(info & 0xF0)) is not null;
 
     /// <summary>Every kind that stock PostgreSQL can write: (rmgr, info without low bits, name).</summary>
     public static IEnumerable<(byte Rmgr, byte Info, string Name)> AllKinds(PgVersion version)
@@ -46,7 +46,7 @@ public static partial class RmgrNames
             {
                 // XLOG_XACT_HAS_INFO says something about the record's contents, not its kind.
                 bool duplicate = rmgr == RmgrId.Transaction && (info & 0x80) != 0;
-                if (!duplicate && KnownKind(rmgr, (byte)info) is { } name)
+                if (!duplicate && KnownKind(version, rmgr, (byte)info) is { } name)
                 {
                     yield return (rmgr, (byte)info, name);
                 }

@@ -13,22 +13,22 @@ public static class SlruOrder
     /// Whether truncating an SLRU to a page removes another page: PostgreSQL removes whole segment files that precede it
     /// (<c>SlruMayDeleteSegment</c>). Never for multixact members: their live part may be longer than half of the circle, so order says nothing there.
     /// </summary>
-    public static bool IsRemoved(Fork slru, uint page, uint firstKept)
+    public static bool IsRemoved(PgVersion version, Fork slru, uint page, uint firstKept)
     {
         uint segment = page & ~(PagesPerSegment - 1);
         uint kept = firstKept & ~(PagesPerSegment - 1);
-        return Precedes(slru, segment, kept) && Precedes(slru, segment + PagesPerSegment - 1, kept);
+        return Precedes(version, slru, segment, kept) && Precedes(version, slru, segment + PagesPerSegment - 1, kept);
     }
 
     /// <summary>Whether truncating to a page would remove the page in use: PostgreSQL then leaves everything (<c>SimpleLruTruncate</c>: "apparent wraparound").</summary>
     /// <param name="slru">pg_xact, multixact offsets or pg_commit_ts.</param>
     /// <param name="firstKept">The page.</param>
     /// <param name="control">Has the next xid and multixact.</param>
-    public static bool IsApparentWraparound(Fork slru, uint firstKept, ControlState control) => Precedes(slru, slru switch
+    public static bool IsApparentWraparound(Fork slru, uint firstKept, ControlState control) => Precedes(control.Version, slru, slru switch
     {
         Fork.SlruXact => (uint)control.NextFullXid / Slru.XidsPerClogPage,
         Fork.SlruCommitTs => (uint)control.NextFullXid / Slru.XidsPerCommitTsPage,
-        _ => control.NextMultiXact / Slru.OffsetsPerPage,
+        _ => control.NextMultiXact / Slru.OffsetsPerPage(control.Version),
     }, firstKept);
 
     /// <summary>Whether a page of multixact members lies in one of the segment files from one page's to before another's, around the circle
@@ -39,13 +39,13 @@ public static class SlruOrder
         return begin <= end ? file >= begin && file < end : file >= begin || file < end;
     }
 
-    private static bool Precedes(Fork slru, uint page, uint other)
+    private static bool Precedes(PgVersion version, Fork slru, uint page, uint other)
     {
         (uint perPage, uint first) = slru switch
         {
             Fork.SlruXact => (Slru.XidsPerClogPage, FirstNormalXid),
             Fork.SlruCommitTs => (Slru.XidsPerCommitTsPage, FirstNormalXid),
-            Fork.SlruMultiXactOffsets => (Slru.OffsetsPerPage, FirstMultiXact),
+            Fork.SlruMultiXactOffsets => (Slru.OffsetsPerPage(version), FirstMultiXact),
             _ => (0u, 0u),
         };
         uint a = unchecked((page * perPage) + first + 1);

@@ -259,7 +259,7 @@ public sealed class WalStreamReader : IDisposable
                     return false;
                 }
 
-                if ((header.Info & PageHeader.FirstIsOverwriteContRecord) != 0)
+                if (header.OverwritesContRecord)
                 {
                     // The record was never finished: a crash came before its continuation was written.
                     _recordLength = 0;

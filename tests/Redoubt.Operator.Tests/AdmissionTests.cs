@@ -40,7 +40,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     [InlineData("{storage: {zones: ['zone a']}}", "zones")]
     [InlineData("{scheduling: {nodeSelector: {disk: 'very fast'}}}", "nodeSelector")]
     [InlineData("{images: {compute: 'redoubt-compute:1 '}}", "images.compute")]
-    [InlineData("{postgres: {version: 16}}", "write 17 or 18")]
+    [InlineData("{postgres: {version: 16}}", "write 17, 18 or 19")]
     [InlineData("{postgres: {parameters: {fsync: 'off'}}}", "fsync is fixed at on; remove it")]
     [InlineData("{postgres: {parameters: {full_page_writes: 'on'}}}", "remove it")]
     [InlineData("{postgres: {parameters: {wal_level: minimal}}}", "write replica")]

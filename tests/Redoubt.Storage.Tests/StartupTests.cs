@@ -22,7 +22,7 @@ public sealed class StartupTests
     [InlineData("REDOUBT_INDEX", "3", "0 to 2")]
     [InlineData("REDOUBT_LISTEN", "nonsense", "host:port")]
     [InlineData("REDOUBT_SEGMENTS", "storage-0=http://a:1", "names 1")]
-    [InlineData("REDOUBT_PG_VERSION", "16", "17 to 18")]
+    [InlineData("REDOUBT_PG_VERSION", "16", "17 to 19")]
     [InlineData("REDOUBT_TLS", null, "REDOUBT_TLS=off")]
     [InlineData("REDOUBT_TLS", "yes", "on or off")]
     [InlineData("REDOUBT_TLS", "on", "REDOUBT_TLS_DIR is not set")]

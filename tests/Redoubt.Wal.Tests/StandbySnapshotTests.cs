@@ -18,8 +18,8 @@ public sealed class StandbySnapshotTests
         Follow(snapshot, Mark(StandbySnapshot.Ends));
         Assert.Equal(_control.Lsn, snapshot.End);
         RecordParts.Parse(_control.BeginStandbyWith(snapshot, DateTimeOffset.UtcNow)[0].AsRead, out RecordParts checkpoint);
-        Assert.Equal(800UL, CheckPointFields.UInt64(checkpoint.MainData, CheckPointFields.NextXid));
-        Assert.Equal(790U, CheckPointFields.UInt32(checkpoint.MainData, CheckPointFields.OldestActiveXid));
+        Assert.Equal(800UL, CheckPointFields.UInt64(checkpoint.MainData, VersionFormat.Of(_control.Version).CheckPoint.NextXid));
+        Assert.Equal(790U, CheckPointFields.UInt32(checkpoint.MainData, VersionFormat.Of(_control.Version).CheckPoint.OldestActiveXid));
     }
 
     [Theory]

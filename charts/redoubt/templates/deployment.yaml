@@ -54,6 +54,8 @@ spec:
               value: {{ include "redoubt.computeImage" . }}-pg17
             - name: REDOUBT_COMPUTE_IMAGE_PG18
               value: {{ include "redoubt.computeImage" . }}-pg18
+            - name: REDOUBT_COMPUTE_IMAGE_PG19
+              value: {{ include "redoubt.computeImage" . }}-pg19
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):8080
             - name: REDOUBT_LOG_FORMAT

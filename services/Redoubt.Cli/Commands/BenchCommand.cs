@@ -316,7 +316,7 @@ internal static class BenchCommand
         string name, string does, string example, IReadOnlyList<Option> own, Run run,
         Option<int>? rounds = null, Option<TimeSpan>? zoneDelay = null, bool hasOwnLayouts = false)
     {
-        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version of both sides: 17 or 18.", DefaultValueFactory = _ => 17 };
+        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version of both sides: 17, 18 or 19.", DefaultValueFactory = _ => 17 };
         var copies = new Option<int>("--copies") { Description = "Number of storage copies: 6, 3 or 1.", DefaultValueFactory = _ => 6 };
         var groups = new Option<int>("--groups") { Description = "Number of protection groups.", DefaultValueFactory = _ => 1 };
         var pageCopies = new Option<int?>("--page-copies") { Description = "Number of copies that hold each page: 6 or 3 (default: all)." };

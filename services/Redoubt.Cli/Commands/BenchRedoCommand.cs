@@ -8,7 +8,7 @@ internal static class BenchRedoCommand
 {
     public static Command Create()
     {
-        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version of both sides: 17 or 18.", DefaultValueFactory = _ => 17 };
+        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version of both sides: 17, 18 or 19.", DefaultValueFactory = _ => 17 };
         var rounds = new Option<int>("--rounds") { Description = "Size of the WAL, in rounds of 200 transactions with ten changes each.", DefaultValueFactory = _ => 1000 };
         var output = ClusterOptions.Output();
         var command = new Command("redo", "Measure WAL decoding and redo, against stock PostgreSQL's recovery.\n\nExample: ./redoubt bench redo -o json") { postgres.Within(17, 18), rounds.Within(1, 1_000_000), output };

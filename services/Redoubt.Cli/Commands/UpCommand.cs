@@ -4,6 +4,7 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Streams;
+using Redoubt.Local.Toolchain;
 using Redoubt.Local.Up;
 
 namespace Redoubt.Cli.Commands;
@@ -15,7 +16,7 @@ internal static class UpCommand
     {
         var name = new Option<string?>("--name") { Description = "Cluster name (default: demo, or the name in the manifest)." };
         var dir = ClusterOptions.Dir();
-        var postgres = new Option<int?>("--postgres") { Description = "PostgreSQL major version: 17 or 18 (default: 17)." };
+        var postgres = new Option<int?>("--postgres") { Description = "PostgreSQL major version: 17, 18 or 19 (default: 17)." };
         var copies = new Option<int?>("--copies") { Description = "Number of storage copies: 6, 3 or 1 (default: 6)." };
         var groups = new Option<int?>("--groups") { Description = "Number of protection groups over which pages are striped (default: 1)." };
         var pageCopies = new Option<int?>("--page-copies")
@@ -96,6 +97,11 @@ internal static class UpCommand
         if (isNamed && spec.Name != request.Name)
         {
             Console.Error.WriteLine($"{paths.Folder} holds the cluster {spec.Name}; the name {request.Name} has no effect.");
+        }
+
+        if (PostgresBinaries.IsPreview(spec.Postgres))
+        {
+            Console.Error.WriteLine($"PostgreSQL {spec.Postgres} is a preview; docs/reference/limits.md lists what is untested.");
         }
 
         foreach (string notice in request.Manifest is { } manifest ? ManifestNotices.Of(manifest, existing, spec, secrets) : [])

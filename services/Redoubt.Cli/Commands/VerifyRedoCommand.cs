@@ -9,7 +9,7 @@ internal static class VerifyRedoCommand
 {
     public static Command Create()
     {
-        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version: 17 or 18.", DefaultValueFactory = _ => 17 };
+        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version: 17, 18 or 19.", DefaultValueFactory = _ => 17 };
         var workload = new Option<FileInfo[]>("--workload")
         {
             Description = "SQL file to run with psql in the database verify. Repeat the option to run several in order (default: the built-in workloads).",
@@ -25,7 +25,7 @@ internal static class VerifyRedoCommand
         {
             if (result.Tokens is [var token] && int.TryParse(token.Value, out int major) && !PostgresBinaries.SupportedMajors.Contains(major))
             {
-                result.AddError("--postgres takes 17 or 18.");
+                result.AddError("--postgres takes 17, 18 or 19.");
             }
         });
         command.SetAction((parsed, cancellation) => RedoCheck.RunAsync(

@@ -24,8 +24,6 @@ public sealed unsafe class ChangedPages : IDisposable
     private const int CutBuckets = 256;
     private const int EpochAt = 8;
     private const int FloorAt = 16;
-    private const byte Heap2Visible = 0x40; // XLOG_HEAP2_VISIBLE, access/heapam_xlog.h
-    private const byte OperationMask = 0x70;
     private const byte StorageTruncate = 0x20; // XLOG_SMGR_TRUNCATE, catalog/storage_xlog.h
 
     private readonly MappedFile _file;
@@ -56,7 +54,7 @@ public sealed unsafe class ChangedPages : IDisposable
         file.Length > HeaderLength && BitConverter.ToUInt64(file) == Magic ? BitConverter.ToUInt64(file[EpochAt..]) : null;
 
     /// <summary>Takes the next record of the log.</summary>
-    public void Follow(in WalRecord record)
+    public void Follow(PgVersion version, in WalRecord record)
     {
         if (record.Rmgr is RmgrId.Transaction or RmgrId.Standby or RmgrId.LogicalMessage or RmgrId.Clog or RmgrId.MultiXact)
         {
@@ -80,7 +78,7 @@ public sealed unsafe class ChangedPages : IDisposable
             return;
         }
 
-        bool isFlag = record.Rmgr == RmgrId.Heap2 && (record.Info & OperationMask) == Heap2Visible;
+        bool isFlag = HeapVisibility.IsOnlyChange(version, record, parts);
         foreach (ref readonly var block in parts.Blocks)
         {
             if (block.Fork == Fork.Main)

@@ -61,7 +61,7 @@ public sealed class LogFacts
     /// <summary>Takes the next record, or the first part of one, before it is shipped.</summary>
     public void Follow(PgVersion version, in WalRecord record)
     {
-        Changed?.Follow(record);
+        Changed?.Follow(version, record);
         if (record.Part == RecordPart.First && record.IsOfPrepared)
         {
             lock (_gate)

@@ -11,7 +11,7 @@ internal sealed class HeldSubscriptions(HoldRecord record, AgentLogin login, Ser
 {
     private const string Query =
         "SELECT s.xmin::text, d.datname::text, s.subname::text, s.subenabled, "
-        + $"starts_with(s.subconninfo, '{SubscriptionHold.Marker}') FROM pg_catalog.pg_subscription s "
+        + $"starts_with(s.subconninfo, '{SubscriptionHold.Marker}') IS TRUE FROM pg_catalog.pg_subscription s "
         + "JOIN pg_catalog.pg_database d ON d.oid = s.subdbid ORDER BY 2, 3";
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);

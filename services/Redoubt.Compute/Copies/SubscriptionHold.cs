@@ -22,14 +22,19 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
     /// SUBSCRIPTION leaves the slots of table synchronization alone. The new connection string keeps what they were, for the statement in
     /// docs/operating/restored-copies.md. Only a prepared transaction can hold a lock here, and it never lets go.
     /// </summary>
-    private static readonly string Commands =
+    private string Commands =>
         Sql.Command("SET lock_timeout = '100ms'")
         + Sql.Command($"""
-            UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL, subconninfo = CASE
+            UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL, {(HasServers ? "subserver = 0, " : "")}subconninfo = CASE
               WHEN starts_with(subconninfo, '{Marker}') THEN subconninfo
               ELSE format($f${Marker}dbname=%s user='%s' password='=%s'$f$, CASE WHEN subenabled THEN 'enabled' ELSE 'disabled' END,
-                          substring(subslotname FROM '^[a-z0-9_]+$'), replace(replace(subconninfo, $$\$$, $$\\$$), $$'$$, $$\'$$)) END
+                          substring(subslotname FROM '^[a-z0-9_]+$'), replace(replace({Connection}, $$\$$, $$\\$$), $$'$$, $$\'$$)) END
             """);
+
+    /// <summary>Since 19 a foreign server can stand for the connection string.</summary>
+    private bool HasServers => options.PgVersion >= PgVersion.Pg19;
+
+    private string Connection => HasServers ? "coalesce(subconninfo, 'use_alter_subscription_server=' || subserver)" : "subconninfo";
 
     private bool _hasDisabled;
 

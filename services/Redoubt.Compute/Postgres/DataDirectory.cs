@@ -412,7 +412,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         foreach (uint file in files)
         {
             uint here = Math.Min(RelPath.SlruPagesPerFile, pages - (file * RelPath.SlruPagesPerFile));
-            NativeFile.CreateSparse(Path.Combine(root, RelPath.SlruFile(slru, file)), here * (long)PageRedo.PageSize, owner);
+            NativeFile.CreateSparse(Path.Combine(root, RelPath.SlruFile(version, slru, file)), here * (long)PageRedo.PageSize, owner);
         }
     }
 

@@ -55,11 +55,12 @@ internal static class VolumeMinimums
 
         // The lock tables have that many entries for each connection. Half of them must stay free for the clients.
         var connections = Math.Max(1, ParameterValue.Number(user.GetValueOrDefault("max_connections")) ?? DefaultConnections);
-        foreach (var (name, locks) in new[]
-            { ("max_locks_per_transaction", prepared.Locks), ("max_pred_locks_per_transaction", prepared.PredicateLocks) })
+        var factor = version >= PgVersion.Pg19 ? 2 : 1; // since 19 the same value gives half the room, and the default is twice as high
+        foreach (var (name, locks, scale) in new[]
+            { ("max_locks_per_transaction", prepared.Locks, factor), ("max_pred_locks_per_transaction", prepared.PredicateLocks, 1) })
         {
-            var given = user.GetValueOrDefault(name, DefaultLocks.ToString(CultureInfo.InvariantCulture));
-            var least = Math.Ceiling(2.0 * locks / connections);
+            var given = user.GetValueOrDefault(name, (scale * DefaultLocks).ToString(CultureInfo.InvariantCulture));
+            var least = Math.Ceiling(2.0 * scale * locks / connections);
             if (ParameterValue.Number(given) < least)
             {
                 var needed = least.ToString(CultureInfo.InvariantCulture);
@@ -68,8 +69,9 @@ internal static class VolumeMinimums
             }
         }
 
+        // Since 19 a logical slot raises effective_wal_level by itself.
         var level = user.GetValueOrDefault("wal_level", "replica");
-        if (hasLogical && !level.Equals("logical", StringComparison.OrdinalIgnoreCase))
+        if (hasLogical && version < PgVersion.Pg19 && !level.Equals("logical", StringComparison.OrdinalIgnoreCase))
         {
             yield return ("wal_level", "logical", ParameterWarnings.Sentence(
                 "wal_level", level, "it is raised to logical, because the cluster has logical replication slots; drop them first"));

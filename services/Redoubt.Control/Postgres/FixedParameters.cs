@@ -48,6 +48,7 @@ public static class FixedParameters
         new("ssl_cert_file", Tls),
         new("ssl_key_file", Tls),
         new("ssl_ca_file", Tls),
+        new("hosts_file", Tls),
         new("primary_conninfo", Standby),
         new("primary_slot_name", Standby, IsTolerated: true),
         new("hot_standby", Standby, IsTolerated: true),

@@ -6,7 +6,7 @@ namespace Redoubt.Control.Resources;
 /// <summary>The PostgreSQL that runs in the compute pod.</summary>
 public sealed class PostgresSpec
 {
-    /// <summary>Major version, 17 or 18.</summary>
+    /// <summary>Major version, 17, 18 or 19 (a preview).</summary>
     [JsonPropertyName("version")] public int Version { get; set; } = 17;
 
     /// <summary>Image with a PostgreSQL of that version, which the agent is brought to; null: that of <c>spec.images.compute</c>.</summary>

@@ -225,9 +225,9 @@ public sealed record ClusterSpec
             throw new CliException($"{problem}.", CliException.WrongUsage);
         }
 
-        if (Postgres is not (17 or 18))
+        if (Postgres is not (17 or 18 or 19))
         {
-            throw new CliException($"PostgreSQL {Postgres} is not supported; use --postgres 17 or 18.", CliException.WrongUsage);
+            throw new CliException($"PostgreSQL {Postgres} is not supported; use --postgres 17, 18 or 19.", CliException.WrongUsage);
         }
 
         try

@@ -9,7 +9,10 @@ public static class PostgresBinaries
     private static readonly ConcurrentDictionary<int, string> Found = new();
 
     /// <summary>The major versions that Redoubt runs.</summary>
-    public static IReadOnlyList<int> SupportedMajors { get; } = [17, 18];
+    public static IReadOnlyList<int> SupportedMajors { get; } = [17, 18, 19];
+
+    /// <summary>True for a version that is tested less, because its download has no client programs (docs/reference/limits.md).</summary>
+    public static bool IsPreview(int major) => major >= PostgresFolders.FirstPreview;
 
     /// <summary>The folder with <c>postgres</c> and <c>initdb</c> of a major version, downloaded when it is nowhere yet.</summary>
     /// <exception cref="CliException">The version is not supported, the named folder holds another one, or the download failed.</exception>
@@ -17,7 +20,7 @@ public static class PostgresBinaries
     {
         if (!SupportedMajors.Contains(major))
         {
-            throw new CliException($"PostgreSQL {major} is not supported; use 17 or 18.", CliException.WrongUsage);
+            throw new CliException($"PostgreSQL {major} is not supported; use 17, 18 or 19.", CliException.WrongUsage);
         }
 
         progress ??= Console.Error.WriteLine;
@@ -32,5 +35,5 @@ public static class PostgresBinaries
     /// <exception cref="CliException">There is none.</exception>
     public static string RequireClient(string program, int major = 17) => FindClient(program, major) ?? throw new CliException(
         $"{program} is not installed; install PostgreSQL {major} with its client programs, "
-        + $"or install micromamba and run ./redoubt bindir --postgres {major}.");
+        + $"or install micromamba and run ./redoubt bindir --postgres {Math.Min(major, PostgresFolders.FirstPreview - 1)}.");
 }

@@ -123,7 +123,7 @@ public sealed class PhysicalCheck
         {
             _findings.Add(new(
                 true, $"The source has PostgreSQL {major} and the cluster {target.Major}, but a physical import needs the same.",
-                major is 17 or 18 ? $"Use a cluster of PostgreSQL {major}, or {Logically}." : "Import without --physical."));
+                major is 17 or 18 or 19 ? $"Use a cluster of PostgreSQL {major}, or {Logically}." : "Import without --physical."));
         }
 
         if (!await session.ScalarAsync<bool>("SELECT current_setting('is_superuser')::bool", cancellation))

@@ -9,7 +9,7 @@ internal sealed partial class ApplyBatch
     /// <remarks>The map's fork grows with the heap, as PostgreSQL's redo makes it grow, so that a data directory is made with a map.</remarks>
     private void MarkSpace(in BlockChange change, bool isHeld)
     {
-        var effect = HeapSpace.Of(change);
+        var effect = HeapSpace.Of(_version, change);
         if (effect == SpaceEffect.None)
         {
             return;

@@ -103,7 +103,7 @@ internal sealed partial class ApplyBatch
     {
         if (_group == 0 && !SlruOrder.IsApparentWraparound(slru, firstPage, _control!))
         {
-            Cut(default, (byte)slru, firstPage);
+            Cut(default, (byte)slru, firstPage, slru == Fork.SlruMultiXactOffsets && _version >= PgVersion.Pg19 ? PageCut.WideOffsets : 0);
         }
     }
 

@@ -59,6 +59,8 @@ public sealed class ParallelRedo : IDisposable
     /// <summary>One thread's part: its pages, and its own idea of the counters.</summary>
     private sealed class Worker(PgVersion version, ControlState control, PageStore pages, int index, int workers)
     {
+        public PgVersion Version => version;
+
         public PageStore Pages => pages;
 
         public long BlockChanges { get; private set; }
@@ -134,7 +136,7 @@ public sealed class ParallelRedo : IDisposable
             {
             }
 
-            public void SlruTruncated(Fork slru, uint firstPage) => worker.Pages.TruncateSlru(slru, firstPage);
+            public void SlruTruncated(Fork slru, uint firstPage) => worker.Pages.TruncateSlru(worker.Version, slru, firstPage);
 
             public void MembersTruncated(uint from, uint to) => worker.Pages.TruncateMembers(from, to);
 

@@ -10,7 +10,6 @@ internal static class ControlFile
     public const int ShutDown = 1, ShutDownInRecovery = 2, InProduction = 6;
 
     private const int StateAt = 16;
-    private const int NextMultiOffsetAt = 80;
 
     /// <summary><c>state</c>.</summary>
     public static int State(ReadOnlySpan<byte> file) => BinaryPrimitives.ReadInt32LittleEndian(file[StateAt..]);
@@ -18,8 +17,8 @@ internal static class ControlFile
     /// <summary>Sets <c>state</c>.</summary>
     public static void SetState(Span<byte> file, int state) => Put(file, StateAt, (uint)state);
 
-    /// <summary>Sets <c>checkPointCopy.nextMultiOffset</c>.</summary>
-    public static void SetNextMultiOffset(Span<byte> file, uint offset) => Put(file, NextMultiOffsetAt, offset);
+    /// <summary>Sets <c>checkPointCopy.nextMultiOffset</c>; since 19, its lower half.</summary>
+    public static void SetNextMultiOffset(PgVersion version, Span<byte> file, uint offset) => Put(file, version >= PgVersion.Pg19 ? 88 : 80, offset);
 
     private static void Put(Span<byte> file, int at, uint value)
     {

@@ -97,7 +97,7 @@ public sealed class PageStore : IDisposable
     }
 
     /// <summary>Forgets the pages that truncation of an SLRU before <paramref name="firstPage"/> removes.</summary>
-    public void TruncateSlru(Fork slru, uint firstPage) => Forget(slru, page => SlruOrder.IsRemoved(slru, page, firstPage));
+    public void TruncateSlru(PgVersion version, Fork slru, uint firstPage) => Forget(slru, page => SlruOrder.IsRemoved(version, slru, page, firstPage));
 
     /// <summary>Forgets the pages that truncation of multixact members from one page to before another removes, around the range.</summary>
     public void TruncateMembers(uint from, uint to) => Forget(Fork.SlruMultiXactMembers, page => SlruOrder.IsMembersPageIn(page, from, to));

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using Redoubt.Wal;
 
 namespace Redoubt.Verify.Workloads;
 
@@ -38,11 +39,17 @@ public static class BuiltInWorkload
 
         progress?.Invoke("concurrent sessions");
         await ConcurrentWorkload.RunAsync(server, Database, scale, cancel).ConfigureAwait(false);
-        await FilesAsync(server, folder, ["ddl", "xact"], scale, progress, cancel).ConfigureAwait(false);
+        bool is19 = server.Version >= PgVersion.Pg19;
+        await FilesAsync(server, folder, is19 ? ["since19", "ddl", "xact"] : ["ddl", "xact"], scale, progress, cancel).ConfigureAwait(false);
 
         progress?.Invoke("restarts");
         var other = With(settings, "max_connections", "90");
         other.Remove("full_page_writes");
+        if (is19)
+        {
+            other["wal_level"] = "replica"; // logical decoding goes off, and on again at the next start
+        }
+
         await RestartAsync(server, other, fast: true, cancel).ConfigureAwait(false);
         foreach (string value in (string[])["off", "on", "off"])
         {

@@ -10,12 +10,18 @@ internal static class Heap2Redo
     private const byte FreezeXvac = 0x02;
     private const byte InvalidXvac = 0x04;
 
-    public static void Apply(in BlockChange change, Span<byte> page)
+    public static void Apply(PgVersion version, in BlockChange change, Span<byte> page)
     {
         int op = change.Info & HeapRecord.OpMask;
         if (op == HeapRecord.Visible)
         {
             Visible(change, page);
+            return;
+        }
+
+        if (change.Key.Fork == Fork.VisibilityMap && HeapRecord.SetBits(version, change.Info, change.MainData) is not 0 and var bits)
+        {
+            HeapVisibilityMap.Set(change, page, References.Get(change, 0), bits);
             return;
         }
 
@@ -28,10 +34,10 @@ internal static class Heap2Redo
         switch (op)
         {
             case HeapRecord.PruneOnAccess or HeapRecord.PruneVacuumScan or HeapRecord.PruneVacuumCleanup:
-                Prune(change, page);
+                Prune(version, change, page);
                 break;
             case HeapRecord.MultiInsert:
-                MultiInsert(change, page);
+                MultiInsert(version, change, page);
                 break;
             case HeapRecord.LockUpdated:
                 HeapRedo.Lock(change, page, isNewest: false);
@@ -47,7 +53,8 @@ internal static class Heap2Redo
     {
         if (change.BlockId == 0)
         {
-            HeapVisibilityMap.Set(change, page);
+            byte bits = (byte)(HeapVisibilityMap.VisibleFlags(change) & VisibilityMap.ValidBits);
+            HeapVisibilityMap.Set(change, page, References.Get(change, 1), bits);
             return;
         }
 
@@ -65,7 +72,7 @@ internal static class Heap2Redo
 
     /// <summary><c>heap_xlog_multi_insert</c>.</summary>
     [SkipLocalsInit]
-    private static void MultiInsert(in BlockChange change, Span<byte> page)
+    private static void MultiInsert(PgVersion version, in BlockChange change, Span<byte> page)
     {
         // xl_heap_multi_insert: flags, a byte of padding, ntuples, offset numbers unless the page starts anew.
         var args = new RedoCursor(change.MainData);
@@ -115,14 +122,21 @@ internal static class Heap2Redo
         {
             BufPage.SetFlags(page, BufPage.AllVisible);
         }
+
+        if (version >= PgVersion.Pg19 && (flags & HeapRecord.InsertAllFrozenSet) != 0)
+        {
+            BufPage.SetPruneXid(page, 0);
+        }
+        else
+        {
+            HeapRedo.SetPrunableByInsert(version, page, change.Xid);
+        }
     }
 
     /// <summary><c>heap_xlog_prune_freeze</c>.</summary>
-    private static void Prune(in BlockChange change, Span<byte> page)
+    private static void Prune(PgVersion version, in BlockChange change, Span<byte> page)
     {
-        var args = new RedoCursor(change.MainData);
-        args.Byte(change);
-        byte flags = args.Byte(change);
+        int flags = HeapRecord.PruneFlags(version, new RedoCursor(change.MainData).Take(change, 2));
         var data = new RedoCursor(change.BlockData);
         ReadOnlySpan<byte> plans = default;
         if ((flags & HeapRecord.PruneHasFreezePlans) != 0)
@@ -157,7 +171,21 @@ internal static class Heap2Redo
             }
         }
 
-        BufPage.SetLsn(page, change.Lsn);
+        if ((flags & HeapRecord.PruneAllVisible) != 0)
+        {
+            if (BufPage.IsNew(page))
+            {
+                BufPage.Fail(change, "the page was never initialised");
+            }
+
+            BufPage.SetFlags(page, BufPage.AllVisible);
+            BufPage.SetPruneXid(page, 0);
+        }
+
+        if ((change.Flags & BlockChangeFlags.HintsLogged) != 0 || !HeapRecord.OnlySetsVisible(version, change.Rmgr, change.Info, change.MainData))
+        {
+            BufPage.SetLsn(page, change.Lsn);
+        }
     }
 
     /// <summary>The line-pointer half of <c>heap_page_prune_execute</c> (access/heap/pruneheap.c).</summary>

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Wal.Redo;
 
-/// <summary>Kinds, lengths and flags of heap records (access/heapam_xlog.h; the same in 17 and 18 as far as redo reads them).</summary>
+/// <summary>Kinds, lengths and flags of heap records (access/heapam_xlog.h).</summary>
 internal static class HeapRecord
 {
     public const byte OpMask = 0x70;
@@ -46,6 +46,9 @@ internal static class HeapRecord
     public const byte PruneHasRedirections = 1 << 5;
     public const byte PruneHasDeadItems = 1 << 6;
     public const byte PruneHasNowUnusedItems = 1 << 7;
+    public const ushort PruneAllVisible = 1 << 8;
+    public const ushort PruneAllFrozen = 1 << 9;
+    public const byte PruneFrees = PruneHasRedirections | PruneHasDeadItems | PruneHasNowUnusedItems;
 
     public const int InsertLength = 3;
     public const int DeleteLength = 8;
@@ -96,9 +99,30 @@ internal static class HeapRecord
         return bits;
     }
 
-    /// <summary>Whether a prune record (its <c>xl_heap_prune</c>) leaves line pointers redirected, dead or unused.</summary>
-    public static bool Frees(ReadOnlySpan<byte> mainData) =>
-        (At(mainData, 1) & (PruneHasRedirections | PruneHasDeadItems | PruneHasNowUnusedItems)) != 0;
+    /// <summary>Whether a Heap2 record is one of the three that prune and freeze.</summary>
+    public static bool IsPrune(byte info) => (info & OpMask) is PruneOnAccess or PruneVacuumScan or PruneVacuumCleanup;
+
+    /// <summary><c>xl_heap_prune.flags</c>: the byte after the reason, and since 19 both bytes.</summary>
+    public static int PruneFlags(PgVersion version, ReadOnlySpan<byte> mainData) =>
+        version >= PgVersion.Pg19 ? At(mainData, 0) | (At(mainData, 1) << 8) : At(mainData, 1);
+
+    /// <summary>The visibility-map bits that a Heap2 record of 19 sets, 0 for none. Earlier versions have a record of its own for that.</summary>
+    public static byte SetBits(PgVersion version, byte info, ReadOnlySpan<byte> mainData)
+    {
+        if (version >= PgVersion.Pg19 && (info & OpMask) == MultiInsert)
+        {
+            return (At(mainData, 0) & InsertAllFrozenSet) != 0 ? VisibilityMap.ValidBits : (byte)0;
+        }
+
+        int flags = IsPrune(info) ? PruneFlags(version, mainData) : 0;
+        return (flags & PruneAllVisible) == 0 ? (byte)0 : (flags & PruneAllFrozen) == 0 ? VisibilityMap.AllVisible : VisibilityMap.ValidBits;
+    }
+
+    /// <summary>True for a record that only marks its heap page all-visible. It moves that page's LSN only where hints are logged.</summary>
+    public static bool OnlySetsVisible(PgVersion version, byte rmgr, byte info, ReadOnlySpan<byte> mainData) =>
+        rmgr == RmgrId.Heap2 && (IsPrune(info)
+            ? (PruneFlags(version, mainData) & (PruneAllVisible | PruneFrees | PruneHasFreezePlans)) == PruneAllVisible
+            : (info & OpMask) == Visible);
 
     private static byte At(ReadOnlySpan<byte> mainData, int offset) => offset < mainData.Length ? mainData[offset] : (byte)0;
 

@@ -8,7 +8,7 @@ internal static partial class HeapRedo
     /// <summary>The arguments of <c>xl_heap_update</c>.</summary>
     private readonly record struct UpdateArgs(uint OldXmax, int OldOffset, byte OldInfobits, byte Flags, uint NewXmax, int NewOffset);
 
-    private static void Update(in BlockChange change, Span<byte> page, bool hot)
+    private static void Update(PgVersion version, in BlockChange change, Span<byte> page, bool hot)
     {
         UpdateArgs args = ReadUpdate(change);
         uint newBlock = References.Get(change, 0);
@@ -27,6 +27,7 @@ internal static partial class HeapRedo
         if (isNewPage)
         {
             AddNew(change, page, args, isOldPage);
+            SetPrunableByInsert(version, page, change.Xid);
         }
     }
 

@@ -10,8 +10,9 @@ internal static partial class HeapRedo
 {
     private const uint MovedPartitionsBlock = 0xFFFFFFFF;
     private const int MovedPartitionsOffset = 0xFFFD;
+    private const ushort XminFrozen = 0x0300;
 
-    public static void Apply(in BlockChange change, Span<byte> page)
+    public static void Apply(PgVersion version, in BlockChange change, Span<byte> page)
     {
         if (change.Key.Fork == Fork.VisibilityMap)
         {
@@ -22,16 +23,16 @@ internal static partial class HeapRedo
         switch (change.Info & HeapRecord.OpMask)
         {
             case HeapRecord.Insert:
-                Insert(change, page);
+                Insert(version, change, page);
                 break;
             case HeapRecord.Delete:
                 Delete(change, page);
                 break;
             case HeapRecord.Update:
-                Update(change, page, hot: false);
+                Update(version, change, page, hot: false);
                 break;
             case HeapRecord.HotUpdate:
-                Update(change, page, hot: true);
+                Update(version, change, page, hot: true);
                 break;
             case HeapRecord.Confirm:
                 Confirm(change, page);
@@ -72,6 +73,15 @@ internal static partial class HeapRedo
         BufPage.SetLsn(page, change.Lsn);
     }
 
+    /// <summary>Since 19 a new tuple asks for pruning too, so that a later scan marks its page all-visible.</summary>
+    public static void SetPrunableByInsert(PgVersion version, Span<byte> page, uint xid)
+    {
+        if (version >= PgVersion.Pg19 && xid >= XidMath.FirstNormal)
+        {
+            SetPrunable(page, xid);
+        }
+    }
+
     /// <summary><c>PageSetPrunable</c>.</summary>
     private static void SetPrunable(Span<byte> page, uint xid)
     {
@@ -84,7 +94,7 @@ internal static partial class HeapRedo
 
     /// <summary><c>heap_xlog_insert</c>.</summary>
     [SkipLocalsInit]
-    private static void Insert(in BlockChange change, Span<byte> page)
+    private static void Insert(PgVersion version, in BlockChange change, Span<byte> page)
     {
         var args = new RedoCursor(change.MainData);
         int offset = args.UInt16(change);
@@ -102,6 +112,11 @@ internal static partial class HeapRedo
         int length = HeapTuple.Build(change, buffer, infomask2, infomask, dataOffset, Limited(change, data.Rest));
         new HeapTuple(buffer).SetCtid(change.Key.Block, offset);
         Add(change, page, buffer[..length], offset);
+        if ((infomask & XminFrozen) != XminFrozen)
+        {
+            SetPrunableByInsert(version, page, change.Xid);
+        }
+
         BufPage.SetLsn(page, change.Lsn);
         if ((flags & HeapRecord.InsertAllVisibleCleared) != 0)
         {

@@ -40,11 +40,9 @@ internal static class HeapVisibilityMap
         }
     }
 
-    /// <summary>Sets a heap page's bits.</summary>
-    public static void Set(in BlockChange change, Span<byte> page)
+    /// <summary>Sets a heap page's bits; moves the map page's LSN when they were others.</summary>
+    public static void Set(in BlockChange change, Span<byte> page, uint heapBlock, byte bits)
     {
-        byte bits = (byte)(VisibleFlags(change) & VisibilityMap.ValidBits);
-        uint heapBlock = References.Get(change, 1);
         RequireOnPage(change, heapBlock);
         if (BufPage.IsNew(page))
         {

@@ -5,7 +5,7 @@ namespace Redoubt.Wal.Redo;
 /// <summary>Redo of what no block reference names (<see cref="ImplicitChange"/>): map bits, SLRU pages, imported pages.</summary>
 internal static class ImplicitRedo
 {
-    public static void Apply(in BlockChange change, Span<byte> page)
+    public static void Apply(PgVersion version, in BlockChange change, Span<byte> page)
     {
         switch ((ImplicitChange)change.Info)
         {
@@ -20,8 +20,10 @@ internal static class ImplicitRedo
                 break;
             case ImplicitChange.MultiXactOffset:
             {
-                int entry = (int)(UInt32(change, 0) % Slru.OffsetsPerPage);
-                BinaryPrimitives.WriteUInt32LittleEndian(page[(4 * entry)..], UInt32(change, 4));
+                var cursor = new RedoCursor(change.MainData);
+                int size = VersionFormat.Of(version).MultiXactOffsetSize;
+                int entry = (int)(cursor.UInt32(change) % Slru.OffsetsPerPage(version));
+                cursor.Take(change, size).CopyTo(page[(size * entry)..]);
                 break;
             }
 

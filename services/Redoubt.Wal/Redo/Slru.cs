@@ -18,15 +18,23 @@ internal static class Slru
     /// <summary><c>COMMIT_TS_XACTS_PER_PAGE</c>.</summary>
     public const uint XidsPerCommitTsPage = PageRedo.PageSize / CommitTsEntryLength;
 
-    /// <summary><c>MULTIXACT_OFFSETS_PER_PAGE</c>.</summary>
-    public const uint OffsetsPerPage = PageRedo.PageSize / 4;
-
     /// <summary><c>MULTIXACT_MEMBERGROUP_SIZE</c>: 4 bytes of flags, then 4 xids.</summary>
     public const int MemberGroupLength = 20;
 
     /// <summary><c>MULTIXACT_MEMBERS_PER_PAGE</c>.</summary>
     public const uint MembersPerPage = PageRedo.PageSize / MemberGroupLength * 4;
 
+    /// <summary>Pages of members that a <see cref="PageKey"/> can name: whole files, whose end is a 32-bit number too.</summary>
+    public const uint MostMembersPages = uint.MaxValue / RelPath.SlruPagesPerFile * RelPath.SlruPagesPerFile;
+
+    /// <summary><c>MULTIXACT_OFFSETS_PER_PAGE</c>.</summary>
+    public static uint OffsetsPerPage(PgVersion version) => (uint)(PageRedo.PageSize / VersionFormat.Of(version).MultiXactOffsetSize);
+
     /// <summary><c>MXOffsetToMemberPage</c>.</summary>
-    public static uint MembersPage(uint offset) => offset / MembersPerPage;
+    /// <exception cref="WalFormatException">The page is beyond <see cref="MostMembersPages"/>.</exception>
+    public static uint MembersPage(Lsn at, ulong offset) =>
+        offset / MembersPerPage < MostMembersPages ? (uint)(offset / MembersPerPage) : throw TooManyMembers(at);
+
+    public static WalFormatException TooManyMembers(Lsn at) => new(
+        at, "The database has used the 7 trillion multixact members that a volume can number; copy its rows into a new cluster.");
 }

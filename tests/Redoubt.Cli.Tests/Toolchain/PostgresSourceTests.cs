@@ -60,6 +60,24 @@ public sealed class PostgresSourceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_preview_that_conda_forge_lacks_is_downloaded_and_conda_forge_is_asked_again_a_week_later()
+    {
+        Task<string> PreviewAsync() => new PostgresSource(_folders, 19, _package, _said.Enqueue).EnsureAsync(default);
+        Script("path/micromamba", "exit 1");
+        string npm = await PreviewAsync();
+        Assert.StartsWith(At("cache/tools/postgresql-17.99-npm"), npm, StringComparison.Ordinal);
+        Assert.DoesNotContain(_said, line => line.Contains("micromamba", StringComparison.Ordinal));
+
+        Script("path/psql", "");
+        Assert.Equal(Script("usr/lib/postgresql/18/bin/psql", ""), _folders.FindClient("psql", 19));
+
+        Script("path/micromamba", Installs);
+        Assert.Equal(npm, await PreviewAsync());
+        File.SetLastWriteTimeUtc(At("cache/tools/postgresql-19-conda.missing"), DateTime.UtcNow.AddDays(-8));
+        Assert.StartsWith(At("cache/tools/postgresql-19-conda"), await PreviewAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_server_on_the_path_that_the_postgres_user_cannot_run_is_passed_over()
     {
         File.SetUnixFileMode(Server("first", "17.2") + "/postgres", Environment.IsPrivilegedProcess ? (UnixFileMode)0b111_000_000 : 0);

@@ -280,6 +280,8 @@ spec:
               value: redoubt-compute:0.2.0-pg17
             - name: REDOUBT_COMPUTE_IMAGE_PG18
               value: redoubt-compute:0.2.0-pg18
+            - name: REDOUBT_COMPUTE_IMAGE_PG19
+              value: redoubt-compute:0.2.0-pg19
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):8080
             - name: REDOUBT_LOG_FORMAT

@@ -499,6 +499,8 @@ spec:
               value: registry.example.com/db/redoubt-compute:1.2.3-pg17
             - name: REDOUBT_COMPUTE_IMAGE_PG18
               value: registry.example.com/db/redoubt-compute:1.2.3-pg18
+            - name: REDOUBT_COMPUTE_IMAGE_PG19
+              value: registry.example.com/db/redoubt-compute:1.2.3-pg19
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):8080
             - name: REDOUBT_LOG_FORMAT

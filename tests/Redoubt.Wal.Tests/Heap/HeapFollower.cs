@@ -49,7 +49,7 @@ internal sealed class HeapFollower(PgVersion version)
         int roomBefore = HeapSpace.FreeBytes(page);
         PageRedo.Apply(version, change, page);
         int room = HeapSpace.FreeBytes(page);
-        var effect = HeapSpace.Of(change);
+        var effect = HeapSpace.Of(version, change);
         Allocated += GC.GetAllocatedBytesForCurrentThread() - before;
         CheckRoom(change, effect, roomBefore, room);
         Applied++;

@@ -40,7 +40,7 @@ public sealed class ControlStateTests
         Assert.Equal(1010u, control.NextFullXid);
         Apply(control, new RecordBuilder(RmgrId.MultiXact, 0x20).Main(RecordBuilder.U32(50, 200, 2), RecordBuilder.U32(1020, 0, 1011, 1)));
         Assert.Equal(1021u, control.NextFullXid);
-        Assert.Equal((51u, 202u), (control.NextMultiXact, control.NextMultiXactOffset));
+        Assert.Equal((51u, 202UL), (control.NextMultiXact, control.NextMultiXactOffset));
         Apply(control, new RecordBuilder(RmgrId.Transaction, 0x50).Main(RecordBuilder.U32(1022, 1, 1030)));
         Assert.Equal(1031u, control.NextFullXid);
 

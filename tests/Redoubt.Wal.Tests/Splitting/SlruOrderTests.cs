@@ -21,16 +21,17 @@ public sealed class SlruOrderTests
     [InlineData(0, ClogPages - 32, false)]
     [InlineData(5, ClogPages - 32, false)]
     public void Whole_segments_before_the_page_go(uint page, uint firstKept, bool removed) =>
-        Assert.Equal(removed, SlruOrder.IsRemoved(Fork.SlruXact, page, firstKept));
+        Assert.Equal(removed, SlruOrder.IsRemoved(PgVersion.Pg17, Fork.SlruXact, page, firstKept));
 
     [Theory]
     [InlineData(Fork.SlruXact, ClogPages)]
     [InlineData(Fork.SlruMultiXactOffsets, 2_097_152)]
+    [InlineData(Fork.SlruMultiXactOffsets, 4_194_304, PgVersion.Pg19)]
     [InlineData(Fork.SlruCommitTs, 5_244_161)]
-    public void Half_of_the_circle_goes_and_the_other_half_stays(Fork slru, uint pages)
+    public void Half_of_the_circle_goes_and_the_other_half_stays(Fork slru, uint pages, PgVersion version = PgVersion.Pg17)
     {
         uint kept = pages / 4 & ~31u;
-        int removed = Enumerable.Range(0, (int)pages).Count(page => SlruOrder.IsRemoved(slru, (uint)page, kept));
+        int removed = Enumerable.Range(0, (int)pages).Count(page => SlruOrder.IsRemoved(version, slru, (uint)page, kept));
         Assert.InRange(removed, ((int)pages / 2) - 64, (int)pages / 2);
     }
 
@@ -50,7 +51,7 @@ public sealed class SlruOrderTests
 
     [Fact]
     public void Members_are_never_told_by_order() =>
-        Assert.False(SlruOrder.IsRemoved(Fork.SlruMultiXactMembers, 0, 64));
+        Assert.False(SlruOrder.IsRemoved(PgVersion.Pg17, Fork.SlruMultiXactMembers, 0, 64));
 
     [Fact]
     public void Nothing_goes_when_the_page_in_use_would()

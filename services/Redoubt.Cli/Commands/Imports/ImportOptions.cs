@@ -41,7 +41,7 @@ internal sealed class ImportOptions
 
     public Option<int?> Postgres { get; } = new("--postgres")
     {
-        Description = "PostgreSQL major version of a new cluster: 17 or 18 (default: 17, or 18 for a source of 18).",
+        Description = "PostgreSQL major version of a new cluster: 17, 18 or 19 (default: 17, or the source's if that is newer).",
     };
 
     public Option<string?> Address { get; } = new("--address")

@@ -6,6 +6,9 @@ namespace Redoubt.Local.Toolchain.Postgres;
 /// <param name="Usr">Where the system's packages are.</param>
 internal sealed record PostgresFolders(Func<string, string?> Variable, string Cache, string Usr = "/usr")
 {
+    /// <summary>conda-forge may not have this version and later ones yet.</summary>
+    public const int FirstPreview = 19;
+
     public static PostgresFolders OfThisMachine => new(Environment.GetEnvironmentVariable, RepositoryLayout.Downloads);
 
     /// <summary>The folders of PATH.</summary>
@@ -45,14 +48,14 @@ internal sealed record PostgresFolders(Func<string, string?> Variable, string Ca
 
     /// <summary>
     /// A client program such as psql: that of REDOUBT_PG_CLIENT_BIN, else the one that came with a server of this major version, else
-    /// PATH's, else that of the newest other version. Null when there is none.
+    /// (for a preview) the last full version's, else PATH's, else that of the newest other version. Null when there is none.
     /// </summary>
     public string? FindClient(string program, int major)
     {
         const int Newest = 30, Oldest = 12;
         IEnumerable<string?> folders =
         [
-            Variable("REDOUBT_PG_CLIENT_BIN"), Chosen(major)?.Bin, .. Own(major), .. SearchPath,
+            Variable("REDOUBT_PG_CLIENT_BIN"), Chosen(major)?.Bin, .. Own(major), .. Own(Math.Min(major, FirstPreview - 1)), .. SearchPath,
             .. Enumerable.Range(Oldest, Newest - Oldest).Reverse().SelectMany(Own),
         ];
         return folders.Where(folder => !string.IsNullOrEmpty(folder))

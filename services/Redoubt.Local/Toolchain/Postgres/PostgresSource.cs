@@ -11,7 +11,16 @@ namespace Redoubt.Local.Toolchain.Postgres;
 /// <param name="say">Told of a download, and of a build that lacks something.</param>
 internal sealed class PostgresSource(PostgresFolders folders, int major, NpmPackage? package, Action<string> say)
 {
+    private static readonly TimeSpan CondaPause = TimeSpan.FromDays(7);
+
     private string Earlier => $"The PostgreSQL {major} that was downloaded earlier";
+
+    private bool IsPreview => major >= PostgresFolders.FirstPreview;
+
+    /// <summary>Written when conda-forge had no build of a preview. Asking it takes seconds, which not every command should pay.</summary>
+    private string CondaMiss => Path.Combine(folders.Cache, "tools", $"postgresql-{major}-conda.missing");
+
+    private bool AsksConda => !IsPreview || package is null || DateTime.UtcNow - File.GetLastWriteTimeUtc(CondaMiss) > CondaPause;
 
     /// <summary>The folder with <c>postgres</c> and <c>initdb</c>.</summary>
     /// <exception cref="CliException">The chosen folder has another version, or the download failed.</exception>
@@ -84,11 +93,16 @@ internal sealed class PostgresSource(PostgresFolders folders, int major, NpmPack
 
     private async Task<string> DownloadAsync(CancellationToken cancellation)
     {
-        if (folders.SearchPath.Select(folder => Path.Combine(folder, "micromamba")).FirstOrDefault(File.Exists) is { } micromamba)
+        if (folders.SearchPath.Select(folder => Path.Combine(folder, "micromamba")).FirstOrDefault(File.Exists) is { } micromamba
+            && AsksConda)
         {
             try
             {
                 return await FromCondaAsync(micromamba, cancellation);
+            }
+            catch (CliException) when (IsPreview && package is not null && TryNoteCondaMiss())
+            {
+                say($"conda-forge gave no PostgreSQL {major}; it is asked again in {CondaPause.Days} days.");
             }
             catch (CliException e) when (package is not null || Downloaded() is not null)
             {
@@ -110,6 +124,19 @@ internal sealed class PostgresSource(PostgresFolders folders, int major, NpmPack
             // A machine that has gone offline still starts its clusters.
             say(e.Message);
             return Lacking(earlier, Earlier);
+        }
+    }
+
+    private bool TryNoteCondaMiss()
+    {
+        try
+        {
+            File.WriteAllText(CondaMiss, "");
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
         }
     }
 
@@ -137,8 +164,10 @@ internal sealed class PostgresSource(PostgresFolders folders, int major, NpmPack
 
     private string Lacking(string bin, string subject)
     {
-        say($"{subject} is a third party's npm build ({NpmPackage.Scope}), with outdated OpenSSL and ICU and without psql, pg_dump, "
-            + $"pgbench, lz4 and zstd; for a complete one, install PostgreSQL {major} or micromamba.");
+        string lacks = IsPreview
+            ? $"pg_dump, pg_basebackup, pg_waldump, pg_upgrade, lz4 and zstd (an older psql and pgbench work); for those, install PostgreSQL {major}"
+            : $"psql, pg_dump, pgbench, lz4 and zstd; for a complete one, install PostgreSQL {major} or micromamba";
+        say($"{subject} is a third party's npm build ({NpmPackage.Scope}), with outdated OpenSSL and ICU and without {lacks}.");
         return bin;
     }
 }
