@@ -18,10 +18,10 @@ internal sealed class ClusterTemplate(ClusterPaths files, ClusterSpec shape)
 
     /// <summary>As <see cref="TestCluster.StartAsync"/>, which is cheaper only for a shape that no other test has.</summary>
     public static async Task<TestCluster> StartAsync(
-        int copies = 3, int groups = 1, int postgres = 17, int replicas = 0, IReadOnlyDictionary<string, string>? parameters = null,
+        int copies = 3, int groups = 1, int? postgres = null, int replicas = 0, IReadOnlyDictionary<string, string>? parameters = null,
         Action<ClusterPaths>? prepare = null, int cacheSizeMb = 0, Func<ClusterSpec, ClusterSpec>? change = null)
     {
-        var template = await OfAsync(copies, groups, postgres);
+        var template = await OfAsync(copies, groups, postgres ?? TestMajor.Default);
         return await TestCluster.StartAsync(
             copies, groups, postgres, replicas, parameters,
             paths =>
@@ -43,9 +43,9 @@ internal sealed class ClusterTemplate(ClusterPaths files, ClusterSpec shape)
     }
 
     /// <summary>Puts a stopped cluster into a new folder.</summary>
-    public static async Task PlaceAsync(string dir, string name, int copies = 1, int groups = 1, int postgres = 17)
+    public static async Task PlaceAsync(string dir, string name, int copies = 1, int groups = 1, int? postgres = null)
     {
-        var (template, paths) = (await OfAsync(copies, groups, postgres), new ClusterPaths(dir));
+        var (template, paths) = (await OfAsync(copies, groups, postgres ?? TestMajor.Default), new ClusterPaths(dir));
         Directory.CreateDirectory(dir);
         File.SetUnixFileMode(dir, (UnixFileMode)0b111_101_101);
         template.CopyTo(paths);

@@ -21,12 +21,13 @@ internal sealed class CommandClusters : IAsyncDisposable
     public Task<string> OnAsync(string name, params string[] arguments) => SucceedAsync([.. arguments, "--name", name, "--dir", Dir(name)]);
 
     /// <summary>Makes a stopped cluster from a template, for <c>up</c> to start.</summary>
-    public Task PlaceAsync(string name, int copies = 1, int postgres = 17) =>
+    public Task PlaceAsync(string name, int copies = 1, int? postgres = null) =>
         ClusterTemplate.PlaceAsync(Dir(name), name, copies, postgres: postgres);
 
     /// <summary>Starts the cluster <c>source</c>, or starts it again, with the parameters of a YAML flow mapping.</summary>
-    public async Task UpSourceAsync(string parameters, int version = 17)
+    public async Task UpSourceAsync(string parameters, int? version = null)
     {
+        version ??= TestMajor.Default;
         var manifest = Path.Combine(_home, "source.yaml");
         await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: source}, "
             + $"spec: {{postgres: {{version: {version}, parameters: {{{parameters}}}}}}}}}");

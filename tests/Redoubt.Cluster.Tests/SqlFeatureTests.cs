@@ -44,6 +44,9 @@ public sealed class ColdFeatures17() : ColdFeatures(17);
 /// <summary>On PostgreSQL 18.</summary>
 public sealed class ColdFeatures18() : ColdFeatures(18);
 
+/// <summary>On PostgreSQL 19.</summary>
+public sealed class ColdFeatures19() : ColdFeatures(19);
+
 public abstract class SqlFeatureTests(ColdFeatures features)
 {
     public static TheoryData<string> Names => [.. SqlFeature.All.Select(f => f.Name)];
@@ -74,3 +77,5 @@ public abstract class SqlFeatureTests(ColdFeatures features)
 public sealed class SqlFeatureTests17(ColdFeatures17 features) : SqlFeatureTests(features), IClassFixture<ColdFeatures17>;
 
 public sealed class SqlFeatureTests18(ColdFeatures18 features) : SqlFeatureTests(features), IClassFixture<ColdFeatures18>;
+
+public sealed class SqlFeatureTests19(ColdFeatures19 features) : SqlFeatureTests(features), IClassFixture<ColdFeatures19>;

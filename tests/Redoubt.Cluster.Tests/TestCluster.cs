@@ -52,14 +52,14 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public Supervisor Supervisor => _supervisor;
 
-    public static async Task<TestCluster> StartAsync(int copies = 3, int groups = 1, int postgres = 17, int replicas = 0, IReadOnlyDictionary<string, string>? parameters = null, Action<ClusterPaths>? prepare = null, int cacheSizeMb = 0, Func<ClusterSpec, ClusterSpec>? change = null)
+    public static async Task<TestCluster> StartAsync(int copies = 3, int groups = 1, int? postgres = null, int replicas = 0, IReadOnlyDictionary<string, string>? parameters = null, Action<ClusterPaths>? prepare = null, int cacheSizeMb = 0, Func<ClusterSpec, ClusterSpec>? change = null)
     {
         string folder = Directory.CreateTempSubdirectory("redoubt-cluster-").FullName;
         File.SetUnixFileMode(folder, (UnixFileMode)0b111_101_101);
         var paths = new ClusterPaths(folder);
         var spec = new ClusterSpec
         {
-            Name = "test", Volume = Guid.NewGuid(), Copies = copies, Groups = groups, Postgres = postgres, Port = FreePorts.Take(1)[0],
+            Name = "test", Volume = Guid.NewGuid(), Copies = copies, Groups = groups, Postgres = postgres ?? TestMajor.Default, Port = FreePorts.Take(1)[0],
             Replicas = ReplicaSpec.Fill([], replicas), Parameters = parameters ?? new Dictionary<string, string>(), CacheSizeMb = cacheSizeMb,
         };
         spec = change?.Invoke(spec) ?? spec;

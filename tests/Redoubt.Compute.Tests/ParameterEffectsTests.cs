@@ -62,9 +62,9 @@ public sealed class ParameterEffectsTests
 
         // The lists name nothing that PostgreSQL does not know.
         var known = (await primary.QueryAsync("SELECT string_agg(name, ' ') FROM pg_settings")).Split(' ');
-        List<string> others = version < 18 ? ["io_method", "file_copy_method"] : [];
+        List<string> of18 = version < 18 ? ["io_method", "file_copy_method"] : [];
         Assert.Equal(
-            ["include", "include_dir", "include_if_exists", .. others],
+            ["hosts_file", "include", "include_dir", "include_if_exists", .. of18, "ssl_sni"], // the first and the last are 19's
             FixedParameters.All.Select(p => p.Name).Concat(ParameterWarnings.Names).Except(known));
     }
 

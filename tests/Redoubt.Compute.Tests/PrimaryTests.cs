@@ -31,6 +31,7 @@ public class PrimaryTests
     [InlineData(3, 1, 17)]
     [InlineData(1, 3, 17)]
     [InlineData(1, 1, 18)]
+    [InlineData(1, 1, 19)]
     public async Task What_was_committed_is_there_after_the_agent_is_killed_and_its_disk_is_gone(int copies, int groups, int version)
     {
         await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(copies, groups), version);

@@ -14,7 +14,7 @@ public sealed class OracleTests(ITestOutputHelper output)
         (RmgrId.Xlog, 0xA0), (RmgrId.Clog, 0x00), (RmgrId.Clog, 0x10), (RmgrId.CommitTs, 0x10), (RmgrId.MultiXact, 0x00), (RmgrId.MultiXact, 0x30),
     ];
 
-    public static TheoryData<PgVersion> Versions => Tier.IsQuick ? [PgVersion.Pg17] : [PgVersion.Pg17, PgVersion.Pg18];
+    public static TheoryData<PgVersion> Versions => Tier.IsQuick ? [PgVersion.Pg17] : [PgVersion.Pg17, PgVersion.Pg18, PgVersion.Pg19];
 
     [Theory]
     [MemberData(nameof(Versions))]

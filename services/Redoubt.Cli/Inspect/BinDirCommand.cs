@@ -8,7 +8,7 @@ internal static class BinDirCommand
 {
     public static Command Create()
     {
-        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version: 17, 18 or 19.", DefaultValueFactory = _ => 17 };
+        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version: 17 to 19.", DefaultValueFactory = _ => 17 };
         var command = new Command(
             "bindir",
             "Print the directory of PostgreSQL's programs, such as pg_dump. Downloads PostgreSQL if it is not installed.\n\n"

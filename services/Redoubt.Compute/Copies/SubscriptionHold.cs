@@ -25,7 +25,7 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
     private string Commands =>
         Sql.Command("SET lock_timeout = '100ms'")
         + Sql.Command($"""
-            UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL, {(HasServers ? "subserver = 0, " : "")}subconninfo = CASE
+            UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL, {NoServer}subconninfo = CASE
               WHEN starts_with(subconninfo, '{Marker}') THEN subconninfo
               ELSE format($f${Marker}dbname=%s user='%s' password='=%s'$f$, CASE WHEN subenabled THEN 'enabled' ELSE 'disabled' END,
                           substring(subslotname FROM '^[a-z0-9_]+$'), replace(replace({Connection}, $$\$$, $$\\$$), $$'$$, $$\'$$)) END
@@ -33,6 +33,8 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
 
     /// <summary>Since 19 a foreign server can stand for the connection string.</summary>
     private bool HasServers => options.PgVersion >= PgVersion.Pg19;
+
+    private string NoServer => HasServers ? "subserver = 0, " : "";
 
     private string Connection => HasServers ? "coalesce(subconninfo, 'use_alter_subscription_server=' || subserver)" : "subconninfo";
 

@@ -63,7 +63,7 @@ internal sealed partial class WalSenderSession(
             ["systemid", "timeline", "xlogpos", "dbname"],
             [
                 _control.SystemIdentifier.ToString(CultureInfo.InvariantCulture), _control.Timeline.ToString(CultureInfo.InvariantCulture),
-                new Lsn(progress.Vdl).ToString(), null,
+                new Lsn(Math.Max(progress.Vdl, _control.Lsn.Value)).ToString(), null, // 19 waits for a sender that seems to be behind it
             ]);
         answer.AddText('C', "IDENTIFY_SYSTEM");
         answer.AddReady();

@@ -55,7 +55,8 @@ internal sealed class ForkCuts
     private static bool IsGone(in PageKey key, in PageCut cut) => key.Fork switch
     {
         Wal.Fork.SlruMultiXactMembers => SlruOrder.IsMembersPageIn(key.Block, cut.From, cut.Blocks),
-        >= Wal.Fork.SlruXact => SlruOrder.IsRemoved(cut.From == PageCut.WideOffsets ? PgVersion.Pg19 : PgVersion.Pg18, key.Fork, key.Block, cut.Blocks),
+        >= Wal.Fork.SlruXact => SlruOrder.IsRemoved(
+            cut.From == PageCut.WideOffsets ? PgVersion.Pg19 : PgVersion.Pg18, key.Fork, key.Block, cut.Blocks),
         _ => key.Block >= cut.Blocks,
     };
 

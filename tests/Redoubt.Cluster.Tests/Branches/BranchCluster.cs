@@ -26,7 +26,7 @@ public sealed class BranchCluster : IAsyncLifetime
         string manifest = await WriteAsync("source.yaml", "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, "
             + "metadata: {name: source}, spec: {roles: [{name: analyst, login: true}], "
             + $"postgres: {{pgHBA: ['host {GuardedDatabase} all 127.0.0.1/32 scram-sha-256']}}}}}}");
-        await OnAsync("up", "-f", manifest, "--copies", "3", "--port", FreePort(), "--detach");
+        await OnAsync("up", "-f", manifest, "--postgres", $"{TestMajor.Default}", "--copies", "3", "--port", FreePort(), "--detach");
     }
 
     /// <summary>Runs a command that must succeed; the result is its output.</summary>

@@ -8,11 +8,11 @@ namespace Redoubt.Cluster.Tests.Gateway;
 /// <summary>A <see cref="TestCluster"/> with a gateway, and with the tables and roles of <see cref="TenantClient"/>.</summary>
 internal static class GatewayCluster
 {
-    public static async Task<(TestCluster Cluster, int Port)> StartAsync(int copies = 1, int replicas = 0)
+    public static async Task<(TestCluster Cluster, int Port)> StartAsync(int copies = 1, int replicas = 0, int? postgres = null)
     {
         var gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]);
         var cluster = await ClusterTemplate.StartAsync(
-            copies, replicas: replicas, change: spec => spec with { Gateway = gateway, Hba = TenantClient.Hba });
+            copies, postgres: postgres, replicas: replicas, change: spec => spec with { Gateway = gateway, Hba = TenantClient.Hba });
         await cluster.ExecuteAsync(TenantClient.Schema);
         return (cluster, gateway.Port);
     }

@@ -20,7 +20,7 @@ public sealed class StreamCluster : IAsyncLifetime
 
     public ClusterPaths Paths => new(Clusters.Dir(Name));
 
-    public async ValueTask InitializeAsync() => await UpAsync(version: 18, "wal_level: logical", copies: 1);
+    public async ValueTask InitializeAsync() => await UpAsync(TestMajor.Or(18), "wal_level: logical", copies: 1);
 
     /// <summary>Starts it with the parameters of a YAML flow mapping.</summary>
     public async Task UpAsync(int version, string parameters, int copies, params string[] options)

@@ -78,7 +78,7 @@ internal sealed class TestLog
         Span<byte> header = stackalloc byte[40];
         header.Clear();
         int length = WalAddress.PageHeaderLength(page);
-        BinaryPrimitives.WriteUInt16LittleEndian(header, (ushort)(_version == PgVersion.Pg17 ? 0xD116 : 0xD118));
+        BinaryPrimitives.WriteUInt16LittleEndian(header, (ushort)(_version switch { PgVersion.Pg17 => 0xD116, PgVersion.Pg18 => 0xD118, _ => 0xD122 }));
         BinaryPrimitives.WriteUInt16LittleEndian(header[2..], (ushort)(flags | (length == 40 ? 2 : 0)));
         BinaryPrimitives.WriteUInt32LittleEndian(header[4..], 1);
         BinaryPrimitives.WriteUInt64LittleEndian(header[8..], page.Value);

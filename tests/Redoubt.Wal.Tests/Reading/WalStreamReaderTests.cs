@@ -183,18 +183,20 @@ public sealed class WalStreamReaderTests
         }
     });
 
-    [Fact]
-    public void An_overwritten_continuation_makes_the_record_never_have_been()
+    [Theory]
+    [InlineData(PgVersion.Pg17, 0x0008)]
+    [InlineData(PgVersion.Pg19, 0x0004)]
+    public void An_overwritten_continuation_makes_the_record_never_have_been(PgVersion version, ushort flag)
     {
         // A record that crosses into the next page, whose continuation never came: after the crash the next page starts anew.
         var start = new Lsn(0x1000000 + (3 * 8192) - 32);
-        var log = new TestLog(PgVersion.Pg17, start, new Lsn(0x1000100));
+        var log = new TestLog(version, start, new Lsn(0x1000100));
         log.AddRecord(RmgrId.LogicalMessage, 0, new byte[500]);
         var cut = log.Bytes[..(int)(new Lsn(0x1000000 + (3 * 8192)) - log.At)];
-        var after = new TestLog(PgVersion.Pg17, new Lsn(0x1000000 + (3 * 8192)), new Lsn(0x1000100), firstPageFlags: 0x0008);
+        var after = new TestLog(version, new Lsn(0x1000000 + (3 * 8192)), new Lsn(0x1000100), firstPageFlags: flag);
         after.AddRecord(RmgrId.Xlog, 0xD0, new byte[16]);
 
-        using var reader = new WalStreamReader(PgVersion.Pg17, start, new Lsn(0x1000100));
+        using var reader = new WalStreamReader(version, start, new Lsn(0x1000100));
         reader.Append(start, cut.AsSpan((int)(start - log.At)));
         Assert.False(reader.TryRead(out _));
         reader.Append(after.At, after.Bytes);

@@ -165,7 +165,8 @@ internal sealed class PostgresSource(PostgresFolders folders, int major, NpmPack
     private string Lacking(string bin, string subject)
     {
         string lacks = IsPreview
-            ? $"pg_dump, pg_basebackup, pg_waldump, pg_upgrade, lz4 and zstd (an older psql and pgbench work); for those, install PostgreSQL {major}"
+            ? "pg_dump, pg_basebackup, pg_waldump, pg_upgrade, lz4 and zstd (an older psql and pgbench work); "
+                + $"for those, install PostgreSQL {major}"
             : $"psql, pg_dump, pgbench, lz4 and zstd; for a complete one, install PostgreSQL {major} or micromamba";
         say($"{subject} is a third party's npm build ({NpmPackage.Scope}), with outdated OpenSSL and ICU and without {lacks}.");
         return bin;
