@@ -87,6 +87,7 @@ internal static class Heap2Redo
 
         var data = new RedoCursor(change.BlockData);
         Span<byte> buffer = stackalloc byte[BufPage.Size];
+        ushort firstInfomask = 0;
         for (int i = 0; i < count; i++)
         {
             int offset = init ? i + 1 : args.UInt16(change);
@@ -100,6 +101,7 @@ internal static class Heap2Redo
             int length = data.UInt16(change);
             ushort infomask2 = data.UInt16(change);
             ushort infomask = data.UInt16(change);
+            firstInfomask = i == 0 ? infomask : firstInfomask;
             byte dataOffset = data.Byte(change);
             length = HeapTuple.Build(
                 change, buffer, infomask2, infomask, dataOffset, HeapRedo.Limited(change, data.Take(change, length)));
@@ -129,7 +131,7 @@ internal static class Heap2Redo
         }
         else
         {
-            HeapRedo.SetPrunableByInsert(version, page, change.Xid);
+            HeapRedo.SetPrunableByInsert(version, page, change.Xid, firstInfomask);
         }
     }
 

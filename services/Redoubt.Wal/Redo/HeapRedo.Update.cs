@@ -27,7 +27,7 @@ internal static partial class HeapRedo
         if (isNewPage)
         {
             AddNew(change, page, args, isOldPage);
-            SetPrunableByInsert(version, page, change.Xid);
+            SetPrunableByInsert(version, page, change.Xid, infomask: 0);
         }
     }
 

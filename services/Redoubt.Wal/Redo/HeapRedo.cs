@@ -73,10 +73,10 @@ internal static partial class HeapRedo
         BufPage.SetLsn(page, change.Lsn);
     }
 
-    /// <summary>Since 19 a new tuple asks for pruning too, so that a later scan marks its page all-visible.</summary>
-    public static void SetPrunableByInsert(PgVersion version, Span<byte> page, uint xid)
+    /// <summary>Since 19 a new tuple that is not frozen asks for pruning too, so that a later scan marks its page all-visible.</summary>
+    public static void SetPrunableByInsert(PgVersion version, Span<byte> page, uint xid, ushort infomask)
     {
-        if (version >= PgVersion.Pg19 && xid >= XidMath.FirstNormal)
+        if (version >= PgVersion.Pg19 && xid >= XidMath.FirstNormal && (infomask & XminFrozen) != XminFrozen)
         {
             SetPrunable(page, xid);
         }
@@ -112,11 +112,7 @@ internal static partial class HeapRedo
         int length = HeapTuple.Build(change, buffer, infomask2, infomask, dataOffset, Limited(change, data.Rest));
         new HeapTuple(buffer).SetCtid(change.Key.Block, offset);
         Add(change, page, buffer[..length], offset);
-        if ((infomask & XminFrozen) != XminFrozen)
-        {
-            SetPrunableByInsert(version, page, change.Xid);
-        }
-
+        SetPrunableByInsert(version, page, change.Xid, infomask);
         BufPage.SetLsn(page, change.Lsn);
         if ((flags & HeapRecord.InsertAllVisibleCleared) != 0)
         {
