@@ -30,6 +30,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "checks.h"
 #include "outbound.h"
 #include "postgres_abi.h"
 
@@ -51,7 +52,6 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 /* PostgreSQL's variables and functions, by their own names. */
 static struct
 {
-    void (**shmem_request_hook)(void);
     _Bool *ClientAuthInProgress;
     uint32_t *MyDatabaseId;
     const char **GUC_check_errhint_string;
@@ -62,7 +62,6 @@ static struct
                                        void (*assign)(const char *, void *), void *show);
 } pg;
 
-static void (*next_request_hook)(void);
 static char copy_id[40], allowed[MAX_LIST], own_folder[sizeof (struct sockaddr_un)], *parameter;
 static int own_port;
 static char *last_refusal; /* of the EPERM that PostgreSQL is about to report */
@@ -263,12 +262,11 @@ static void assign_value(const char *value, void *extra)
 
 static void define_parameter(void)
 {
-    if (next_request_hook) next_request_hook();
     pg.DefineCustomStringVariable("redoubt.outbound", "Lists the servers that this branch or restored copy may connect to.", NULL,
                                   &parameter, "", ABI_PGC_SUSET, ABI_GUC_NOT_IN_SAMPLE, check_value, assign_value, NULL);
 }
 
-#define FIND(name) (*(void **) &pg.name = dlsym(RTLD_DEFAULT, #name))
+#define FIND(name) check_symbol(ESSENTIAL, &pg.name, #name)
 
 __attribute__((constructor)) static void start(void)
 {
@@ -279,8 +277,6 @@ __attribute__((constructor)) static void start(void)
     if (port) own_port = atoi(port);
     if (list) snprintf(allowed, sizeof allowed, "%s", list);
     if (slash) snprintf(own_folder, sizeof own_folder, "%.*s", (int) (slash - agent), agent);
-    if (!(FIND(ClientAuthInProgress) && FIND(shmem_request_hook) && FIND(GUC_check_errhint_string) && FIND(guc_malloc) && FIND(guc_free)
-          && FIND(DefineCustomStringVariable) && FIND(MyDatabaseId))) return;
-    next_request_hook = *pg.shmem_request_hook;
-    *pg.shmem_request_hook = define_parameter;
+    if (FIND(ClientAuthInProgress) && FIND(GUC_check_errhint_string) && FIND(guc_malloc) && FIND(guc_free)
+        && FIND(DefineCustomStringVariable) && FIND(MyDatabaseId)) when_configured(define_parameter);
 }

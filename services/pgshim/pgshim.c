@@ -40,6 +40,7 @@
  *    hears that it is saved (struct kept_file).
  *  - A replica skips records of pages that it does not hold (skip.c). A page that was asked for before one of its records was skipped is not put into the file after.
  *  - A branch or a restored copy connects to no other server until a superuser allows it (outbound.c).
+ *  - What is assumed of PostgreSQL is checked (checks.c): the server stops, or says which feature is off.
  *  - A standby never becomes a primary by itself (pg_promote(), pg_ctl promote): what it wrote then would be on its own disk alone.
  *
  * Environment, copied when the program starts (PostgreSQL overwrites it later for process titles):
@@ -97,7 +98,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "checks.h"
 #include "outbound.h"
+#include "postgres_abi.h"
 #include "skip.h"
 #include "wal.h"
 
@@ -119,7 +122,7 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 #define WAITERS 0x80000000u
 #define SMALL_RELATION (1 << 20)
 #define LOOK_UP_MS 100          /* who waits for a page looks so often whether it shall stop */
-#define LOG_FILE_SIZE (16u << 20)
+#define LOG_FILE_SIZE 16777216
 #define TRACKED_PAGES 1         /* values of tracked[] */
 #define TRACKED_LOG 2
 #define TRACKED_SCRATCH 3       /* temporary files and relations: pages too, of which the log knows nothing */
@@ -134,6 +137,8 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 #define ROOM_WAIT_MS 60000      /* the agent says earlier when there is none to be had */
 #define INHERITED_FDS 64        /* among them a program looks for files that its shell has opened for it */
 #define EARLIER_WAIT_MS 60000
+#define QUOTE(x) #x
+#define TEXT_OF(macro) QUOTE(macro)
 #define EXPORT __attribute__((visibility("default")))
 
 struct request { uint32_t magic; uint16_t op, path_length; uint32_t first_block, count; };
@@ -762,18 +767,18 @@ static void (*process_interrupts)(void);
 
 static void find_interrupts(void)
 {
-    *(void **) &postmaster_pid = dlsym(RTLD_DEFAULT, "PostmasterPid");
-    *(void **) &query_cancel_pending = dlsym(RTLD_DEFAULT, "QueryCancelPending");
-    *(void **) &proc_die_pending = dlsym(RTLD_DEFAULT, "ProcDiePending");
-    *(void **) &barrier_pending = dlsym(RTLD_DEFAULT, "ProcSignalBarrierPending");
-    *(void **) &cancel_holdoff_count = dlsym(RTLD_DEFAULT, "QueryCancelHoldoffCount");
-    *(void **) &holdoff_count = dlsym(RTLD_DEFAULT, "InterruptHoldoffCount");
-    *(void **) &critical_sections = dlsym(RTLD_DEFAULT, "CritSectionCount");
-    *(void **) &process_interrupts = dlsym(RTLD_DEFAULT, "ProcessInterrupts");
-    *(void **) &in_recovery = dlsym(RTLD_DEFAULT, "InRecovery");
-    *(void **) &client = dlsym(RTLD_DEFAULT, "MyProcPort");
-    *(void **) &log_position = dlsym(RTLD_DEFAULT, "GetXLogInsertRecPtr");
-    *(void **) &replay_position = dlsym(RTLD_DEFAULT, "GetCurrentReplayRecPtr");
+    check_symbol(ESSENTIAL, &postmaster_pid, "PostmasterPid");
+    check_symbol(ESSENTIAL, &query_cancel_pending, "QueryCancelPending");
+    check_symbol(ESSENTIAL, &proc_die_pending, "ProcDiePending");
+    check_symbol(ESSENTIAL, &barrier_pending, "ProcSignalBarrierPending");
+    check_symbol(ESSENTIAL, &cancel_holdoff_count, "QueryCancelHoldoffCount");
+    check_symbol(ESSENTIAL, &holdoff_count, "InterruptHoldoffCount");
+    check_symbol(ESSENTIAL, &critical_sections, "CritSectionCount");
+    check_symbol(ESSENTIAL, &process_interrupts, "ProcessInterrupts");
+    check_symbol(ESSENTIAL, &in_recovery, "InRecovery");
+    check_symbol(ESSENTIAL, &client, "MyProcPort");
+    check_symbol(ESSENTIAL, &log_position, "GetXLogInsertRecPtr");
+    check_symbol(ESSENTIAL, &replay_position, "GetCurrentReplayRecPtr");
     if (!query_cancel_pending || !proc_die_pending || !barrier_pending || !holdoff_count || !cancel_holdoff_count || !process_interrupts) critical_sections = NULL;
 }
 
@@ -930,6 +935,7 @@ static int fetch(const char *path, uint32_t block, uint32_t count, char *const *
 #define SCAN_STEPS 3            /* so many times in a row */
 #define SWEEP_MS 2000           /* so often the background writer reports */
 #define SWEEP_BUFFERS 65536     /* so many buffers */
+#define MOST_BACKEND_TYPES 32
 #define DEFAULT_TABLESPACE 1663
 #define GLOBAL_TABLESPACE 1664
 
@@ -937,34 +943,43 @@ struct page_tag { uint32_t spc, db, rel, block; };
 struct usage_entry { struct page_tag first; uint32_t info; }; /* info, written last: lap of the ring from 1 << 16 | kind << 8 | pages */
 struct usage_ring { uint64_t head; struct usage_entry entry[USAGE_ENTRIES] __attribute__((aligned(64))); };
 
-/* BufferDescPadded of PostgreSQL 17 and 18 (buf_internals.h). */
-struct buffer_descriptor { uint32_t spc, db, rel, fork, block, id, state; char rest[36]; };
-#define BM_VALID (1u << 24)
-#define BUF_USAGE_COUNT(state) ((state) >> 18 & 15)
-
 enum process_role { ROLE_OTHER, ROLE_BACKGROUND_WRITER, ROLE_READS_FOR_CLIENTS, ROLE_IO_WORKER };
 
 static struct usage_ring *usage;
 static struct { uint32_t next, steps; } scans[MAX_FDS];
-static const volatile struct buffer_descriptor **buffer_descriptors;
+static const volatile struct abi_buffer **buffer_descriptors;
 static int *buffer_count, *backend_type;
 static const char *(*backend_type_name)(int);
 static _Bool (*in_maintenance)(void);                       /* VACUUM, ANALYZE, CREATE INDEX, REINDEX and CLUSTER run as restricted operations */
+
+static int is_backend_type(const char *name)
+{
+    for (int type = 0; type < MOST_BACKEND_TYPES; type++)
+        if (!strcmp(backend_type_name(type), name)) return 1;
+    return 0;
+}
+
+/* No buffer has been used yet. */
+static void check_usage(void)
+{
+    const volatile struct abi_buffer *second = *buffer_descriptors + 1;
+    int knows_types = is_backend_type("background writer") && is_backend_type("client backend") && is_backend_type("background worker")
+        && (pg_major < 18 || is_backend_type("io worker"));
+    if (!check_that(USAGE_REPORTS, second->buf_id == 1 && second->tag.forknum == -1 && second->tag.blkno == UINT32_MAX && second->state == 0, "layout of BufferDesc")
+        || !check_that(USAGE_REPORTS, knows_types, "list of process types")) usage = NULL;
+}
 
 static void map_usage(const char *path)
 {
     struct stat st;
     void *memory = MAP_FAILED;
     int fd;
-    *(void **) &buffer_descriptors = dlsym(RTLD_DEFAULT, "BufferDescriptors");
-    *(void **) &buffer_count = dlsym(RTLD_DEFAULT, "NBuffers");
-    *(void **) &backend_type = dlsym(RTLD_DEFAULT, "MyBackendType");
-    *(void **) &backend_type_name = dlsym(RTLD_DEFAULT, "GetBackendTypeDesc");
-    *(void **) &in_maintenance = dlsym(RTLD_DEFAULT, "InSecurityRestrictedOperation");
-    if (!buffer_descriptors || !buffer_count || !backend_type || !backend_type_name || !in_maintenance) return;
+    if (!(check_symbol(USAGE_REPORTS, &buffer_descriptors, "BufferDescriptors") && check_symbol(USAGE_REPORTS, &buffer_count, "NBuffers")
+          && check_symbol(USAGE_REPORTS, &backend_type, "MyBackendType") && check_symbol(USAGE_REPORTS, &backend_type_name, "GetBackendTypeDesc")
+          && check_symbol(USAGE_REPORTS, &in_maintenance, "InSecurityRestrictedOperation"))) return;
     if ((fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0)) < 0) return;
     if (sys_fstat(fd, &st) == 0 && st.st_size == sizeof *usage) memory = mmap(NULL, sizeof *usage, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (memory != MAP_FAILED) usage = memory;
+    if (memory != MAP_FAILED) usage = memory, when_memory_is_made(check_usage);
     sys_close(fd);
 }
 
@@ -1034,10 +1049,10 @@ static void report_buffers(void)
     due = now_ms() + SWEEP_MS;
     for (int left = SWEEP_BUFFERS; left > 0 && next < *buffer_count; left--)
     {
-        const volatile struct buffer_descriptor *buffer = *buffer_descriptors + next++;
-        struct page_tag tag = { buffer->spc, buffer->db, buffer->rel, buffer->block };
+        const volatile struct abi_buffer *buffer = *buffer_descriptors + next++;
+        struct page_tag tag = { buffer->tag.rlocator.spcOid, buffer->tag.rlocator.dbOid, buffer->tag.rlocator.relNumber, buffer->tag.blkno };
         uint32_t state = buffer->state;
-        if (!(state & BM_VALID) || BUF_USAGE_COUNT(state) < 2 || buffer->fork != 0) continue;
+        if (!(state & ABI_BM_VALID) || ABI_BUF_STATE_GET_USAGECOUNT(state) < 2 || buffer->tag.forknum != ABI_MAIN_FORKNUM) continue;
         if (pages > 0 && (pages == USAGE_MOST_PAGES || tag.block != run.block + pages || tag.rel != run.rel || tag.db != run.db || tag.spc != run.spc))
             report_usage(USAGE_BUFFERED, run, pages), pages = 0;
         if (pages++ == 0) run = tag;
@@ -1586,37 +1601,41 @@ static ssize_t shim_copy_file_range(int in, off_t *in_off, int out, off_t *out_o
 /* PostgreSQL's functions and what they take (xlog.h, xloginsert.h, walsender_private.h). */
 static void (*log_begin)(void), (*log_data)(const void *, uint32_t), (*log_flags)(uint8_t), (*log_flush)(uint64_t);
 static uint64_t (*log_insert)(uint8_t, uint8_t);
-static struct { int pid, state; } **walsender;
-#define RM_XLOG 0
-#define XLOG_NOOP 0x20
-#define XLOG_MARK_UNIMPORTANT 2
-#define WALSNDSTATE_STOPPING 4
-#define DB_IN_PRODUCTION 6
-#define CATALOG_VERSION_AT 12
-#define CONTROL_STATE_AT 16
-#define SLOT_PERSISTENCY_AT 84 /* ReplicationSlotOnDisk (slot.c); 0: it outlives its session */
+static struct abi_walsender **walsender;
 
 static void find_log_functions(void)
 {
-    *(void **) &log_begin = dlsym(RTLD_DEFAULT, "XLogBeginInsert");
-    *(void **) &log_data = dlsym(RTLD_DEFAULT, "XLogRegisterData");
-    *(void **) &log_flags = dlsym(RTLD_DEFAULT, "XLogSetRecordFlags");
-    *(void **) &log_flush = dlsym(RTLD_DEFAULT, "XLogFlush");
-    *(void **) &walsender = dlsym(RTLD_DEFAULT, "MyWalSnd");
-    *(void **) &log_insert = dlsym(RTLD_DEFAULT, "XLogInsert");
+    check_symbol(ESSENTIAL, &log_begin, "XLogBeginInsert");
+    check_symbol(ESSENTIAL, &log_data, "XLogRegisterData");
+    check_symbol(ESSENTIAL, &log_flags, "XLogSetRecordFlags");
+    check_symbol(ESSENTIAL, &log_flush, "XLogFlush");
+    check_symbol(ESSENTIAL, &walsender, "MyWalSnd");
+    check_symbol(ESSENTIAL, &log_insert, "XLogInsert");
     if (!log_begin || !log_data || !log_flags || !log_flush || !walsender) log_insert = NULL;
+}
+
+static int read_control_file(struct abi_control_file *control)
+{
+    int fd = sys_openat(AT_FDCWD, "global/pg_control", O_RDONLY | O_CLOEXEC, 0), is_read;
+    if (fd < 0) return 0;
+    is_read = sys_pread(fd, control, sizeof *control, 0) == sizeof *control;
+    sys_close(fd);
+    return is_read;
 }
 
 /* False on a standby, and once the last checkpoint has begun: nobody may write log beside that. A walsender outlives it, and says that it is stopping before. */
 static int may_log(void)
 {
-    uint32_t state = 0;
-    int fd;
-    if (!log_insert || !log_page || (*walsender && (*walsender)->state == WALSNDSTATE_STOPPING)) return 0;
-    if ((fd = sys_openat(AT_FDCWD, "global/pg_control", O_RDONLY | O_CLOEXEC, 0)) < 0) return 0;
-    if (sys_pread(fd, &state, sizeof state, CONTROL_STATE_AT) != sizeof state) state = 0;
-    sys_close(fd);
-    return state == DB_IN_PRODUCTION;
+    struct abi_control_file control;
+    if (!log_insert || !log_page) return 0;
+    if (*walsender && check_that(ESSENTIAL, (*walsender)->pid == getpid(), "layout of WalSnd") && (*walsender)->state == ABI_WALSNDSTATE_STOPPING) return 0;
+    return read_control_file(&control) && control.state == ABI_DB_IN_PRODUCTION;
+}
+
+static int outlives_its_session(const struct abi_slot_file *slot, size_t length)
+{
+    return check_that(ESSENTIAL, length >= sizeof *slot && slot->magic == ABI_SLOT_MAGIC && slot->version == ABI_SLOT_VERSION, "format of replication slot files")
+        && slot->persistency == ABI_RS_PERSISTENT;
 }
 
 static int ends_with(const char *p, const char *end)
@@ -1642,7 +1661,7 @@ static void keep_file(const char *path, int exists)
         sys_close(fd);
         if (!contents || contents == MAP_FAILED) { errno = saved; return; }
         head.length = (uint32_t) st.st_size;
-        if (!strncmp(path, "pg_replslot/", 12) && (head.length < SLOT_PERSISTENCY_AT + 4 || *(uint32_t *) ((char *) contents + SLOT_PERSISTENCY_AT) != 0))
+        if (!strncmp(path, "pg_replslot/", 12) && !outlives_its_session(contents, head.length))
         {
             munmap(contents, head.length);
             return;
@@ -1652,8 +1671,8 @@ static void keep_file(const char *path, int exists)
     log_data(&head, sizeof head);
     log_data(path, head.path_length);
     if (contents) log_data(contents, head.length);
-    log_flags(XLOG_MARK_UNIMPORTANT); /* or an idle server would never be idle: it logs running transactions after each other record, and these make a file */
-    end = log_insert(RM_XLOG, XLOG_NOOP);
+    log_flags(ABI_XLOG_MARK_UNIMPORTANT); /* or an idle server would never be idle: it logs running transactions after each other record, and these make a file */
+    end = log_insert(ABI_RM_XLOG_ID, ABI_XLOG_NOOP);
     if (contents) munmap(contents, head.length);
     log_flush(end);
     errno = saved;
@@ -1895,10 +1914,10 @@ __attribute__((destructor)) static void end_connection(void)
 
 /* ---- clients that come too early ---- */
 
-#define ELEVEL_FATAL 22                                                                                /* elog.h */
 #define CANNOT_CONNECT_NOW (5 + (7 << 6) + (('P' - '0') << 12) + (0 << 18) + (3 << 24))                 /* MAKE_SQLSTATE of 57P03 */
 
 typedef void (*authentication_hook)(void *port, int status);
+static authentication_hook *client_hook;
 static _Bool (*error_start)(int level, const char *domain);
 static int (*error_code)(int code), (*error_message)(const char *format, ...);
 static void (*error_finish)(const char *file, int line, const char *function);
@@ -1908,42 +1927,41 @@ static void refuse_client(void *port, int status)
 {
     (void) port;
     (void) status;
-    error_start(ELEVEL_FATAL, NULL);
+    error_start(ABI_FATAL, NULL);
     error_code(CANNOT_CONNECT_NOW);
     error_message("the database system is starting up");
     error_finish(__FILE__, __LINE__, __func__);
 }
 
-/* Sets the hook that the postmaster's next child inherits. False: this PostgreSQL has none. */
-static int set_refusal(int refuse)
+static void find_refusal(void)
 {
-    static authentication_hook *hook, others;
-    if (refuse && !hook)
-    {
-        *(void **) &error_start = dlsym(RTLD_DEFAULT, "errstart");
-        *(void **) &error_code = dlsym(RTLD_DEFAULT, "errcode");
-        *(void **) &error_message = dlsym(RTLD_DEFAULT, "errmsg");
-        *(void **) &error_finish = dlsym(RTLD_DEFAULT, "errfinish");
-        if (error_start && error_code && error_message && error_finish) hook = dlsym(RTLD_DEFAULT, "ClientAuthentication_hook");
-    }
-    if (!hook) return 0;
-    if (*hook != refuse_client) others = *hook;
-    *hook = refuse ? refuse_client : others;
-    return 1;
+    check_symbol(ESSENTIAL, &error_start, "errstart");
+    check_symbol(ESSENTIAL, &error_code, "errcode");
+    check_symbol(ESSENTIAL, &error_message, "errmsg");
+    check_symbol(ESSENTIAL, &error_finish, "errfinish");
+    check_symbol(ESSENTIAL, &client_hook, "ClientAuthentication_hook");
+}
+
+/* Sets the hook that the postmaster's next child inherits. */
+static void set_refusal(int refuse)
+{
+    static authentication_hook others;
+    if (*client_hook != refuse_client) others = *client_hook;
+    *client_hook = refuse ? refuse_client : others;
 }
 
 /* It is decided here and not after the authentication, which may have met a password that the agent has replaced since. */
 EXPORT int accept(int fd, __SOCKADDR_ARG address, socklen_t *length)
 {
     char closed[sizeof memory_folder + 16];
-    int accepted, refuse, family = AF_UNSPEC, saved;
+    int accepted, family = AF_UNSPEC, saved;
     socklen_t size = sizeof family;
-    if ((accepted = accept4(fd, address, length, 0)) < 0 || !*memory_folder || !postmaster_pid) return accepted;
+    if ((accepted = accept4(fd, address, length, 0)) < 0 || !*memory_folder || !client_hook) return accepted;
     saved = errno;
+    check_callbacks();
     snprintf(closed, sizeof closed, "%s/pgshim.closed", memory_folder);
     getsockopt(accepted, SOL_SOCKET, SO_DOMAIN, &family, &size);
-    refuse = family != AF_UNIX && access(closed, F_OK) == 0;
-    if (!set_refusal(refuse) && refuse) shutdown(accepted, SHUT_RDWR);
+    set_refusal(family != AF_UNIX && access(closed, F_OK) == 0);
     errno = saved;
     return accepted;
 }
@@ -2032,15 +2050,14 @@ static int is_tablespace(const char *path)
 /* PG_17_202406281: PostgreSQL has just made one where the tablespace was to be. */
 static int name_version_folder(char *out, size_t room)
 {
-    uint32_t catalog = 0;
+    struct abi_control_file control;
     char major[8] = "";
-    int version = sys_openat(AT_FDCWD, "PG_VERSION", O_RDONLY | O_CLOEXEC, 0), control = sys_openat(AT_FDCWD, "global/pg_control", O_RDONLY | O_CLOEXEC, 0), read;
-    read = version >= 0 && sys_read(version, major, sizeof major - 1) > 0 && control >= 0 && sys_pread(control, &catalog, sizeof catalog, CATALOG_VERSION_AT) == sizeof catalog;
+    int version = sys_openat(AT_FDCWD, "PG_VERSION", O_RDONLY | O_CLOEXEC, 0);
+    int read = version >= 0 && sys_read(version, major, sizeof major - 1) > 0 && read_control_file(&control);
     if (version >= 0) sys_close(version);
-    if (control >= 0) sys_close(control);
     if (!read) { errno = EIO; return 0; }
     major[strspn(major, "0123456789")] = 0;
-    return (size_t) snprintf(out, room, "PG_%s_%u", major, catalog) < room;
+    return (size_t) snprintf(out, room, "PG_%s_%u", major, control.catalog_version_no) < room;
 }
 
 static int make_folder(const char *path) { return syscall(SYS_mkdirat, AT_FDCWD, path, 0700) == 0 || errno == EEXIST; }
@@ -2128,6 +2145,19 @@ static void map_log_page(const char *path)
     sys_close(fd);
 }
 
+/* A catalog version is a date and a digit. What io_uring reads does not come through here, and a hole would be a page of zeros. */
+static void check_files(void)
+{
+    struct abi_control_file control;
+    check_that(ESSENTIAL, has_setting("block_size", TEXT_OF(PAGE)), "block_size");
+    check_that(ESSENTIAL, has_setting("segment_size", TEXT_OF(ABI_RELSEG_SIZE)), "segment_size");
+    check_that(ESSENTIAL, has_setting("wal_block_size", TEXT_OF(PAGE)), "wal_block_size");
+    check_that(ESSENTIAL, has_setting("wal_segment_size", TEXT_OF(LOG_FILE_SIZE)), "wal_segment_size");
+    check_that(ESSENTIAL, pg_major < 18 || has_setting("io_method", "worker") || has_setting("io_method", "sync"), "io_method");
+    check_that(ESSENTIAL, read_control_file(&control) && control.catalog_version_no / 10000000 == 20 && (unsigned) control.state <= ABI_DB_IN_PRODUCTION,
+               "layout of pg_control");
+}
+
 __attribute__((constructor)) static void start(void)
 {
     const char *path = getenv("REDOUBT_SHIM_SOCKET"), *locks = getenv("REDOUBT_SHIM_LOCKS"), *timeout = getenv("REDOUBT_SHIM_TIMEOUT_MS");
@@ -2161,6 +2191,8 @@ __attribute__((constructor)) static void start(void)
     wal_start(getenv("REDOUBT_SHIM_WAL_SOCKET"), getenv("REDOUBT_SHIM_WAL_FROM"));
     find_interrupts();
     find_log_functions();
+    find_refusal();
+    when_configured(check_files);
     if (!data || !realpath(data, data_folder)) *data_folder = 0;
     active = 1;
     if (!postmaster_pid && *data_folder)

@@ -1,6 +1,6 @@
 /*
- * What skip.c, session*.c and outbound.c know of PostgreSQL 17 and 18: pgshim is compiled without PostgreSQL's headers, once for both.
- * tests/Redoubt.Shim.Tests/abi.c compares every line with the real headers.
+ * What pgshim knows of PostgreSQL 17 to 19: it is compiled without PostgreSQL's headers, once for all of them.
+ * tests/Redoubt.Shim.Tests/abi.c compares every line with the real headers, and the server checks what it can at start (checks.h).
  */
 #ifndef PGSHIM_POSTGRES_ABI_H
 #define PGSHIM_POSTGRES_ABI_H
@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #define ABI_OLDEST_MAJOR 17
-#define ABI_NEWEST_MAJOR 18
+#define ABI_NEWEST_MAJOR 19
 #define ABI_BLCKSZ 8192
 #define ABI_RELSEG_SIZE 131072
 
@@ -18,6 +18,24 @@ struct abi_tag { struct abi_locator rlocator; int forknum; uint32_t blkno; };
 #define ABI_MAIN_FORKNUM 0
 #define ABI_VISIBILITYMAP_FORKNUM 2
 #define ABI_INVALID_PROC_NUMBER (-1)
+
+/* storage/buf_internals.h: BufferDescPadded. Since 19 the state has 64 bits, of which these are the lower. */
+struct abi_buffer { struct abi_tag tag; int buf_id; uint32_t state; char rest[36]; };
+#define ABI_BM_VALID (1u << 24)
+#define ABI_BUF_STATE_GET_USAGECOUNT(state) ((state) >> 18 & 15)
+
+/* replication/walsender_private.h. replication/slot.c: ReplicationSlotOnDisk, whose version changes with its layout. */
+struct abi_walsender { int pid, state; };
+#define ABI_WALSNDSTATE_STOPPING 4
+struct abi_slot_file { uint32_t magic, checksum, version, length; char name[64]; uint32_t database; int persistency; };
+#define ABI_SLOT_MAGIC 0x1051CA1
+#define ABI_SLOT_VERSION 5
+#define ABI_RS_PERSISTENT 0
+
+/* access/rmgrlist.h, catalog/pg_control.h, access/xlog.h. */
+#define ABI_RM_XLOG_ID 0
+#define ABI_XLOG_NOOP 0x20
+#define ABI_XLOG_MARK_UNIMPORTANT 2
 
 /* access/xlogreader.h: DecodedBkpBlock, DecodedXLogRecord, and the beginning of XLogReaderState. */
 struct abi_block
@@ -55,7 +73,13 @@ struct abi_reader
 };
 
 /* access/xlog_internal.h: RmgrData. access/rmgrlist.h. */
-struct abi_rmgr { const char *rm_name; void (*rm_redo)(struct abi_reader *); void *rest[6]; };
+struct abi_rmgr
+{
+    const char *rm_name;
+    void (*rm_redo)(struct abi_reader *), *rm_desc;
+    const char *(*rm_identify)(uint8_t info);
+    void *rest[4];
+};
 #define ABI_RM_HEAP2_ID 9
 #define ABI_RM_HEAP_ID 10
 #define ABI_RM_BTREE_ID 11
@@ -75,13 +99,14 @@ struct abi_lock { uint16_t tranche; char rest[126]; };
 
 /* storage/bufpage.h, storage/itemid.h, access/htup_details.h. */
 struct abi_item { unsigned lp_off : 15, lp_flags : 2, lp_len : 15; };
-struct abi_page { uint32_t xlogid, xrecoff; uint16_t before[3], pd_upper, between[4]; struct abi_item pd_linp[]; };
+struct abi_page { uint32_t xlogid, xrecoff; uint16_t before[2], pd_lower, pd_upper, between[4]; struct abi_item pd_linp[]; };
 struct abi_tuple { uint32_t before[3]; uint16_t bi_hi, bi_lo, ip_posid; };
 
 /* access/visibilitymapdefs.h. */
+#define ABI_VISIBILITYMAP_ALL_VISIBLE 0x01
 #define ABI_VISIBILITYMAP_ALL_FROZEN 0x02
 #define ABI_VISIBILITYMAP_VALID_BITS 0x03
-#define ABI_VISIBILITYMAP_XLOG_CATALOG_REL 0x04
+#define ABI_VISIBILITYMAP_XLOG_CATALOG_REL 0x04 /* before 19 */
 
 /* access/heapam_xlog.h. */
 #define ABI_XLOG_HEAP_OPMASK 0x70
@@ -95,22 +120,25 @@ struct abi_tuple { uint32_t before[3]; uint16_t bi_hi, bi_lo, ip_posid; };
 #define ABI_XLOG_HEAP2_PRUNE_ON_ACCESS 0x10
 #define ABI_XLOG_HEAP2_PRUNE_VACUUM_SCAN 0x20
 #define ABI_XLOG_HEAP2_PRUNE_VACUUM_CLEANUP 0x30
-#define ABI_XLOG_HEAP2_VISIBLE 0x40
+#define ABI_XLOG_HEAP2_VISIBLE 0x40 /* before 19 */
 #define ABI_XLOG_HEAP2_MULTI_INSERT 0x50
 #define ABI_XLOG_HEAP2_LOCK_UPDATED 0x60
 #define ABI_XLH_INSERT_ALL_VISIBLE_CLEARED 0x01
+#define ABI_XLH_INSERT_ALL_FROZEN_SET 0x20
 #define ABI_XLH_DELETE_ALL_VISIBLE_CLEARED 0x01
 #define ABI_XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED 0x01
 #define ABI_XLH_UPDATE_NEW_ALL_VISIBLE_CLEARED 0x02
 #define ABI_XLH_LOCK_ALL_FROZEN_CLEARED 0x01
 #define ABI_XLHP_IS_CATALOG_REL 0x02
 #define ABI_XLHP_HAS_CONFLICT_HORIZON 0x08
+#define ABI_XLHP_VM_ALL_VISIBLE 0x100 /* since 19 */
+#define ABI_XLHP_VM_ALL_FROZEN 0x200
 
 struct abi_heap_insert { uint16_t offnum; uint8_t flags; };
 struct abi_heap_multi_insert { uint8_t flags; };
 struct abi_heap_delete { uint32_t xmax; uint16_t offnum; uint8_t infobits_set, flags; }; /* also xl_heap_lock, xl_heap_lock_updated */
 struct abi_heap_update { uint32_t old_xmax; uint16_t old_offnum; uint8_t old_infobits_set, flags; uint32_t new_xmax; uint16_t new_offnum; };
-struct abi_heap_prune { uint8_t reason, flags, horizon[4]; };
+struct abi_heap_prune { union { struct { uint8_t reason, flags_before_19; }; uint16_t flags; }; uint8_t horizon[4]; };
 struct abi_heap_visible { uint32_t snapshotConflictHorizon; uint8_t flags; };
 
 /* access/nbtxlog.h. */
@@ -133,18 +161,22 @@ struct abi_btree_delete { uint32_t snapshotConflictHorizon; uint16_t ndeleted, n
 /* utils/elog.h. */
 #define ABI_LOG 15
 
-/* utils/guc_tables.h: config_generic, and the two members that follow it in config_bool, config_int and the others. utils/guc.h. */
+/* utils/guc_tables.h: the beginning of config_generic, and what config_bool, config_int and the others add to it. utils/guc.h. */
 struct abi_setting
 {
     const char *name;
     int context;
     uint64_t before[2];
     int flags, vartype, status, source, reset_source;
-    uint64_t between[11];
+};
+struct abi_value
+{
     void *variable;
     union { _Bool flag; int number; double real; const char *text; } boot_val;
+    double min, max; /* from here on, only of config_real */
+    _Bool (*check_hook)(double *value, void **extra, int source);
 };
-struct abi_real_setting { struct abi_setting setting; double min, max; _Bool (*check_hook)(double *value, void **extra, int source); };
+#define ABI_VALUE_AT(major) ((major) < 19 ? 144 : 152)
 #define ABI_PGC_BOOL 0
 #define ABI_PGC_INT 1
 #define ABI_PGC_REAL 2
@@ -157,6 +189,7 @@ struct abi_real_setting { struct abi_setting setting; double min, max; _Bool (*c
 #define ABI_PGC_S_DEFAULT 0
 #define ABI_PGC_S_GLOBAL 5
 #define ABI_PGC_S_CLIENT 9
+#define ABI_PGC_S_OVERRIDE 10
 #define ABI_PGC_S_TEST 12
 #define ABI_PGC_S_SESSION 13
 #define ABI_GUC_NO_SHOW_ALL 0x04
@@ -176,7 +209,7 @@ struct abi_prepare_statement { uint64_t before[3]; void *query; };
 #define ABI_CMD_UTILITY 6
 #define ABI_ACL_SET (1 << 12)
 #define ABI_ACLCHECK_OK 0
-#define ABI_COERCE_PARAM_HOOK_AT(major) ((major) == 17 ? 208 : 216)
+#define ABI_COERCE_PARAM_HOOK_AT(major) ((major) == 18 ? 216 : 208)
 
 /* utils/plancache.h: the beginning of CachedPlanSource, and the offsets of later members. commands/prepare.h. */
 struct abi_plan_source { int magic; struct abi_raw_statement *raw_parse_tree; };
@@ -201,7 +234,8 @@ struct abi_list { int type, length, max_length; void **elements; };
 struct abi_node { struct abi_node *prev, *next; };
 
 /* access/tupdesc.h: a TupleDesc begins with its number of columns. catalog/pg_attribute.h. */
-#define ABI_ATTRIBUTE_AT(major, count, i) ((major) == 17 ? 24 + 104 * (i) : 24 + 16 * (count) + 100 * (i))
+#define ABI_ATTRIBUTE_AT(major, count, i) \
+    ((major) == 17 ? 24 + 104 * (i) : ((major) == 18 ? 24 + 16 * (count) : 32 + 8 * (count)) + 100 * (i))
 #define ABI_ATTNAME_AT 4
 #define ABI_ATTTYPID_AT(major) 68
 #define ABI_ATTTYPMOD_AT(major) ((major) == 17 ? 80 : 76)
@@ -251,8 +285,9 @@ struct abi_comm_methods { void *before[4]; int (*putmessage)(char type, const ch
 #define ABI_TABLE_AM_HANDLEROID 269
 #define ABI_INDEX_AM_HANDLEROID 325
 #define ABI_TSM_HANDLEROID 3310
-struct abi_control_file { uint64_t before[2]; int state; };
+struct abi_control_file { uint32_t before[3], catalog_version_no; int state; };
 #define ABI_DB_SHUTDOWNED 1
+#define ABI_DB_IN_PRODUCTION 6
 
 /* utils/elog.h, access/xact.h, access/xlog.h, storage/lockdefs.h. */
 #define ABI_ERROR 21

@@ -30,7 +30,6 @@
 
 #include "session.h"
 
-static void (*next_request_hook)(void);
 static analyze_hook next_analyze_hook;
 static char *state_value, *restore_value, *branch_value;
 static _Bool moves = 1, has_loaded;
@@ -63,14 +62,15 @@ static void add_real(struct abi_text *out, double value)
 
 static void add_built_in(struct abi_text *out, struct abi_setting *s)
 {
+    const struct abi_value *value = value_of(s);
     char text[16];
     switch (s->vartype)
     {
-    case ABI_PGC_BOOL: add_field(out, s->boot_val.flag ? "on" : "off"); break;
-    case ABI_PGC_INT: snprintf(text, sizeof text, "%d", s->boot_val.number), add_field(out, text); break;
-    case ABI_PGC_REAL: add_real(out, s->boot_val.real); break;
-    case ABI_PGC_STRING: add_field(out, s->boot_val.text); break;
-    case ABI_PGC_ENUM: add_field(out, pg.config_enum_lookup_by_value(s, s->boot_val.number)); break;
+    case ABI_PGC_BOOL: add_field(out, value->boot_val.flag ? "on" : "off"); break;
+    case ABI_PGC_INT: snprintf(text, sizeof text, "%d", value->boot_val.number), add_field(out, text); break;
+    case ABI_PGC_REAL: add_real(out, value->boot_val.real); break;
+    case ABI_PGC_STRING: add_field(out, value->boot_val.text); break;
+    case ABI_PGC_ENUM: add_field(out, pg.config_enum_lookup_by_value(s, value->boot_val.number)); break;
     }
 }
 
@@ -97,7 +97,7 @@ static void add_setting(struct abi_text *out, struct abi_setting *s)
     if (kind == 's' && !(pg.ConfigOptionIsVisible(s) && can_set_again(s))) add_line(out, 'x', "privileged");
     if (!pg.ConfigOptionIsVisible(s)) return;
     add_line(out, kind, s->name);
-    if (s->vartype == ABI_PGC_REAL) add_real(out, *(double *) s->variable);
+    if (s->vartype == ABI_PGC_REAL) add_real(out, *(double *) value_of(s)->variable);
     else add_field(out, pg.ShowGUCOption(s, 0));
     if (kind == 'd' && !is_placeholder) add_built_in(out, s);
     if (kind != 's' || !session_id || s->reset_source == ABI_PGC_S_DEFAULT) return;
@@ -226,10 +226,10 @@ static const char *show_branch(void) { raise_error(ABI_ERROR, "55P02", branch_is
 static void define_parameters(void)
 {
     const int hidden = ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE, internal = hidden | ABI_GUC_DISALLOW_IN_FILE;
-    const char *version = pg.GetConfigOption("server_version_num", 0, 0);
-    pg_major = (version[0] - '0') * 10 + version[1] - '0';
-    if (next_request_hook) next_request_hook();
-    if (pg_major < ABI_OLDEST_MAJOR || pg_major > ABI_NEWEST_MAJOR || !start_statements()) return;
+    find_essential_api();
+    pg.DefineCustomStringVariable("redoubt.branch", "Selects a branch at the gateway.", NULL, &branch_value, "", ABI_PGC_USERSET,
+                                  internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_branch, NULL, show_branch);
+    if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_statements())) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;
     *pg.post_parse_analyze_hook = after_analysis;
     pg.RegisterXactCallback(after_transaction, NULL);
@@ -242,13 +242,6 @@ static void define_parameters(void)
                                   &state_value, "", ABI_PGC_INTERNAL, internal, NULL, NULL, show_state);
     pg.DefineCustomStringVariable("redoubt.session_restore", "Restores a line of redoubt.session_state.", NULL, &restore_value, "",
                                   ABI_PGC_USERSET, internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_restore, NULL, NULL);
-    pg.DefineCustomStringVariable("redoubt.branch", "Selects a branch at the gateway.", NULL, &branch_value, "", ABI_PGC_USERSET,
-                                  internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_branch, NULL, show_branch);
 }
 
-__attribute__((constructor)) static void start(void)
-{
-    if (!find_session_api()) return;
-    next_request_hook = *pg.shmem_request_hook;
-    *pg.shmem_request_hook = define_parameters;
-}
+__attribute__((constructor)) static void start(void) { when_configured(define_parameters); }

@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "checks.h"
 #include "postgres_abi.h"
 
 #pragma GCC visibility push(hidden)
@@ -16,7 +17,7 @@ typedef void (*utility_hook)(void *statement, const char *text, _Bool read_only,
 /* PostgreSQL's variables and functions, by their own names. */
 extern struct session_api
 {
-    void (**shmem_request_hook)(void), (**shmem_startup_hook)(void);
+    void (**shmem_startup_hook)(void);
     analyze_hook *post_parse_analyze_hook;
     run_hook *ExecutorRun_hook, standard_ExecutorRun;
     utility_hook *ProcessUtility_hook, standard_ProcessUtility;
@@ -26,7 +27,7 @@ extern struct session_api
     const char **debug_query_string;
     uint32_t *MyDatabaseId;
     int *MyProcPid, *MyProcNumber, *MaxBackends, *fmgr_nbuiltins;
-    uint16_t *replorigin_session_origin;
+    uint16_t *replorigin_session_origin; /* since 19, the first member of replorigin_xact_state */
     struct abi_rows **SPI_tuptable;
     struct abi_builtin *fmgr_builtins;
     struct abi_comm_methods **PqCommMethods;
@@ -38,7 +39,7 @@ extern struct session_api
                                      int context, int flags, void *check, void *assign, void *show);
     void (*DefineCustomIntVariable)(const char *name, const char *summary, const char *details, int *value, int initial, int min, int max,
                                     int context, int flags, void *check, void *assign, void *show);
-    const char *(*GetConfigOption)(const char *name, _Bool missing_ok, _Bool restricted), *(*GetConfigOptionResetString)(const char *name);
+    const char *(*GetConfigOptionResetString)(const char *name);
     struct abi_setting *(*find_option)(const char *name, _Bool create, _Bool skip_errors, int level);
     struct abi_setting **(*get_guc_variables)(int *count);
     char *(*ShowGUCOption)(struct abi_setting *, _Bool with_units);
@@ -85,6 +86,7 @@ extern struct session_api
     void *(*CreateTemplateTupleDesc)(int columns);
     void (*TupleDescInitEntry)(void *description, int16_t column, const char *name, uint32_t type, int32_t modifier, int dimensions);
     void (*TupleDescInitEntryCollation)(void *description, int16_t column, uint32_t collation);
+    void (*TupleDescFinalize)(void *description); /* NULL before 19 */
     struct abi_heap_tuple *(*heap_modify_tuple_by_cols)(struct abi_heap_tuple *, void *description, int count, int *columns,
                                                         uintptr_t *values, _Bool *nulls);
     void (*InitMaterializedSRF)(struct abi_call *, uint32_t flags);
@@ -110,14 +112,23 @@ extern struct session_api
     void (*errfinish)(const char *file, int line, const char *function);
 } pg;
 
-/* session_api.c */
-extern int pg_major;
+/* A member whose offset differs between major versions. */
+#define MEMBER(type, source, name) (*(type *) ((char *) (source) + ABI_##name##_AT(pg_major)))
+
+static inline struct abi_value *value_of(struct abi_setting *setting) { return &MEMBER(struct abi_value, setting, VALUE); }
+
+/* session_api.c. The first finds what raise_error and DefineCustomStringVariable need, or ends the server. */
+void find_essential_api(void);
 int find_session_api(void);
 /* The format has at most one %s. */
 _Noreturn void raise_error(int level, const char *sqlstate, const char *format, const char *argument);
-/* Makes SQL call another C function for a built-in one, and returns the original; NULL if this version has none. */
+/* Makes SQL call another C function for a built-in one, which has_builtin() has found, and returns the original. */
 abi_function replace_builtin(const char *name, abi_function replacement);
+int has_builtin(const char *name);
 int is_replaced_builtin(uint32_t function);
+
+/* session_checks.c */
+int check_session_layouts(void);
 
 /* session_text.c */
 #define MAX_STATE_BYTES (8 << 20)
@@ -131,6 +142,7 @@ int next_number(char **text, int64_t *number);
 
 /* session_ids.c */
 extern int session_id; /* 0: the session has none */
+int check_session_ids(void);
 void start_session_ids(void);
 
 /* session_statements.c */

@@ -1,38 +1,33 @@
 /* How session*.c reach PostgreSQL: its symbols, its errors, and its table of built-in functions. */
 #define _GNU_SOURCE
-#include <dlfcn.h>
 #include <link.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "session.h"
 
-/* As in pgshim.c: older images lack the newer version. */
-#if defined(__x86_64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
-#elif defined(__aarch64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.17");
-#endif
-
 #define MAX_REPLACED 32
 
 struct session_api pg;
-int pg_major;
 
 static uint32_t replaced[MAX_REPLACED];
 static int replaced_count;
 
-#define FIND(name) (*(void **) &pg.name = dlsym(RTLD_DEFAULT, #name))
+#define FIND(name) check_symbol(SESSION_MOVES, &pg.name, #name)
+#define NEED(name) check_symbol(ESSENTIAL, &pg.name, #name)
+
+void find_essential_api(void) { NEED(DefineCustomStringVariable), NEED(errstart), NEED(errcode), NEED(errmsg), NEED(errfinish); }
 
 int find_session_api(void)
 {
-    return FIND(shmem_request_hook) && FIND(shmem_startup_hook) && FIND(post_parse_analyze_hook) && FIND(ExecutorRun_hook)
+    return FIND(shmem_startup_hook) && FIND(post_parse_analyze_hook) && FIND(ExecutorRun_hook)
         && FIND(standard_ExecutorRun) && FIND(ProcessUtility_hook) && FIND(standard_ProcessUtility) && FIND(needs_fmgr_hook)
         && FIND(CurrentMemoryContext) && FIND(MessageContext) && FIND(ActivePortal) && FIND(MyProcPort) && FIND(TTSOpsMinimalTuple)
         && FIND(debug_query_string) && FIND(MyDatabaseId) && FIND(MyProcPid) && FIND(MyProcNumber) && FIND(MaxBackends)
-        && FIND(fmgr_nbuiltins) && FIND(replorigin_session_origin) && FIND(SPI_tuptable) && FIND(fmgr_builtins) && FIND(PqCommMethods)
-        && FIND(DefineCustomStringVariable) && FIND(DefineCustomBoolVariable) && FIND(DefineCustomIntVariable) && FIND(GetConfigOption)
+        && FIND(fmgr_nbuiltins) && FIND(SPI_tuptable) && FIND(fmgr_builtins) && FIND(PqCommMethods)
+        && FIND(DefineCustomBoolVariable) && FIND(DefineCustomIntVariable)
         && FIND(GetConfigOptionResetString) && FIND(find_option) && FIND(get_guc_variables) && FIND(ShowGUCOption)
         && FIND(ConfigOptionIsVisible) && FIND(config_enum_lookup_by_value) && FIND(set_config_option_ext) && FIND(pg_parameter_aclcheck)
         && FIND(GetAuthenticatedUserId) && FIND(GetSessionUserId) && FIND(GetOuterUserId) && FIND(InLocalUserIdChange)
@@ -49,8 +44,10 @@ int find_session_api(void)
         && FIND(tuplestore_end) && FIND(SearchSysCache1) && FIND(ReleaseSysCache) && FIND(SysCacheGetAttrNotNull) && FIND(get_language_name)
         && FIND(get_rel_name) && FIND(text_to_cstring) && FIND(get_typisdefined) && FIND(RequestAddinShmemSpace) && FIND(ShmemInitStruct)
         && FIND(palloc) && FIND(pfree) && FIND(pg_strong_random) && FIND(initStringInfo) && FIND(appendStringInfoChar)
-        && FIND(appendStringInfoString) && FIND(appendStringInfo) && FIND(errstart) && FIND(errcode) && FIND(errmsg) && FIND(errfinish)
-        && FIND(fmgr_hook) && FIND(XactLastCommitEnd) && FIND(GetTopTransactionIdIfAny) && FIND(XLogFlush);
+        && FIND(appendStringInfoString) && FIND(appendStringInfo)
+        && FIND(fmgr_hook) && FIND(XactLastCommitEnd) && FIND(GetTopTransactionIdIfAny) && FIND(XLogFlush)
+        && (pg_major < 19 ? FIND(replorigin_session_origin)
+            : check_symbol(SESSION_MOVES, &pg.replorigin_session_origin, "replorigin_xact_state") && FIND(TupleDescFinalize));
 }
 
 void raise_error(int level, const char *sqlstate, const char *format, const char *argument)
@@ -82,6 +79,15 @@ static int find_protection(struct dl_phdr_info *program, size_t size, void *argu
     }
     if (is_relro) page->protection = PROT_READ;
     return 1;
+}
+
+int has_builtin(const char *name)
+{
+    char what[128];
+    for (int i = 0; i < *pg.fmgr_nbuiltins; i++)
+        if (!strcmp(pg.fmgr_builtins[i].funcName, name)) return 1;
+    snprintf(what, sizeof what, "list of built-in functions, without %s", name);
+    return check_that(SESSION_MOVES, 0, what);
 }
 
 abi_function replace_builtin(const char *name, abi_function replacement)

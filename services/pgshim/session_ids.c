@@ -108,14 +108,18 @@ static uintptr_t id_datum(uintptr_t pid) { return (uintptr_t) id_of((int) pid); 
 static uintptr_t returns_pid(abi_function original, struct abi_call *call) { return id_datum(original(call)); }
 
 /* The executor sets a constant argument only once. */
-static uintptr_t takes_pid(abi_function original, struct abi_call *call)
+static uintptr_t takes_pid_at(abi_function original, struct abi_call *call, int at)
 {
-    uintptr_t given = call->args[0].value, result;
-    if (!call->args[0].isnull) call->args[0].value = (uintptr_t) pid_of((int) given);
+    uintptr_t given = call->args[at].value, result;
+    if (!call->args[at].isnull) call->args[at].value = (uintptr_t) pid_of((int) given);
     result = original(call);
-    call->args[0].value = given;
+    call->args[at].value = given;
     return result;
 }
+
+static uintptr_t takes_pid(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 0); }
+
+static uintptr_t takes_pid_second(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 1); }
 
 static uintptr_t takes_pid_returns_array(abi_function original, struct abi_call *call)
 {
@@ -177,17 +181,18 @@ static uintptr_t returns_row(abi_function original, struct abi_call *call)
     return id == pid ? row : (uintptr_t) pg.heap_modify_tuple_by_cols(&tuple, description, 1, &column, &id, &is_null)->t_data;
 }
 
-/* By their names in C. The last four are new in 18. */
+/* By their names in C, with the first major version in which each shows or takes a PID. */
 #define FUNCTIONS(F) \
-    F(pg_backend_pid, returns_pid) F(pg_stat_get_backend_pid, returns_pid) \
-    F(pg_cancel_backend, takes_pid) F(pg_terminate_backend, takes_pid) F(pg_log_backend_memory_contexts, takes_pid) \
-    F(pg_blocking_pids, takes_pid_returns_array) F(pg_safe_snapshot_blocking_pids, takes_pid_returns_array) \
-    F(pg_stat_get_activity, takes_pid_stores_rows) F(pg_stat_get_progress_info, stores_progress) \
-    F(pg_get_replication_slots, stores_rows) F(pg_lock_status, returns_row) \
-    F(pg_stat_get_backend_io, takes_pid) F(pg_stat_get_backend_wal, takes_pid) F(pg_stat_reset_backend_stats, takes_pid) \
-    F(pg_get_aios, stores_rows)
+    F(17, pg_backend_pid, returns_pid) F(17, pg_stat_get_backend_pid, returns_pid) \
+    F(17, pg_cancel_backend, takes_pid) F(17, pg_terminate_backend, takes_pid) F(17, pg_log_backend_memory_contexts, takes_pid) \
+    F(17, pg_blocking_pids, takes_pid_returns_array) F(17, pg_safe_snapshot_blocking_pids, takes_pid_returns_array) \
+    F(17, pg_stat_get_activity, takes_pid_stores_rows) F(17, pg_stat_get_progress_info, stores_progress) \
+    F(17, pg_get_replication_slots, stores_rows) F(17, pg_lock_status, returns_row) \
+    F(18, pg_stat_get_backend_io, takes_pid) F(18, pg_stat_get_backend_wal, takes_pid) F(18, pg_stat_reset_backend_stats, takes_pid) \
+    F(18, pg_get_aios, stores_rows) \
+    F(19, pg_replication_origin_session_setup, takes_pid_second)
 
-#define DEFINE(name, how) \
+#define DEFINE(since, name, how) \
     static abi_function original_##name; \
     static uintptr_t replaced_##name(struct abi_call *call) { return how(original_##name, call); }
 FUNCTIONS(DEFINE)
@@ -219,13 +224,19 @@ static void make_slots(void)
     if (!found) memset(shared, 0, shared_size());
 }
 
+int check_session_ids(void)
+{
+#define EXISTS(since, name, how) && (pg_major < since || has_builtin(#name))
+    return 1 FUNCTIONS(EXISTS);
+}
+
 void start_session_ids(void)
 {
     const int hidden = ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE;
     pg.RequestAddinShmemSpace(shared_size());
     next_startup_hook = *pg.shmem_startup_hook;
     *pg.shmem_startup_hook = make_slots;
-#define REPLACE(name, how) original_##name = replace_builtin(#name, replaced_##name);
+#define REPLACE(since, name, how) if (pg_major >= since) original_##name = replace_builtin(#name, replaced_##name);
     FUNCTIONS(REPLACE)
     methods = *(plain_methods = *pg.PqCommMethods);
     methods.putmessage = put_message;

@@ -16,8 +16,9 @@
 /* Their functions keep nothing for a session but caches and settings. First PostgreSQL's own, then those of other projects. */
 static const char known_stateless[] =
     "plpgsql,amcheck,autoinc,file_fdw,insert_username,lo,moddatetime,pageinspect,pg_buffercache,pg_freespacemap,pg_logicalinspect,"
-    "pg_prewarm,pg_stat_statements,pg_surgery,pg_trgm,pg_visibility,pg_walinspect,pgcrypto,pgrowlocks,pgstattuple,pgxml,postgres_fdw,"
-    "refint,sslinfo,tablefunc,tcn,unaccent,uuid-ossp,pg_cron,pg_uuidv7,pgaudit,postgis,postgis_raster,postgis_topology,timescaledb,vector";
+    "pg_prewarm,pg_stash_advice,pg_stat_statements,pg_surgery,pg_trgm,pg_visibility,pg_walinspect,pgcrypto,pgrowlocks,pgstattuple,pgxml,"
+    "postgres_fdw,refint,sslinfo,tablefunc,tcn,unaccent,uuid-ossp,"
+    "pg_cron,pg_uuidv7,pgaudit,postgis,postgis_raster,postgis_topology,timescaledb,vector";
 
 /* The languages and libraries that the session has used, other than those. */
 static char used[MAX_USED][ABI_NAMEDATALEN];
@@ -134,7 +135,7 @@ void add_memory_obstacles(struct abi_text *out)
 
 void start_memory(void)
 {
-    struct abi_real_setting *seed = (struct abi_real_setting *) pg.find_option("seed", 0, 0, ABI_FATAL);
+    struct abi_value *seed = value_of(pg.find_option("seed", 0, 0, ABI_FATAL));
     next_check_seed = seed->check_hook;
     seed->check_hook = check_seed;
     original_setseed = replace_builtin("setseed", replaced_setseed);

@@ -9,7 +9,6 @@
 #include "session.h"
 
 #define MAX_PERIODS 16384
-#define MEMBER(type, source, name) (*(type *) ((char *) (source) + ABI_##name##_AT(pg_major)))
 
 /* What decides the meaning of a statement's text when it is parsed. The gateway has the same list (ParseSettings.cs). */
 static const char *const parse_setting_names[] = {
@@ -33,7 +32,8 @@ static size_t named_count;
 int start_statements(void)
 {
     for (int i = 0; i < PARSE_SETTINGS; i++)
-        if (!(parse_settings[i] = pg.find_option(parse_setting_names[i], 0, 1, 0))) return 0;
+        if (!(parse_settings[i] = pg.find_option(parse_setting_names[i], 0, 1, 0)))
+            return check_that(SESSION_MOVES, 0, "list of parameters");
     return 1;
 }
 
@@ -224,6 +224,7 @@ static void *read_columns(char *text)
         pg.TupleDescInitEntry(description, column, name, (uint32_t) type, (int32_t) modifier, 0);
         pg.TupleDescInitEntryCollation(description, column, (uint32_t) collation);
     }
+    if (pg.TupleDescFinalize) pg.TupleDescFinalize(description);
     return description;
 }
 

@@ -16,7 +16,6 @@
  */
 #define _GNU_SOURCE
 #undef _FORTIFY_SOURCE
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -25,15 +24,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "checks.h"
 #include "postgres_abi.h"
 #include "skip.h"
-
-/* As in pgshim.c: older images lack the newer version. */
-#if defined(__x86_64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
-#elif defined(__aarch64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.17");
-#endif
 
 #define MAX_GAP 128             /* pages between the end of a file and a new page that is skipped */
 #define MAX_INDIVIDUAL_LOCKS 128
@@ -64,10 +57,16 @@ static struct
     void (*FreeFakeRelcacheEntry)(void *);
     void (*visibilitymap_pin)(void *relation, uint32_t block, int *buffer);
     _Bool (*visibilitymap_clear)(void *relation, uint32_t block, int buffer, uint8_t bits);
-    void (*visibilitymap_set)(void *relation, uint32_t block, int heap_buffer, uint64_t lsn, int buffer, uint32_t cutoff, uint8_t bits);
+    _Bool (*visibilitymap_pin_ok)(uint32_t block, int buffer);
+    union
+    {
+        void (*before_19)(void *relation, uint32_t block, int heap_buffer, uint64_t lsn, int buffer, uint32_t cutoff, uint8_t bits);
+        uint8_t (*since_19)(uint32_t block, int buffer, uint8_t bits, struct abi_locator);
+    } visibilitymap_set;
+    _Bool (*XLogRecGetBlockTagExtended)(struct abi_reader *, uint8_t id, struct abi_locator *, int *fork, uint32_t *block, int *prefetched);
     int (*XLogReadBufferForRedoExtended)(struct abi_reader *, uint8_t id, int mode, _Bool cleanup, int *buffer);
     void (*PageInit)(void *page, size_t size, size_t special);
-    void (*LockBuffer)(int buffer, int mode);
+    void (*LockBuffer)(int buffer, int mode); /* before 19 */
     void (*MarkBufferDirty)(int buffer);
     void (*ReleaseBuffer)(int buffer);
     void (*UnlockReleaseBuffer)(int buffer);
@@ -207,30 +206,67 @@ static void resolve_conflict(const struct target *t, uint32_t horizon, int is_ca
     if (*pg.standbyState >= ABI_STANDBY_SNAPSHOT_PENDING) pg.ResolveRecoveryConflictWithSnapshot(horizon, is_catalog != 0, t->tag.rlocator);
 }
 
-static void clear_map(const struct target *t, uint8_t bits)
+static void set_lsn(int buffer, uint64_t lsn)
+{
+    page_of(buffer)->xlogid = (uint32_t) (lsn >> 32), page_of(buffer)->xrecoff = (uint32_t) lsn;
+}
+
+static int is_map(const struct abi_block *block) { return block->in_use && block->tag.forknum == ABI_VISIBILITYMAP_FORKNUM; }
+
+/* Since 19, redo clears bits only in the map's pages that the record names, and visibilitymap_clear expects the page locked. */
+static void clear_map(struct abi_reader *reader, const struct target *t, uint8_t bits)
 {
     void *relation = pg.CreateFakeRelcacheEntry(t->tag.rlocator);
     int buffer = 0;
-    pg.visibilitymap_pin(relation, t->tag.blkno, &buffer);
-    pg.visibilitymap_clear(relation, t->tag.blkno, buffer, bits);
-    pg.ReleaseBuffer(buffer);
+    if (marks->major < 19)
+    {
+        pg.visibilitymap_pin(relation, t->tag.blkno, &buffer);
+        pg.visibilitymap_clear(relation, t->tag.blkno, buffer, bits);
+        pg.ReleaseBuffer(buffer);
+    }
+    for (int id = 0; marks->major >= 19 && id <= reader->record->max_block_id; id++, buffer = 0)
+    {
+        if (!is_map(&reader->record->blocks[id])) continue;
+        if (pg.XLogReadBufferForRedoExtended(reader, (uint8_t) id, ABI_RBM_NORMAL, 0, &buffer) == ABI_BLK_NEEDS_REDO
+            && pg.visibilitymap_pin_ok(t->tag.blkno, buffer)) pg.visibilitymap_clear(relation, t->tag.blkno, buffer, bits);
+        if (buffer) pg.UnlockReleaseBuffer(buffer);
+    }
     pg.FreeFakeRelcacheEntry(relation);
 }
 
-/* Newer minor releases name the map's pages in a record that clears bits, and give them its LSN. The bits are clear by now. */
+/* Newer releases name the map's pages in a record that clears bits, and give them its LSN. The bits are clear by now. */
 static void stamp_maps(struct abi_reader *reader)
 {
     for (int id = 0; id <= reader->record->max_block_id; id++)
     {
         int buffer = 0;
-        if (!reader->record->blocks[id].in_use || reader->record->blocks[id].tag.forknum != ABI_VISIBILITYMAP_FORKNUM) continue;
+        if (!is_map(&reader->record->blocks[id])) continue;
         if (pg.XLogReadBufferForRedoExtended(reader, (uint8_t) id, ABI_RBM_NORMAL, 0, &buffer) == ABI_BLK_NEEDS_REDO)
         {
-            page_of(buffer)->xlogid = (uint32_t) (reader->EndRecPtr >> 32), page_of(buffer)->xrecoff = (uint32_t) reader->EndRecPtr;
+            set_lsn(buffer, reader->EndRecPtr);
             pg.MarkBufferDirty(buffer);
         }
         if (buffer) pg.UnlockReleaseBuffer(buffer);
     }
+}
+
+static int is_prune(int kind) { return kind >= HEAP2(PRUNE_ON_ACCESS) && kind <= HEAP2(PRUNE_VACUUM_CLEANUP); }
+
+static int flags_of(const struct abi_heap_prune *prune) { return marks->major < 19 ? prune->flags_before_19 : prune->flags; }
+
+static void resolve_prune_conflict(const struct target *t, const struct abi_heap_prune *prune)
+{
+    uint32_t horizon;
+    if (!(flags_of(prune) & ABI_XLHP_HAS_CONFLICT_HORIZON)) return;
+    memcpy(&horizon, prune->horizon, sizeof horizon);
+    resolve_conflict(t, horizon, flags_of(prune) & ABI_XLHP_IS_CATALOG_REL);
+}
+
+/* A record of its own did that before 19. Since then a prune record does, whether or not it prunes. */
+static int makes_visible(const struct abi_record *record, int kind)
+{
+    if (marks->major < 19) return kind == HEAP2(VISIBLE);
+    return is_prune(kind) && flags_of((const void *) record->main_data) & ABI_XLHP_VM_ALL_VISIBLE;
 }
 
 /* The map's half of heap_xlog_visible. */
@@ -242,12 +278,25 @@ static void set_map(struct abi_reader *reader, const struct target *t, const str
         void *relation = pg.CreateFakeRelcacheEntry(t->tag.rlocator);
         if (page_of(buffer)->pd_upper == 0) pg.PageInit(page_of(buffer), ABI_BLCKSZ, 0);
         pg.LockBuffer(buffer, ABI_BUFFER_LOCK_UNLOCK);
-        pg.visibilitymap_set(relation, t->tag.blkno, 0, reader->EndRecPtr, buffer, visible->snapshotConflictHorizon,
-                             visible->flags & ABI_VISIBILITYMAP_VALID_BITS);
+        pg.visibilitymap_set.before_19(relation, t->tag.blkno, 0, reader->EndRecPtr, buffer, visible->snapshotConflictHorizon,
+                                       visible->flags & ABI_VISIBILITYMAP_VALID_BITS);
         pg.ReleaseBuffer(buffer);
         pg.FreeFakeRelcacheEntry(relation);
     }
     else if (buffer) pg.UnlockReleaseBuffer(buffer);
+}
+
+/* The map's half of heap_xlog_prune_freeze. */
+static void set_map_after_prune(struct abi_reader *reader, const struct target *t, const struct abi_heap_prune *prune)
+{
+    uint8_t bits = ABI_VISIBILITYMAP_ALL_VISIBLE | (prune->flags & ABI_XLHP_VM_ALL_FROZEN ? ABI_VISIBILITYMAP_ALL_FROZEN : 0);
+    int buffer = 0;
+    if (pg.XLogReadBufferForRedoExtended(reader, 1, ABI_RBM_ZERO_ON_ERROR, 0, &buffer) == ABI_BLK_NEEDS_REDO)
+    {
+        if (page_of(buffer)->pd_upper == 0) pg.PageInit(page_of(buffer), ABI_BLCKSZ, 0);
+        if (pg.visibilitymap_set.since_19(t->tag.blkno, buffer, bits, t->tag.rlocator) != bits) set_lsn(buffer, reader->EndRecPtr);
+    }
+    if (buffer) pg.UnlockReleaseBuffer(buffer);
 }
 
 /* An update has its new page first and its old page last. */
@@ -258,31 +307,27 @@ static void do_side_effects(struct abi_reader *reader, int kind, const struct ta
     const struct abi_heap_multi_insert *multi_insert = data;
     const struct abi_heap_delete *delete = data, *lock = data;
     const struct abi_heap_update *update = data;
-    const struct abi_heap_prune *prune = data;
     const struct abi_btree_delete *btree_delete = data;
-    uint32_t horizon;
     switch (kind)
     {
     case HEAP(INSERT):
-        if (insert->flags & ABI_XLH_INSERT_ALL_VISIBLE_CLEARED) clear_map(t, ABI_VISIBILITYMAP_VALID_BITS);
+        if (insert->flags & ABI_XLH_INSERT_ALL_VISIBLE_CLEARED) clear_map(reader, t, ABI_VISIBILITYMAP_VALID_BITS);
         break;
     case HEAP2(MULTI_INSERT):
-        if (multi_insert->flags & ABI_XLH_INSERT_ALL_VISIBLE_CLEARED) clear_map(t, ABI_VISIBILITYMAP_VALID_BITS);
+        if (multi_insert->flags & ABI_XLH_INSERT_ALL_VISIBLE_CLEARED) clear_map(reader, t, ABI_VISIBILITYMAP_VALID_BITS);
         break;
     case HEAP(DELETE):
-        if (delete->flags & ABI_XLH_DELETE_ALL_VISIBLE_CLEARED) clear_map(t, ABI_VISIBILITYMAP_VALID_BITS);
+        if (delete->flags & ABI_XLH_DELETE_ALL_VISIBLE_CLEARED) clear_map(reader, t, ABI_VISIBILITYMAP_VALID_BITS);
         break;
     case HEAP(UPDATE): case HEAP(HOT_UPDATE):
-        if (update->flags & ABI_XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED) clear_map(&t[count - 1], ABI_VISIBILITYMAP_VALID_BITS);
-        if (update->flags & ABI_XLH_UPDATE_NEW_ALL_VISIBLE_CLEARED) clear_map(t, ABI_VISIBILITYMAP_VALID_BITS);
+        if (update->flags & ABI_XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED) clear_map(reader, &t[count - 1], ABI_VISIBILITYMAP_VALID_BITS);
+        if (update->flags & ABI_XLH_UPDATE_NEW_ALL_VISIBLE_CLEARED) clear_map(reader, t, ABI_VISIBILITYMAP_VALID_BITS);
         break;
     case HEAP(LOCK): case HEAP2(LOCK_UPDATED):
-        if (lock->flags & ABI_XLH_LOCK_ALL_FROZEN_CLEARED) clear_map(t, ABI_VISIBILITYMAP_ALL_FROZEN);
+        if (lock->flags & ABI_XLH_LOCK_ALL_FROZEN_CLEARED) clear_map(reader, t, ABI_VISIBILITYMAP_ALL_FROZEN);
         break;
     case HEAP2(PRUNE_ON_ACCESS): case HEAP2(PRUNE_VACUUM_SCAN): case HEAP2(PRUNE_VACUUM_CLEANUP):
-        if (!(prune->flags & ABI_XLHP_HAS_CONFLICT_HORIZON)) break;
-        memcpy(&horizon, prune->horizon, sizeof horizon);
-        resolve_conflict(t, horizon, prune->flags & ABI_XLHP_IS_CATALOG_REL);
+        resolve_prune_conflict(t, data);
         break;
     case BTREE(DELETE):
         resolve_conflict(t, btree_delete->snapshotConflictHorizon, btree_delete->isCatalogRel);
@@ -372,26 +417,36 @@ static int skip_child(struct abi_reader *reader, struct target *t)
     return try_mark(&t[1], 1, reader->EndRecPtr);
 }
 
-/* The flag comes without a new page LSN, so the page may be evicted before the read point has passed it: it is marked even when held. */
-static int skip_visible(struct abi_reader *reader, struct target *t, int must_replay)
+/*
+ * The flag may come without a new page LSN, so the page may be evicted before the read point has passed it: it is marked even when held.
+ * The map's bits come last, so that no query trusts them while it can still read the page as it was.
+ */
+static int skip_visible(struct abi_reader *reader, int kind, struct target *t, int must_replay)
 {
-    const struct abi_heap_visible *visible = (const void *) reader->record->main_data;
+    const void *data = reader->record->main_data;
+    const struct abi_heap_visible *visible = data;
     void *relation;
-    resolve_conflict(t, visible->snapshotConflictHorizon, visible->flags & ABI_VISIBILITYMAP_XLOG_CATALOG_REL);
+    if (is_prune(kind)) resolve_prune_conflict(t, data);
+    else resolve_conflict(t, visible->snapshotConflictHorizon, visible->flags & ABI_VISIBILITYMAP_XLOG_CATALOG_REL);
     relation = pg.CreateFakeRelcacheEntry(t->tag.rlocator);
     pg.visibilitymap_pin(relation, t->tag.blkno, &pinned_map);
     pg.FreeFakeRelcacheEntry(relation);
     marks_set(t->tag.rlocator.relNumber, t->tag.blkno, reader->EndRecPtr);
     if (must_replay || !seems_absent(t) || !try_mark(t, 1, reader->EndRecPtr)) return 0;
-    set_map(reader, t, visible);
+    if (is_prune(kind)) set_map_after_prune(reader, t, data);
+    else set_map(reader, t, visible);
     return 1;
 }
 
 /* The agent has the same list (SkippedRecords.cs). In-place updates are not in it: they are to catalogs, and carry invalidations. */
 static int skip(struct abi_reader *reader, int kind, struct target *t, int count, int must_replay)
 {
-    if (kind == HEAP2(VISIBLE)) return skip_visible(reader, t, must_replay);
+    const struct abi_heap_multi_insert *multi_insert = (const void *) reader->record->main_data;
+    if (makes_visible(reader->record, kind)) return skip_visible(reader, kind, t, must_replay);
     if (must_replay) return 0;
+
+    /* Since 19, COPY FREEZE sets the map's bits in this record. Its pages are new, and thus held. */
+    if (marks->major >= 19 && kind == HEAP2(MULTI_INSERT) && multi_insert->flags & ABI_XLH_INSERT_ALL_FROZEN_SET) return 0;
     if (kind == HEAP(UPDATE) && count == 2) return skip_update(reader, t);
     switch (kind)
     {
@@ -424,7 +479,7 @@ static int try_skip(struct abi_reader *reader)
         if (block->tag.forknum == ABI_VISIBILITYMAP_FORKNUM)
         {
             /* Before the consistent point the map may be newer than the record, and then redo leaves its bits alone. */
-            must_replay |= !*pg.reachedConsistency && kind != HEAP2(VISIBLE);
+            must_replay |= !*pg.reachedConsistency && !makes_visible(record, kind);
             continue;
         }
         if (block->tag.forknum != ABI_MAIN_FORKNUM) return 0;
@@ -437,20 +492,48 @@ static int try_skip(struct abi_reader *reader)
     return skipped;
 }
 
-/* Before the first record: shared memory exists now. A build that is laid out otherwise gets its own redo back. */
-static int is_known_build(struct abi_reader *reader)
+/* ---- the wrappers, and what they assume ---- */
+
+/* A build that is laid out otherwise gets its own redo back. */
+static void turn_off(void)
 {
-    if (mapping_locks) return 1;
-    if ((mapping_locks = find_mapping_locks()) && reader->record && reader->record->next_lsn == reader->EndRecPtr) return 1;
     for (int rmid = ABI_RM_HEAP2_ID; rmid <= ABI_RM_BTREE_ID; rmid++) pg.RmgrTable[rmid].rm_redo = real_redo[rmid];
     __atomic_store_n(&marks->skips, 0, __ATOMIC_SEQ_CST);
-    dprintf(2, "pgshim: this build of PostgreSQL is unknown; the replica replays every record\n");
-    return 0;
+}
+
+static void check_locks(void)
+{
+    if (!check_that(RECORD_SKIPPING, (mapping_locks = find_mapping_locks()) != NULL, "layout of the buffer mapping's locks")) turn_off();
+}
+
+static int knows_record(struct abi_reader *reader, int rmid)
+{
+    const struct abi_record *record = reader->record;
+    if (!record || record->next_lsn != reader->EndRecPtr || record->xl_rmid != rmid) return 0;
+    for (int id = 0; id < ABI_MAX_BLOCKS; id++)
+    {
+        struct abi_tag tag;
+        int in_use = pg.XLogRecGetBlockTagExtended(reader, (uint8_t) id, &tag.rlocator, &tag.forknum, &tag.blkno, NULL);
+        if (in_use != (id <= record->max_block_id && record->blocks[id].in_use)) return 0;
+        if (in_use && memcmp(&tag, &record->blocks[id].tag, sizeof tag)) return 0;
+    }
+    return 1;
+}
+
+/* Only a decoded record shows its layout, so the first one is checked, before anything is skipped. */
+static int is_known_build(struct abi_reader *reader, int rmid)
+{
+    static int is_known;
+    if (is_known) return 1;
+    if (!mapping_locks) check_locks();
+    if (mapping_locks && check_that(RECORD_SKIPPING, knows_record(reader, rmid), "layout of DecodedXLogRecord")) is_known = 1;
+    else turn_off();
+    return is_known;
 }
 
 static void redo(struct abi_reader *reader, int rmid)
 {
-    if (is_known_build(reader) && try_skip(reader)) __atomic_add_fetch(&marks->skipped, 1, __ATOMIC_RELAXED);
+    if (is_known_build(reader, rmid) && try_skip(reader)) __atomic_add_fetch(&marks->skipped, 1, __ATOMIC_RELAXED);
     else real_redo[rmid](reader);
     if (pinned_map) pg.ReleaseBuffer(pinned_map), pinned_map = 0;
 }
@@ -459,26 +542,56 @@ static void redo_heap2(struct abi_reader *reader) { redo(reader, ABI_RM_HEAP2_ID
 static void redo_heap(struct abi_reader *reader) { redo(reader, ABI_RM_HEAP_ID); }
 static void redo_btree(struct abi_reader *reader) { redo(reader, ABI_RM_BTREE_ID); }
 
-#define FIND(name) (*(void **) &pg.name = dlsym(RTLD_DEFAULT, #name))
+#define FIND(name) check_symbol(RECORD_SKIPPING, &pg.name, #name)
 
 static int is_named(int rmid, const char *name) { return pg.RmgrTable[rmid].rm_name && !strcmp(pg.RmgrTable[rmid].rm_name, name); }
 
+static int is_kind(int kind, const char *name)
+{
+    const char *actual = pg.RmgrTable[kind >> 8].rm_identify((uint8_t) kind);
+    return actual && !strcmp(actual, name);
+}
+
+#define IS(rmgr, op) is_kind(rmgr(op), #op)
+
+static int knows_kinds(void)
+{
+    return is_named(ABI_RM_HEAP2_ID, "Heap2") && is_named(ABI_RM_HEAP_ID, "Heap") && is_named(ABI_RM_BTREE_ID, "Btree")
+        && IS(HEAP, INSERT) && IS(HEAP, DELETE) && IS(HEAP, UPDATE) && IS(HEAP, HOT_UPDATE) && IS(HEAP, LOCK)
+        && is_kind(HEAP(CONFIRM), "HEAP_CONFIRM") && IS(HEAP2, PRUNE_ON_ACCESS) && IS(HEAP2, PRUNE_VACUUM_SCAN)
+        && IS(HEAP2, PRUNE_VACUUM_CLEANUP) && IS(HEAP2, MULTI_INSERT) && IS(HEAP2, LOCK_UPDATED)
+        && IS(HEAP2, VISIBLE) == (marks->major < 19)
+        && IS(BTREE, INSERT_LEAF) && IS(BTREE, INSERT_UPPER) && IS(BTREE, INSERT_META) && IS(BTREE, INSERT_POST) && IS(BTREE, SPLIT_L)
+        && IS(BTREE, SPLIT_R) && IS(BTREE, NEWROOT) && IS(BTREE, DEDUP) && IS(BTREE, DELETE) && IS(BTREE, VACUUM)
+        && IS(BTREE, MARK_PAGE_HALFDEAD) && IS(BTREE, UNLINK_PAGE) && IS(BTREE, UNLINK_PAGE_META);
+}
+
+static int knows_pages(void)
+{
+    union { struct abi_page header; uint64_t words[ABI_BLCKSZ / 8]; } page;
+    pg.PageInit(&page, ABI_BLCKSZ, 0);
+    return page.header.pd_lower == offsetof(struct abi_page, pd_linp) && page.header.pd_upper == ABI_BLCKSZ;
+}
+
+/* Before main(), so that the agent knows early. PostgreSQL refuses the data directory if marks->major is not its own. */
 void skip_start(void)
 {
-    if (marks->major < ABI_OLDEST_MAJOR || marks->major > ABI_NEWEST_MAJOR) return;
     if (!(FIND(RmgrTable) && FIND(MainLWLockArray) && FIND(BufferBlocks) && FIND(standbyState) && FIND(GetLWLockIdentifier)
           && FIND(LWLockAcquire) && FIND(LWLockRelease) && FIND(BufTableHashCode) && FIND(BufTableLookup) && FIND(GetDatabasePath)
           && FIND(reachedConsistency) && FIND(pfree) && FIND(smgropen) && FIND(smgrrelease)
           && FIND(ResolveRecoveryConflictWithSnapshot)
           && FIND(CreateFakeRelcacheEntry) && FIND(FreeFakeRelcacheEntry) && FIND(visibilitymap_pin) && FIND(visibilitymap_clear)
-          && FIND(visibilitymap_set) && FIND(XLogReadBufferForRedoExtended) && FIND(PageInit) && FIND(LockBuffer)
+          && FIND(visibilitymap_set) && FIND(XLogReadBufferForRedoExtended) && FIND(PageInit) && FIND(XLogRecGetBlockTagExtended)
+          && (marks->major < 19 ? FIND(LockBuffer) : FIND(visibilitymap_pin_ok))
           && FIND(MarkBufferDirty) && FIND(ReleaseBuffer) && FIND(UnlockReleaseBuffer))) return;
-    if (!is_named(ABI_RM_HEAP2_ID, "Heap2") || !is_named(ABI_RM_HEAP_ID, "Heap") || !is_named(ABI_RM_BTREE_ID, "Btree")) return;
+    if (!check_that(RECORD_SKIPPING, knows_kinds(), "list of heap and B-tree records")
+        || !check_that(RECORD_SKIPPING, knows_pages(), "layout of PageHeaderData")) return;
+    when_memory_is_made(check_locks);
     for (int rmid = ABI_RM_HEAP2_ID; rmid <= ABI_RM_BTREE_ID; rmid++) real_redo[rmid] = pg.RmgrTable[rmid].rm_redo;
     pg.RmgrTable[ABI_RM_HEAP2_ID].rm_redo = redo_heap2;
     pg.RmgrTable[ABI_RM_HEAP_ID].rm_redo = redo_heap;
     pg.RmgrTable[ABI_RM_BTREE_ID].rm_redo = redo_btree;
 
-    /* Only once: another postgres program that is started later must not undo what is_known_build() has found. */
+    /* Only once: another postgres program that is started later must not undo what turn_off() has done. */
     if (!__atomic_exchange_n(&marks->was_wrapped, 1, __ATOMIC_SEQ_CST)) __atomic_store_n(&marks->skips, 1, __ATOMIC_SEQ_CST);
 }
