@@ -95,6 +95,7 @@ internal static class StatusPlan
         conditions.All.AddRange(cutOver);
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
+        conditions.SetDisabledFeatures();
         conditions.SetRollbacks();
         if (ShortfallPlan.Of(draft, conditions.All) is { } shortfall)
         {
@@ -424,6 +425,23 @@ internal static class StatusPlan
             else if (old is not null)
             {
                 Events.Add(new PlannedEvent(false, "SubscriptionsReleased", "No subscription is held back any more"));
+            }
+        }
+
+        /// <summary>Of all computes, because only a replica skips records. While none serves, the condition stays as it was.</summary>
+        public void SetDisabledFeatures()
+        {
+            var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.FeaturesDisabled);
+            var computes = draft.Snapshot.Reports.Values.Select(r => r.Compute).OfType<ComputeReport>().ToList();
+            var all = computes.SelectMany(c => c.DisabledFeatures ?? []).Distinct().Order(StringComparer.Ordinal).ToList();
+            var message = all.Count > 0 ? string.Join(". ", all) : computes.Exists(c => c.State == ProcessStates.Ready) ? null : old?.Message;
+            if (message is not null)
+            {
+                Set(ConditionTypes.FeaturesDisabled, true, "UnknownPostgresBuild", message);
+                if (old?.Message != message)
+                {
+                    Events.Add(new PlannedEvent(true, ConditionTypes.FeaturesDisabled, message));
+                }
             }
         }
 

@@ -12,10 +12,12 @@ public sealed class AbiTests : IDisposable
     [Theory]
     [InlineData(17)]
     [InlineData(18)]
+    [InlineData(19)]
     public async Task Every_layout_constant_and_signature_is_that_of_the_real_headers(int major)
     {
         string config = Path.Combine(await PostgresBinaries.EnsureAsync(major), "pg_config");
-        string headers = File.Exists(config) ? (await Tool.RunAsync(config, ["--includedir-server"])).Output.Trim() : _folder;
+        string headers = Environment.GetEnvironmentVariable($"REDOUBT_TEST_HEADERS_{major}")
+            ?? (File.Exists(config) ? (await Tool.RunAsync(config, ["--includedir-server"])).Output.Trim() : _folder);
         Assert.SkipUnless(File.Exists(Path.Combine(headers, "postgres.h")), $"The server headers of PostgreSQL {major} are not installed");
 
         // conda-forge builds against a glibc that still had this header.

@@ -25,7 +25,7 @@ public sealed class ColdPostgresTests
         """;
 
     /// <summary>PostgreSQL 18 reads in more ways, and most other tests of the quick tier run on 17.</summary>
-    public static TheoryData<int> Majors => Tier.IsQuick ? [18] : [17, 18];
+    public static TheoryData<int> Majors => Tier.IsQuick ? [18] : [17, 18, 19];
 
     [Theory]
     [MemberData(nameof(Majors))]
@@ -133,6 +133,7 @@ public sealed class ColdPostgresTests
     [InlineData(17, "")]
     [InlineData(18, "io_method=worker")]
     [InlineData(18, "io_method=sync")]
+    [InlineData(19, "io_method=worker")]
     public async Task A_read_that_waits_for_storage_ends_when_its_session_is_told_to(int major, string setting)
     {
         await using var warm = await TestPostgres.InitializeAsync(major);

@@ -11,6 +11,7 @@ public sealed class ConnectionEndTests
     [Theory]
     [InlineData(17)]
     [InlineData(18)]
+    [InlineData(19)]
     public async Task A_backend_that_exits_with_unread_input_does_not_reset_the_connection(int major)
     {
         await using var postgres = await TestPostgres.InitializeAsync(major);

@@ -10,16 +10,18 @@ namespace Redoubt.Shim.Tests;
 /// <summary>A stock PostgreSQL in a folder of its own, started with or without the shim.</summary>
 internal sealed partial class TestPostgres : IAsyncDisposable
 {
-    private readonly string _bin;
     private readonly OsAccount _account = OsAccount.ForPostgres();
     private readonly StringWriter _log = new();
     private Process? _process;
 
     private TestPostgres(string bin, string folder)
     {
-        _bin = bin;
+        Bin = bin;
         Folder = folder;
     }
+
+    /// <summary>The folder of the program that the next start runs.</summary>
+    public string Bin { get; set; }
 
     public string Folder { get; }
 
@@ -44,12 +46,16 @@ internal sealed partial class TestPostgres : IAsyncDisposable
     public static async Task<TestPostgres> InitializeAsync(int major) =>
         await CopyAsync(await PostgresBinaries.EnsureAsync(major), await InitDbTemplate.GetAsync(major));
 
-    public async Task StartAsync(IReadOnlyDictionary<string, string>? environment = null, params string[] settings)
+    public async Task StartAsync(IReadOnlyDictionary<string, string>? environment = null, params string[] settings) =>
+        Assert.True(await TryStartAsync(environment, settings), $"PostgreSQL did not start:\n{Log}");
+
+    /// <summary>False if it ends before it accepts connections.</summary>
+    public async Task<bool> TryStartAsync(IReadOnlyDictionary<string, string>? environment = null, params string[] settings)
     {
         Port = FreePorts.Take(1)[0];
         string[] command =
         [
-            .. _account.Prefix(), Path.Combine(_bin, "postgres"), "-D", Data, "-p", $"{Port}", "-c", "listen_addresses=127.0.0.1", "-k", "",
+            .. _account.Prefix(), Path.Combine(Bin, "postgres"), "-D", Data, "-p", $"{Port}", "-c", "listen_addresses=127.0.0.1", "-k", "",
             "-c", "fsync=off", "-c", "shared_buffers=24MB", "-c", "max_connections=20", "-c", "restart_after_crash=off", "-c", "max_prepared_transactions=5", .. settings.SelectMany(s => new[] { "-c", s }),
         ];
         var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true, RedirectStandardOutput = true, WorkingDirectory = Folder };
@@ -67,7 +73,7 @@ internal sealed partial class TestPostgres : IAsyncDisposable
                 _log.WriteLine(line.Data);
             }
 
-            if (line.Data?.Contains("database system is ready to accept connections", StringComparison.Ordinal) == true)
+            if (line.Data?.Contains("database system is ready to accept", StringComparison.Ordinal) == true)
             {
                 ready.TrySetResult();
             }
@@ -78,10 +84,7 @@ internal sealed partial class TestPostgres : IAsyncDisposable
         _process.BeginErrorReadLine();
         _process.BeginOutputReadLine();
         var exited = _process.WaitForExitAsync();
-        if (await Wait.ForAsync("PostgreSQL to start", Task.WhenAny(ready.Task, exited), describe: () => Task.FromResult(Log)) != ready.Task)
-        {
-            Assert.Fail($"PostgreSQL did not start:\n{Log}");
-        }
+        return await Wait.ForAsync("PostgreSQL to start", Task.WhenAny(ready.Task, exited), describe: () => Task.FromResult(Log)) == ready.Task;
     }
 
     /// <summary>A fast shutdown.</summary>
@@ -97,10 +100,13 @@ internal sealed partial class TestPostgres : IAsyncDisposable
         _process = null;
     }
 
+    /// <summary>A copy of this stopped cluster.</summary>
+    public Task<TestPostgres> CopyAsync() => CopyAsync(Bin, Data);
+
     /// <summary>A copy of this stopped cluster whose relation and SLRU files have their sizes but no data.</summary>
     public async Task<TestPostgres> CopySparseAsync()
     {
-        var copy = await CopyAsync(_bin, Data);
+        var copy = await CopyAsync(Bin, Data);
         foreach (string file in Directory.EnumerateFiles(copy.Data, "*", SearchOption.AllDirectories))
         {
             if (Tracked().IsMatch(Path.GetRelativePath(copy.Data, file)))

@@ -14,6 +14,7 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "access/xloginsert.h"
 #include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
 #include "catalog/namespace.h"
@@ -27,15 +28,21 @@
 #include "executor/executor.h"
 #include "executor/spi.h"
 #include "funcapi.h"
+#include "libpq/auth.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "parser/analyze.h"
+#include "parser/parse_param.h"
+#include "parser/parser.h"
 #include "postmaster/postmaster.h"
 #include "replication/origin.h"
+#include "replication/slot.h"
+#include "replication/walsender_private.h"
 #include "storage/buf_internals.h"
 #include "storage/ipc.h"
 #include "storage/lmgr.h"
 #include "storage/procarray.h"
+#include "storage/procsignal.h"
 #include "storage/standby.h"
 #include "tcop/pquery.h"
 #include "tcop/utility.h"
@@ -47,6 +54,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
+#include "utils/tuplestore.h"
 #include "utils/wait_event.h"
 
 #include "postgres_abi.h"
@@ -59,6 +67,13 @@
           && sizeof ((struct ours *) 0)->our_field == sizeof ((theirs *) 0)->field)
 #define FIELD(ours, theirs, field) FIELD_AS(ours, field, theirs, field)
 #define IS(name, type) CHECK(__builtin_types_compatible_p(__typeof__(name), type))
+
+/* 19 promises of more arguments that they stay unchanged. */
+#if PG_MAJORVERSION_NUM < 19
+#define CONST_19
+#else
+#define CONST_19 const
+#endif
 
 CHECK(PG_MAJORVERSION_NUM == EXPECTED_MAJOR && EXPECTED_MAJOR >= ABI_OLDEST_MAJOR && EXPECTED_MAJOR <= ABI_NEWEST_MAJOR);
 VALUE(BLCKSZ); VALUE(RELSEG_SIZE); VALUE(MAIN_FORKNUM); VALUE(VISIBILITYMAP_FORKNUM); VALUE(INVALID_PROC_NUMBER);
@@ -81,6 +96,7 @@ FIELD(abi_record, DecodedXLogRecord, blocks[0]);
 FIELD(abi_reader, XLogReaderState, EndRecPtr); FIELD(abi_reader, XLogReaderState, record);
 
 SIZE(abi_rmgr, RmgrData); FIELD(abi_rmgr, RmgrData, rm_name); FIELD(abi_rmgr, RmgrData, rm_redo);
+FIELD(abi_rmgr, RmgrData, rm_identify);
 VALUE(RM_HEAP2_ID); VALUE(RM_HEAP_ID); VALUE(RM_BTREE_ID);
 SIZE(abi_lock, LWLockPadded); FIELD_AS(abi_lock, tranche, LWLockPadded, lock.tranche);
 VALUE(LW_SHARED); VALUE(NUM_BUFFER_PARTITIONS); VALUE(PG_WAIT_LWLOCK);
@@ -89,16 +105,16 @@ VALUE(STANDBY_SNAPSHOT_PENDING); VALUE(BLK_NEEDS_REDO); VALUE(RBM_NORMAL); VALUE
 CHECK(InvalidBuffer == 0 && InvalidTransactionId == 0);
 
 SIZE(abi_item, ItemIdData); FIELD(abi_page, PageHeaderData, pd_upper); FIELD(abi_page, PageHeaderData, pd_linp[0]);
-FIELD_AS(abi_page, xlogid, PageHeaderData, pd_lsn.xlogid); FIELD_AS(abi_page, xrecoff, PageHeaderData, pd_lsn.xrecoff);
+FIELD(abi_page, PageHeaderData, pd_lower);
 FIELD_AS(abi_tuple, bi_hi, HeapTupleHeaderData, t_ctid.ip_blkid.bi_hi);
 FIELD_AS(abi_tuple, bi_lo, HeapTupleHeaderData, t_ctid.ip_blkid.bi_lo);
 FIELD_AS(abi_tuple, ip_posid, HeapTupleHeaderData, t_ctid.ip_posid);
-VALUE(VISIBILITYMAP_ALL_FROZEN); VALUE(VISIBILITYMAP_VALID_BITS); VALUE(VISIBILITYMAP_XLOG_CATALOG_REL);
+VALUE(VISIBILITYMAP_ALL_FROZEN); VALUE(VISIBILITYMAP_VALID_BITS); VALUE(VISIBILITYMAP_ALL_VISIBLE);
 
 VALUE(XLOG_HEAP_OPMASK); VALUE(XLOG_HEAP_INIT_PAGE); VALUE(XLOG_HEAP_INSERT); VALUE(XLOG_HEAP_DELETE); VALUE(XLOG_HEAP_UPDATE);
 VALUE(XLOG_HEAP_HOT_UPDATE); VALUE(XLOG_HEAP_CONFIRM); VALUE(XLOG_HEAP_LOCK);
 VALUE(XLOG_HEAP2_PRUNE_ON_ACCESS); VALUE(XLOG_HEAP2_PRUNE_VACUUM_SCAN); VALUE(XLOG_HEAP2_PRUNE_VACUUM_CLEANUP);
-VALUE(XLOG_HEAP2_VISIBLE); VALUE(XLOG_HEAP2_MULTI_INSERT); VALUE(XLOG_HEAP2_LOCK_UPDATED);
+VALUE(XLH_INSERT_ALL_FROZEN_SET); VALUE(XLOG_HEAP2_MULTI_INSERT); VALUE(XLOG_HEAP2_LOCK_UPDATED);
 VALUE(XLH_INSERT_ALL_VISIBLE_CLEARED); VALUE(XLH_DELETE_ALL_VISIBLE_CLEARED); VALUE(XLH_LOCK_ALL_FROZEN_CLEARED);
 VALUE(XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED); VALUE(XLH_UPDATE_NEW_ALL_VISIBLE_CLEARED);
 VALUE(XLHP_IS_CATALOG_REL); VALUE(XLHP_HAS_CONFLICT_HORIZON);
@@ -110,19 +126,26 @@ FIELD(abi_heap_delete, xl_heap_lock, flags); FIELD(abi_heap_delete, xl_heap_lock
 SIZE(abi_heap_update, xl_heap_update); FIELD(abi_heap_update, xl_heap_update, old_xmax); FIELD(abi_heap_update, xl_heap_update, old_offnum);
 FIELD(abi_heap_update, xl_heap_update, old_infobits_set); FIELD(abi_heap_update, xl_heap_update, flags);
 FIELD(abi_heap_update, xl_heap_update, new_xmax); FIELD(abi_heap_update, xl_heap_update, new_offnum);
-FIELD(abi_heap_prune, xl_heap_prune, flags); CHECK(offsetof(struct abi_heap_prune, horizon) == SizeOfHeapPrune);
+CHECK(offsetof(struct abi_heap_prune, horizon) == SizeOfHeapPrune);
+#if PG_MAJORVERSION_NUM < 19
+VALUE(XLOG_HEAP2_VISIBLE); VALUE(VISIBILITYMAP_XLOG_CATALOG_REL); FIELD_AS(abi_heap_prune, flags_before_19, xl_heap_prune, flags);
 FIELD(abi_heap_visible, xl_heap_visible, snapshotConflictHorizon); FIELD(abi_heap_visible, xl_heap_visible, flags);
+#else
+VALUE(XLHP_VM_ALL_VISIBLE); VALUE(XLHP_VM_ALL_FROZEN); FIELD(abi_heap_prune, xl_heap_prune, flags);
+#endif
 
 VALUE(XLOG_BTREE_INSERT_LEAF); VALUE(XLOG_BTREE_INSERT_UPPER); VALUE(XLOG_BTREE_INSERT_META); VALUE(XLOG_BTREE_INSERT_POST);
 VALUE(XLOG_BTREE_SPLIT_L); VALUE(XLOG_BTREE_SPLIT_R); VALUE(XLOG_BTREE_DEDUP); VALUE(XLOG_BTREE_DELETE); VALUE(XLOG_BTREE_VACUUM);
 VALUE(XLOG_BTREE_UNLINK_PAGE); VALUE(XLOG_BTREE_UNLINK_PAGE_META); VALUE(XLOG_BTREE_NEWROOT); VALUE(XLOG_BTREE_MARK_PAGE_HALFDEAD);
 FIELD(abi_btree_delete, xl_btree_delete, snapshotConflictHorizon); FIELD(abi_btree_delete, xl_btree_delete, isCatalogRel);
 
-/* What skip.c looks up, as it declares it. Of visibilitymap_set only 18 returns something, which it ignores. */
+/* What skip.c looks up, as it declares it. It ignores what visibilitymap_set returns in 18. */
 #if PG_MAJORVERSION_NUM == 17
-typedef void set_result;
+IS(visibilitymap_set, void (Relation, uint32, int, uint64, int, uint32, uint8)); IS(LockBuffer, void (int, int));
+#elif PG_MAJORVERSION_NUM == 18
+IS(visibilitymap_set, uint8 (Relation, uint32, int, uint64, int, uint32, uint8)); IS(LockBuffer, void (int, int));
 #else
-typedef uint8 set_result;
+IS(visibilitymap_set, uint8 (uint32, int, uint8, RelFileLocator)); IS(visibilitymap_pin_ok, bool (uint32, int));
 #endif
 IS(MainLWLockArray, LWLockPadded *); IS(BufferBlocks, char *); CHECK(sizeof standbyState == sizeof (int));
 IS(reachedConsistency, bool); IS(GetLWLockIdentifier, const char *(uint32, uint16));
@@ -133,10 +156,31 @@ IS(smgropen, SMgrRelation (RelFileLocator, int)); IS(smgrrelease, void (SMgrRela
 IS(ResolveRecoveryConflictWithSnapshot, void (uint32, bool, RelFileLocator));
 IS(CreateFakeRelcacheEntry, Relation (RelFileLocator)); IS(FreeFakeRelcacheEntry, void (Relation));
 IS(visibilitymap_pin, void (Relation, uint32, int *)); IS(visibilitymap_clear, bool (Relation, uint32, int, uint8));
-IS(visibilitymap_set, set_result (Relation, uint32, int, uint64, int, uint32, uint8));
+IS(XLogRecGetBlockTagExtended, bool (XLogReaderState *, uint8, RelFileLocator *, ForkNumber *, uint32 *, int *));
 IS(XLogReadBufferForRedoExtended, XLogRedoAction (XLogReaderState *, uint8, ReadBufferMode, bool, int *));
-IS(PageInit, void (Page, size_t, size_t)); IS(LockBuffer, void (int, int));
+IS(PageInit, void (Page, size_t, size_t));
 IS(MarkBufferDirty, void (int)); IS(ReleaseBuffer, void (int)); IS(UnlockReleaseBuffer, void (int));
+
+/* pgshim.c and checks.c */
+SIZE(abi_buffer, BufferDescPadded); FIELD(abi_buffer, BufferDesc, tag); FIELD(abi_buffer, BufferDesc, buf_id); VALUE(BM_VALID);
+CHECK(offsetof(struct abi_buffer, state) == offsetof(BufferDesc, state));
+CHECK(ABI_BUF_STATE_GET_USAGECOUNT(0x12345678) == BUF_STATE_GET_USAGECOUNT(0x12345678));
+IS(BufferDescriptors, BufferDescPadded *); IS(NBuffers, int); IS(GetBackendTypeDesc, const char *(BackendType));
+FIELD(abi_walsender, WalSnd, pid); FIELD(abi_walsender, WalSnd, state); VALUE(WALSNDSTATE_STOPPING); IS(MyWalSnd, WalSnd *);
+CHECK(offsetof(struct abi_slot_file, persistency) - offsetof(struct abi_slot_file, name)
+      == offsetof(ReplicationSlotPersistentData, persistency));
+VALUE(RS_PERSISTENT); VALUE(RM_XLOG_ID); VALUE(XLOG_NOOP); VALUE(XLOG_MARK_UNIMPORTANT); VALUE(DB_IN_PRODUCTION);
+FIELD(abi_control_file, ControlFileData, catalog_version_no); CHECK(offsetof(Port, sock) == 0 && sizeof MyBackendType == sizeof (int));
+IS(XLogBeginInsert, void (void)); IS(XLogSetRecordFlags, void (uint8)); IS(XLogInsert, uint64 (uint8, uint8));
+#if PG_MAJORVERSION_NUM == 17
+IS(XLogRegisterData, void (char *, uint32));
+#else
+IS(XLogRegisterData, void (const void *, uint32));
+#endif
+IS(GetXLogInsertRecPtr, uint64 (void)); IS(GetCurrentReplayRecPtr, uint64 (uint32 *)); IS(InRecovery, bool); IS(PostmasterPid, pid_t);
+IS(QueryCancelPending, sig_atomic_t); IS(ProcDiePending, sig_atomic_t); IS(ProcSignalBarrierPending, sig_atomic_t);
+IS(InterruptHoldoffCount, uint32); IS(QueryCancelHoldoffCount, uint32); IS(CritSectionCount, uint32); IS(ProcessInterrupts, void (void));
+IS(ClientAuthentication_hook, void (*)(Port *, int)); IS(MyProcPort, Port *); IS(error_severity, const char *(int));
 
 /* outbound.c */
 VALUE(PGC_S_TEST); VALUE(LOG); IS(ClientAuthInProgress, bool); IS(GUC_check_errhint_string, char *);
@@ -147,10 +191,18 @@ CHECK(__builtin_types_compatible_p(GucStringAssignHook, void (*)(const char *, v
 /* session.c */
 FIELD(abi_setting, struct config_generic, name); FIELD(abi_setting, struct config_generic, context);
 FIELD(abi_setting, struct config_generic, flags); FIELD(abi_setting, struct config_generic, vartype);
-FIELD(abi_setting, struct config_generic, source); FIELD(abi_setting, struct config_real, variable);
-FIELD_AS(abi_setting, boot_val.flag, struct config_bool, boot_val); FIELD_AS(abi_setting, boot_val.number, struct config_int, boot_val);
-FIELD_AS(abi_setting, boot_val.real, struct config_real, boot_val); FIELD_AS(abi_setting, boot_val.text, struct config_string, boot_val);
-FIELD_AS(abi_setting, boot_val.number, struct config_enum, boot_val);
+FIELD(abi_setting, struct config_generic, source);
+#if PG_MAJORVERSION_NUM < 19
+#define VALUE_AT(kind, member) offsetof(struct config_##kind, member)
+#else
+#define VALUE_AT(kind, member) (offsetof(struct config_generic, _real) + offsetof(struct config_##kind, member))
+#endif
+#define OF_VALUE(kind, member) CHECK(ABI_VALUE_AT(EXPECTED_MAJOR) + offsetof(struct abi_value, member) == VALUE_AT(kind, member))
+OF_VALUE(real, variable); OF_VALUE(real, min); OF_VALUE(real, max); OF_VALUE(real, check_hook); OF_VALUE(real, boot_val);
+OF_VALUE(int, variable); OF_VALUE(int, boot_val); OF_VALUE(string, boot_val); OF_VALUE(enum, boot_val);
+#undef bool
+OF_VALUE(bool, boot_val);
+#define bool _Bool
 VALUE(PGC_BOOL); VALUE(PGC_INT); VALUE(PGC_REAL); VALUE(PGC_STRING); VALUE(PGC_ENUM); VALUE(PGC_INTERNAL); VALUE(PGC_SUSET);
 VALUE(PGC_USERSET); VALUE(PGC_S_DEFAULT); VALUE(PGC_S_GLOBAL); VALUE(PGC_S_CLIENT); VALUE(PGC_S_SESSION); VALUE(GUC_NO_SHOW_ALL);
 VALUE(GUC_NO_RESET); VALUE(GUC_NOT_IN_SAMPLE); VALUE(GUC_DISALLOW_IN_FILE); VALUE(GUC_CUSTOM_PLACEHOLDER);
@@ -162,25 +214,32 @@ FIELD(abi_plan_source, CachedPlanSource, raw_parse_tree); FIELD(abi_prepared, Pr
 FIELD(abi_prepared, PreparedStatement, from_sql); FIELD(abi_prepared, PreparedStatement, prepare_time);
 FIELD(abi_rows, SPITupleTable, tupdesc); FIELD(abi_rows, SPITupleTable, vals); FIELD(abi_rows, SPITupleTable, numvals);
 SIZE(abi_text, StringInfoData); FIELD(abi_text, StringInfoData, data); FIELD(abi_text, StringInfoData, len);
-IS(shmem_request_hook, void (*)(void)); IS(post_parse_analyze_hook, void (*)(ParseState *, Query *, JumbleState *));
+IS(shmem_request_hook, void (*)(void)); IS(post_parse_analyze_hook, void (*)(ParseState *, Query *, CONST_19 JumbleState *));
 IS(CurrentMemoryContext, MemoryContext); IS(MessageContext, MemoryContext); IS(ActivePortal, Portal);
-IS(replorigin_session_origin, uint16); IS(SPI_tuptable, SPITupleTable *);
+IS(SPI_tuptable, SPITupleTable *);
+#if PG_MAJORVERSION_NUM < 19
+IS(replorigin_session_origin, uint16); IS(config_enum_lookup_by_value, const char *(struct config_enum *, int));
+#else
+IS(replorigin_xact_state.origin, uint16); CHECK(offsetof(ReplOriginXactState, origin) == 0); IS(TupleDescFinalize, void (TupleDesc));
+IS(config_enum_lookup_by_value, const char *(const struct config_generic *, int));
+#endif
 IS(DefineCustomStringVariable, void (const char *, const char *, const char *, char **, const char *, GucContext, int, GucStringCheckHook,
                                      GucStringAssignHook, const char *(*)(void)));
 IS(DefineCustomBoolVariable, void (const char *, const char *, const char *, bool *, bool, GucContext, int, GucBoolCheckHook,
                                    GucBoolAssignHook, GucShowHook));
 IS(GetConfigOption, const char *(const char *, bool, bool)); IS(find_option, struct config_generic *(const char *, bool, bool, int));
-IS(get_guc_variables, struct config_generic **(int *)); IS(ShowGUCOption, char *(struct config_generic *, bool));
-IS(ConfigOptionIsVisible, bool (struct config_generic *)); IS(config_enum_lookup_by_value, const char *(struct config_enum *, int));
+IS(get_guc_variables, struct config_generic **(int *)); IS(ShowGUCOption, char *(CONST_19 struct config_generic *, bool));
+IS(ConfigOptionIsVisible, bool (CONST_19 struct config_generic *));
 IS(pg_parameter_aclcheck, AclResult (const char *, uint32, uint64)); IS(GetAuthenticatedUserId, uint32 (void));
 IS(GetOuterUserId, uint32 (void)); IS(GetTempNamespaceState, void (uint32 *, uint32 *));
 IS(FetchPreparedStatement, PreparedStatement *(const char *, bool)); IS(GetCurrentStatementStartTimestamp, int64 (void));
 IS(CreateCommandTag, CommandTag (Node *)); IS(GetCommandTagName, const char *(CommandTag));
 IS(SPI_connect, int (void)); IS(SPI_finish, int (void)); IS(SPI_keepplan, int (SPIPlanPtr));
-IS(SPI_prepare, SPIPlanPtr (const char *, int, uint32 *)); IS(SPI_execute_plan, int (SPIPlanPtr, Datum *, const char *, bool, long));
+IS(SPI_prepare, SPIPlanPtr (const char *, int, uint32 *));
+IS(SPI_execute_plan, int (SPIPlanPtr, CONST_19 Datum *, const char *, bool, long));
 IS(SPI_getvalue, char *(HeapTuple, TupleDesc, int)); IS(initStringInfo, void (StringInfo));
 IS(appendStringInfoChar, void (StringInfo, char)); IS(appendStringInfoString, void (StringInfo, const char *));
-FIELD(abi_setting, struct config_generic, reset_source); FIELD(abi_real_setting, struct config_real, check_hook);
+FIELD(abi_setting, struct config_generic, reset_source);
 VALUE(PGC_BACKEND); VALUE(GUC_NO_RESET_ALL); VALUE(GUC_REPORT); VALUE(GUC_ACTION_SET); VALUE(SESSION_BACKUP_NONE);
 IS(GetConfigOptionResetString, const char *(const char *)); IS(ResetSequenceCaches, void (void));
 IS(set_config_option_ext, int (const char *, const char *, GucContext, GucSource, uint32, GucAction, bool, int, bool));
@@ -191,6 +250,12 @@ IS(InLocalUserIdChange, bool (void)); IS(InSecurityRestrictedOperation, bool (vo
 SIZE(abi_builtin, FmgrBuiltin); FIELD(abi_builtin, FmgrBuiltin, foid); FIELD(abi_builtin, FmgrBuiltin, funcName);
 FIELD(abi_builtin, FmgrBuiltin, func); CHECK(ABI_ERROR == ERROR && ABI_FATAL == FATAL && sizeof (Datum) == sizeof (uintptr_t));
 IS(errstart, bool (int, const char *)); IS(errfinish, void (const char *, int, const char *)); IS(fmgr_nbuiltins, const int);
+
+/* session_checks.c */
+VALUE(PGC_S_OVERRIDE); IS(work_mem, int); IS(fmgr_builtin_oid_index[0], uint16); IS(raw_parser, List *(const char *, RawParseMode));
+IS(make_parsestate, ParseState *(ParseState *)); IS(GetMemoryChunkContext, MemoryContext (void *));
+IS(setup_parse_variable_parameters, void (ParseState *, uint32 **, int *)); IS(SaveCachedPlan, void (CachedPlanSource *));
+IS(DropCachedPlan, void (CachedPlanSource *)); IS(TupleDescInitBuiltinEntry, void (TupleDesc, int16, const char *, uint32, int32, int));
 
 /* session_statements.c */
 #define AT(name, type, field) CHECK(ABI_##name##_AT(EXPECTED_MAJOR) == offsetof(type, field))
@@ -203,7 +268,8 @@ VALUE(CACHEDPLANSOURCE_MAGIC); VALUE(CURSOR_OPT_PARALLEL_OK); VALUE(NAMEDATALEN)
 FIELD(abi_plan_source, CachedPlanSource, magic); FIELD(abi_raw_statement, RawStmt, stmt); FIELD(abi_prepare_statement, PrepareStmt, query);
 FIELD(abi_list, List, length); FIELD(abi_list, List, elements); FIELD(abi_node, dlist_node, next);
 IS(pg_parse_query, List *(const char *)); IS(SPI_plan_get_plan_sources, List *(SPIPlanPtr));
-IS(stmt_requires_parse_analysis, bool (RawStmt *)); IS(CreateCachedPlan, CachedPlanSource *(RawStmt *, const char *, CommandTag));
+IS(stmt_requires_parse_analysis, bool (RawStmt *));
+IS(CreateCachedPlan, CachedPlanSource *(CONST_19 RawStmt *, const char *, CommandTag));
 IS(pg_analyze_and_rewrite_fixedparams, List *(RawStmt *, const char *, const uint32 *, int, QueryEnvironment *));
 IS(CompleteCachedPlan, void (CachedPlanSource *, List *, MemoryContext, uint32 *, int, ParserSetupHook, void *, int, bool));
 IS(StorePreparedStatement, void (const char *, CachedPlanSource *, bool)); IS(CreateTemplateTupleDesc, TupleDesc (int));
@@ -254,12 +320,14 @@ IS(SysCacheGetAttrNotNull, Datum (int, HeapTuple, int16)); IS(get_language_name,
 VALUE(Anum_pg_proc_proparallel); VALUE(FHET_START); FIELD(abi_function_info, FmgrInfo, fn_oid);
 IS(fmgr_hook, void (*)(FmgrHookEventType, FmgrInfo *, Datum *));
 
-/* Bit fields have no offset that a constant expression could name, and neither have the columns of a TupleDesc. */
+/* Bit fields have no offset that a constant expression could name, and neither have the columns of a TupleDesc or an LSN's halves. */
 int main(void)
 {
     union { ItemIdData theirs; struct abi_item ours; } item = { .theirs = { .lp_off = 0x5432, .lp_flags = 1, .lp_len = 0x1234 } };
     static union { TupleDescData description; char bytes[1024]; } row = { .description.natts = 3 };
-    return item.ours.lp_off != 0x5432 || (char *) TupleDescAttr(&row.description, 2) != row.bytes + ABI_ATTRIBUTE_AT(EXPECTED_MAJOR, 3, 2);
+    static union { PageHeaderData theirs; struct abi_page ours; } page = { .ours = { .xlogid = 1, .xrecoff = 2 } };
+    return item.ours.lp_off != 0x5432 || PageGetLSN((Page) &page) != 0x100000002
+        || (char *) TupleDescAttr(&row.description, 2) != row.bytes + ABI_ATTRIBUTE_AT(EXPECTED_MAJOR, 3, 2);
 }
 #else
 typedef int nothing_to_compare;

@@ -13,6 +13,7 @@ public sealed class SkipModelTests
     [InlineData("-DFILLER")]
     [InlineData("-DUNBUFFERED")]
     [InlineData("-DDOWNLINK")]
+    [InlineData("-DPRUNES")]
     [InlineData("-DHALVES -DFILLER")]
     public Task Nor_does_one_in_the_other_cases(string switches) => No_query_sees_a_wrong_page_or_waits_for_the_replay(switches);
 

@@ -1,7 +1,8 @@
 /* A replica skips records whose pages it does not hold (docs/decisions/0135): two pages of one file.
 
-   Record 1 changes page 0. Record 2 makes it all-visible, which leaves its LSN as it is. Record 3 changes both pages: at once, as a
-   B-tree split does, or one after the other, as a heap update (-DHALVES) or a downlink (-DDOWNLINK) does. Record 4 changes page 1.
+   Record 1 changes page 0. Record 2 makes it all-visible, which leaves its LSN as it is; or it also prunes, as
+   since PostgreSQL 19, and is marked in the same way (-DPRUNES). Record 3 changes both pages: at once, as a B-tree split does,
+   or one after the other, as a heap update (-DHALVES) or a downlink (-DDOWNLINK) does. Record 4 changes page 1.
    A page's version is the last record in it. Storage has every version, and answers without waiting for the replica.
    A page is read at its own mark, or at the other's if that is later: they may share a mark, or a request.
 
@@ -14,7 +15,11 @@
 #define VISIBLE 2
 #define BOTH 3
 #define VERSION(p, lsn) (p == 0 -> (lsn > 3 -> 3 : lsn) : (lsn < 3 -> 0 : lsn))
+#ifdef PRUNES
+#define PAGE_LSN(version) version
+#else
 #define PAGE_LSN(version) (version == VISIBLE -> 1 : version)
+#endif
 #define HOLE 9
 #define NONE 9      /* in no buffer */
 #define READING 8   /* in the buffer mapping, and being read */

@@ -187,6 +187,11 @@ internal static class ClusterStart
             to.WriteLine($"Warning: {warning}.");
         }
 
+        foreach (string feature in status.Processes.SelectMany(p => p.DisabledFeatures ?? []).Distinct())
+        {
+            to.WriteLine($"Warning: {feature}.");
+        }
+
         if (status.Processes.Select(p => p.HeldSubscriptions).FirstOrDefault(h => h is not null) is { } held)
         {
             Console.WriteLine($"{HeldSubscription.Describe(held)}.");

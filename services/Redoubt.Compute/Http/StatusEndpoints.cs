@@ -82,6 +82,7 @@ public static class StatusEndpoints
             PendingRestart = status.PendingRestart,
             ParametersRejected = parameters.Rejected,
             ParameterWarnings = [.. status.ParameterWarnings, .. status.HasGateways ? status.GatewayWarnings : []],
+            DisabledFeatures = status.DisabledFeatures,
             HeldSubscriptions = status.HeldSubscriptions,
             CollationMismatches = status.CollationMismatches,
             ParametersHash = parameters.Hash,

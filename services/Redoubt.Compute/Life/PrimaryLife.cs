@@ -646,7 +646,7 @@ internal sealed class PrimaryLife(
     /// <summary>Starts PostgreSQL and waits until it accepts connections; false when it ends instead.</summary>
     private async Task<bool> LaunchAsync(CancellationToken stop)
     {
-        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, scripts.Due.Count > 0 ? ScriptRun.PrivateServer : null).ConfigureAwait(false);
+        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, scripts.Due.Count > 0 ? ScriptRun.PrivateServer : null, status).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
         if (_fenced.Task.IsCompleted)
         {

@@ -122,7 +122,7 @@ internal sealed class ReplicaLife(
         _files.WriteConfiguration(_directory, settings, Parameters());
         status.Set(ProcessStates.Recovering, "starting postgres");
         var switches = Purpose?.Switches(_files, Parameters());
-        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, switches).ConfigureAwait(false);
+        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, switches, status).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
         await AwaitPostgresAsync(progress, stop).ConfigureAwait(false);
         if (_files.SaysReady)

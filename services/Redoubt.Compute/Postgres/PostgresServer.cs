@@ -10,7 +10,8 @@ public sealed class PostgresServer
     private readonly TaskCompletionSource<int> _exited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<int> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private PostgresServer(ILogger? log, RoutineMessages routine) => Output = new ServerOutput(log) { Routine = routine };
+    private PostgresServer(ILogger? log, RoutineMessages routine, ServerStatus? status) =>
+        Output = new ServerOutput(log) { Routine = routine, FeatureDisabled = status is null ? null : status.NoteDisabled };
 
     /// <summary>The postmaster.</summary>
     public int Pid { get; private set; }
@@ -27,14 +28,15 @@ public sealed class PostgresServer
     /// <param name="files">What is around the data directory; the server's environment has the variables of the shim.</param>
     /// <param name="log">Where its messages become entries; null: they go to standard error as they are.</param>
     /// <param name="switches">Further arguments.</param>
-    public static async Task<PostgresServer> StartAsync(ComputeOptions options, OsAccount account, ServerFiles files, ILogger? log, IEnumerable<string>? switches = null)
+    /// <param name="status">Learns of the features that pgshim turns off.</param>
+    public static async Task<PostgresServer> StartAsync(ComputeOptions options, OsAccount account, ServerFiles files, ILogger? log, IEnumerable<string>? switches = null, ServerStatus? status = null)
     {
         // setsid: a process group of its own, so that a terminal's Ctrl-C goes to the agent alone, which then stops it in order.
         List<string> command = ["setsid", .. account.Prefix(diesWithUs: true), Path.Combine(options.PgBin, "postgres"), "-D", options.PgData, .. Parameters.OnCommandLine, .. switches ?? []];
         var start = new ProcessStartInfo(command[0], command.Skip(1)) { WorkingDirectory = options.PgData, UseShellExecute = false, RedirectStandardError = true };
         SetEnvironment(start, files.Environment);
         files.LogPipes?.Make(account);
-        var server = new PostgresServer(log, files.Routine);
+        var server = new PostgresServer(log, files.Routine, status);
         new Thread(() => server.Run(start, files.LogPipes)) { Name = "postgres", IsBackground = true }.Start();
         server.Pid = await server._started.Task.ConfigureAwait(false);
         return server;

@@ -36,6 +36,9 @@ public sealed class ServerOutput(ILogger? log = null)
     /// <summary>Why logical replication workers end.</summary>
     internal WorkerErrors WorkerErrors { get; } = new();
 
+    /// <summary>Takes the sentence with which pgshim turns a feature off (checks.c).</summary>
+    internal Action<string>? FeatureDisabled { get; init; }
+
     /// <summary>Begins.</summary>
     /// <param name="error">The server's standard error.</param>
     /// <param name="pipes">Of its logging collector, when it has one.</param>
@@ -122,6 +125,13 @@ public sealed class ServerOutput(ILogger? log = null)
         if (log is not null && !line.Span.TrimEnd((byte)'\r').IsEmpty && !Routine.Omits(Encoding.UTF8.GetString(line.Span)))
         {
             Tell(ServerMessage.Plain(Encoding.UTF8.GetString(line.Span)));
+        }
+
+        // No line of a client's making begins so: PostgreSQL puts a severity before a message, and a tab before its further lines.
+        var shimWarning = "pgshim: WARNING:  "u8;
+        if (line.Span.StartsWith(shimWarning))
+        {
+            FeatureDisabled?.Invoke(Encoding.UTF8.GetString(line.Span[shimWarning.Length..]));
         }
 
         foreach (string severity in (string[])["PANIC", "FATAL", "LOG", "ERROR"])

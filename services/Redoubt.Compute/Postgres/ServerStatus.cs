@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Redoubt.Control.Status;
 
 namespace Redoubt.Compute.Postgres;
@@ -5,6 +6,9 @@ namespace Redoubt.Compute.Postgres;
 /// <summary>What PostgreSQL is doing and what it refuses, for /status and /readyz. Written by the agent, read by anyone.</summary>
 public class ServerStatus
 {
+    private const int MostDisabled = 8;
+
+    private ImmutableList<string> _disabled = [];
     private volatile string _state = ProcessStates.Starting;
     private volatile string _message = string.Empty;
     private volatile ParametersJudgement _parameters = new("", []);
@@ -21,6 +25,9 @@ public class ServerStatus
 
     /// <summary>A sentence for each parameter that is taken and does not do what its user may expect.</summary>
     public IReadOnlyList<string> ParameterWarnings { get; set; } = [];
+
+    /// <summary>A sentence for each feature that pgshim has turned off in this build of PostgreSQL; null without one.</summary>
+    public IReadOnlyList<string>? DisabledFeatures => Volatile.Read(ref _disabled) is { IsEmpty: false } all ? all : null;
 
     /// <summary>The subscriptions that a copy holds back; null until a primary has looked.</summary>
     public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; set; }
@@ -49,6 +56,10 @@ public class ServerStatus
 
     /// <summary>What PostgreSQL said before it ended last: its status and its last FATAL or PANIC; empty before.</summary>
     public string LastWords { get; set; } = string.Empty;
+
+    /// <summary>Adds to <see cref="DisabledFeatures"/>. Each start of PostgreSQL says the same again.</summary>
+    public void NoteDisabled(string sentence) =>
+        ImmutableInterlocked.Update(ref _disabled, all => all.Count == MostDisabled || all.Contains(sentence) ? all : all.Add(sentence));
 
     public void Set(string state, string message = "")
     {

@@ -30,6 +30,9 @@ public static class ConditionTypes
     /// <summary>A collation's version has changed, and indexes need a rebuild. It is there only while they do.</summary>
     public const string CollationMismatch = "CollationMismatch";
 
+    /// <summary>pgshim has turned a feature off in the image's build of PostgreSQL. It is there only while that is so.</summary>
+    public const string FeaturesDisabled = "FeaturesDisabled";
+
     /// <summary>A storage disk was put back to an older state. It is there for a day, or until the disk counts again.</summary>
     public const string StorageRolledBack = "StorageRolledBack";
 

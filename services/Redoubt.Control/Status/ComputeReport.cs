@@ -73,6 +73,9 @@ public sealed record ComputeReport
     /// <summary>A sentence for each parameter that is taken and does not have its usual effect.</summary>
     public IReadOnlyList<string>? ParameterWarnings { get; init; }
 
+    /// <summary>A sentence for each feature that is off because pgshim does not find what it needs in this build of PostgreSQL.</summary>
+    public IReadOnlyList<string>? DisabledFeatures { get; init; }
+
     /// <summary>Primary only: the subscriptions that a copy holds back; null until it has looked.</summary>
     public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; init; }
 

@@ -46,6 +46,11 @@ internal sealed class StatusVerb : Verb
             Console.WriteLine(rollback.Message);
         }
 
+        if (cluster.Condition(ConditionTypes.FeaturesDisabled) is { } disabled)
+        {
+            Console.WriteLine(disabled.Message);
+        }
+
         if (cluster.Condition(ConditionTypes.CollationMismatch) is { } mismatch)
         {
             Console.WriteLine(mismatch.Message);

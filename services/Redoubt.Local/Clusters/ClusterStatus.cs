@@ -172,6 +172,9 @@ public sealed record ClusterStatus
         /// <summary>A sentence for each parameter that compute took and that does not have its usual effect.</summary>
         public IReadOnlyList<string>? ParameterWarnings { get; init; }
 
+        /// <summary>A sentence for each feature that is off because pgshim does not find what it needs in this build of PostgreSQL.</summary>
+        public IReadOnlyList<string>? DisabledFeatures { get; init; }
+
         /// <summary>Why the primary's commits wait for synchronous standbys.</summary>
         public string? StandbyProblem { get; init; }
 

@@ -252,6 +252,7 @@ internal sealed class StatusReader : IDisposable
             ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
             StandbyProblem = Text(compute?.StandbyProblem),
             ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,
+            DisabledFeatures = compute?.DisabledFeatures,
             HeldSubscriptions = compute?.HeldSubscriptions is { Count: > 0 } held ? held : null,
             CollationMismatches = compute?.CollationMismatches is { Count: > 0 } mismatches ? mismatches : null,
             ParametersHash = Text(compute?.ParametersHash),

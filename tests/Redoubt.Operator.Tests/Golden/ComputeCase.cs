@@ -39,6 +39,9 @@ internal sealed class ComputeCase : PodCase
     /// <summary>What the agent warns of.</summary>
     [JsonPropertyName("warnings")] public List<string>? Warnings { get; init; }
 
+    /// <summary>What pgshim has turned off.</summary>
+    [JsonPropertyName("disabled")] public List<string>? Disabled { get; init; }
+
     /// <summary>Subscriptions of the database app that it holds back.</summary>
     [JsonPropertyName("held")] public List<string>? Held { get; init; }
 

@@ -199,6 +199,7 @@ internal sealed class GoldenCase
                             "app", [new("default", "153.14", "153.120")], 1, [index],
                             [$"REINDEX INDEX {index};", "ALTER DATABASE app REFRESH COLLATION VERSION;"])),
                         ParameterWarnings = description.Warnings,
+                        DisabledFeatures = description.Disabled,
                         ParametersRejected = description.Rejected?.Select(r => new RejectedParameter { Name = r.Key, Value = "x", Reason = r.Value }).ToList(),
                         Import = description.Import.Deserialize(Control.Imports.ImportJson.Default.ImportReport),
                         LastWords = description.LastWords,
