@@ -23,12 +23,14 @@ public sealed class SkippingLoadTests
     [Theory]
     [InlineData(17, 1)]
     [InlineData(18, 2)]
+    [InlineData(19, 2)]
     public Task Answers_are_the_primarys_by_every_kind_of_scan(int postgres, int groups) =>
         RunAsync(postgres, groups, copies: 1, seconds: 4);
 
     [Theory, Soak]
     [InlineData(17, 2)]
     [InlineData(18, 1)]
+    [InlineData(19, 1)]
     public Task They_stay_so_for_a_minute_on_three_copies(int postgres, int groups) => RunAsync(postgres, groups, copies: 3, seconds: 60);
 
     private static async Task RunAsync(int postgres, int groups, int copies, int seconds)

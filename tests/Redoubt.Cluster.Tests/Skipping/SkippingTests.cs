@@ -22,6 +22,7 @@ public sealed class SkippingTests
     [Theory]
     [InlineData(17, 3)]
     [InlineData(18, 1)]
+    [InlineData(19, 1)]
     public async Task Ordinary_changes_fetch_nothing_and_queries_behave_as_on_any_standby(int postgres, int groups)
     {
         await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups, postgres, parameters: Parameters(delayMs: 0));

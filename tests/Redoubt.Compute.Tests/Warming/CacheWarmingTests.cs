@@ -22,6 +22,9 @@ public sealed class CacheWarmingTests
     [Fact, Soak]
     public Task It_does_so_in_PostgreSQL_18() => WarmAsync(18);
 
+    [Fact, Soak]
+    public Task It_does_so_in_PostgreSQL_19() => WarmAsync(19);
+
     [Fact]
     public async Task Warming_evicts_nothing_and_a_replica_warms_only_for_its_own_readers()
     {

@@ -28,7 +28,7 @@ internal sealed class TestDatabase : IAsyncDisposable
         ["shared_buffers"] = "16MB",
     };
 
-    /// <param name="major">17 or 18.</param>
+    /// <param name="major">17 to 19.</param>
     /// <param name="configure">May change <see cref="Settings"/>, or preload a library through the server's environment.</param>
     /// <param name="hba">Lines of pg_hba.conf before the last, which demands SCRAM of everybody. User columns hold plain names.</param>
     public static async Task<TestDatabase> CreateAsync(int major, Action<TestDatabase>? configure = null, string hba = "")

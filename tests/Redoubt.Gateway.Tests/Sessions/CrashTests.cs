@@ -112,4 +112,7 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
     public sealed class On17(ShimDatabases databases) : CrashTests(databases, 17);
 
     public sealed class On18(ShimDatabases databases) : CrashTests(databases, 18);
+
+    [Full]
+    public sealed class On19(ShimDatabases databases) : CrashTests(databases, 19);
 }

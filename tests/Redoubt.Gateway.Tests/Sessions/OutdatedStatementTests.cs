@@ -81,4 +81,7 @@ public abstract class OutdatedStatementTests(ShimDatabases databases, int major)
     public sealed class On17(ShimDatabases databases) : OutdatedStatementTests(databases, 17);
 
     public sealed class On18(ShimDatabases databases) : OutdatedStatementTests(databases, 18);
+
+    [Full]
+    public sealed class On19(ShimDatabases databases) : OutdatedStatementTests(databases, 19);
 }

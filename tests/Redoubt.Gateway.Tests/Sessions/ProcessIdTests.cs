@@ -94,4 +94,7 @@ public abstract class ProcessIdTests(ShimDatabases databases, int major) : Sessi
     public sealed class On17(ShimDatabases databases) : ProcessIdTests(databases, 17);
 
     public sealed class On18(ShimDatabases databases) : ProcessIdTests(databases, 18);
+
+    [Full]
+    public sealed class On19(ShimDatabases databases) : ProcessIdTests(databases, 19);
 }

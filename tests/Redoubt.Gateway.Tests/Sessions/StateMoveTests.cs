@@ -264,4 +264,7 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
     public sealed class On17(ShimDatabases databases) : StateMoveTests(databases, 17);
 
     public sealed class On18(ShimDatabases databases) : StateMoveTests(databases, 18);
+
+    [Full]
+    public sealed class On19(ShimDatabases databases) : StateMoveTests(databases, 19);
 }

@@ -61,4 +61,7 @@ public abstract class UnloggedTests(ShimDatabases databases, int major) : Sessio
     public sealed class On17(ShimDatabases databases) : UnloggedTests(databases, 17);
 
     public sealed class On18(ShimDatabases databases) : UnloggedTests(databases, 18);
+
+    [Full]
+    public sealed class On19(ShimDatabases databases) : UnloggedTests(databases, 19);
 }
