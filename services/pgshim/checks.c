@@ -95,7 +95,8 @@ static void on_request(void)
     const char *version = pg.GetConfigOption("server_version_num", 0, 0);
     pg_major = (version[0] - '0') * 10 + version[1] - '0';
     check_that(ESSENTIAL, pg_major >= ABI_OLDEST_MAJOR && pg_major <= ABI_NEWEST_MAJOR, "major version");
-    check_that(ESSENTIAL, is_level(ABI_LOG, "LOG") && is_level(ABI_ERROR, "ERROR") && is_level(ABI_FATAL, "FATAL"), "order of error levels");
+    check_that(ESSENTIAL, is_level(ABI_LOG, "LOG") && is_level(ABI_ERROR, "ERROR") && is_level(ABI_FATAL, "FATAL"),
+               "order of error levels");
     for (int i = 0; i < configured.count; i++) configured.call[i]();
 }
 
