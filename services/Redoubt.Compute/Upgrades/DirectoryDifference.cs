@@ -8,9 +8,6 @@ namespace Redoubt.Compute.Upgrades;
 /// <summary>The import items that turn the volume's old data into the directory that pg_upgrade has made.</summary>
 internal sealed class DirectoryDifference
 {
-    /// <summary>From this version on, multixacts have 64-bit offsets, and pg_upgrade rewrites both of their SLRUs.</summary>
-    private const int WideMultiXacts = 19;
-
     private static readonly string[] SmallFiles = ["PG_VERSION", "pg_filenode.map"];
     private readonly string _root;
     private readonly PgVersion _version;
@@ -43,7 +40,7 @@ internal sealed class DirectoryDifference
             }
         }
 
-        bool rewritesMultiXacts = (int)from < WideMultiXacts && (int)to >= WideMultiXacts;
+        bool rewritesMultiXacts = from < PgVersion.Pg19 && to >= PgVersion.Pg19; // to 64-bit offsets
         foreach (var slru in old.SlruPages.Keys.GroupBy(key => (key.Rel, key.Fork)))
         {
             var present = _files[slru.Key]

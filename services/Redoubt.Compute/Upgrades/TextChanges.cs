@@ -11,9 +11,6 @@ namespace Redoubt.Compute.Upgrades;
 /// </summary>
 internal sealed partial class TextChanges
 {
-    /// <summary>From this version on, text search and pg_trgm follow the database's default collation in everything.</summary>
-    private const int SearchFollowsCollation = 19;
-
     private const string DefaultCollation = "100";
 
     private const string Locale = """
@@ -67,7 +64,7 @@ internal sealed partial class TextChanges
         bool isTurkish = locale[2].StartsWith("tr", StringComparison.Ordinal) || locale[2].StartsWith("az", StringComparison.Ordinal);
         _unicode = locale[4] == "true";
         _builtinCollations = [.. locale[5].Split(' '), isBuiltin ? DefaultCollation : ""];
-        _search = ((int)from < SearchFollowsCollation && !isAscii && (provider != "c" || (isSingleByte && isTurkish))) || ChangesDefault;
+        _search = (from < PgVersion.Pg19 && !isAscii && (provider != "c" || (isSingleByte && isTurkish))) || ChangesDefault;
         _ltree = (from < PgVersion.Pg18 && !isAscii && (provider != "c" || !isSingleByte)) || ChangesDefault;
     }
 

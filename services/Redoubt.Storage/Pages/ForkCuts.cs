@@ -56,7 +56,8 @@ internal sealed class ForkCuts
     {
         >= Wal.Fork.SlruXact when cut is { Blocks: PageCut.WholeSlru, From: PageCut.WholeSlru } => true,
         Wal.Fork.SlruMultiXactMembers => SlruOrder.IsMembersPageIn(key.Block, cut.From, cut.Blocks),
-        >= Wal.Fork.SlruXact => SlruOrder.IsRemoved(key.Fork, key.Block, cut.Blocks),
+        >= Wal.Fork.SlruXact => SlruOrder.IsRemoved(
+            cut.From == PageCut.WideOffsets ? PgVersion.Pg19 : PgVersion.Pg18, key.Fork, key.Block, cut.Blocks),
         _ => key.Block >= cut.Blocks,
     };
 
