@@ -1,5 +1,6 @@
 using Redoubt.Cluster.Tests.Imports;
 using Redoubt.Control.Upgrades;
+using Redoubt.Local.Children;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 using Redoubt.Verify;
