@@ -78,7 +78,15 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
             storage.Renew();
             var members = await DescribeAsync(storage.Processes);
             int ready = members.Count(m => m.State == ProcessStates.Ready && m.Segments!.All(s => s.State == SegmentStates.Complete));
-            if (ready >= host.Spec.WriteQuorum && !Find(volume).Snapshots.Any(snapshot => snapshot.Id is null))
+            var kept = Find(volume);
+            var untaken = kept.Snapshots.FirstOrDefault(snapshot => snapshot.Id is null);
+            if (untaken is not null && kept.IsSettled)
+            {
+                throw new CliException($"PostgreSQL {kept.Postgres} has never started, so {untaken.Name} holds no commit of its own; "
+                    + "restore the snapshot from before the upgrade.");
+            }
+
+            if (ready >= host.Spec.WriteQuorum && untaken is null)
             {
                 return new ClusterStatus { Name = host.Spec.Name, Phase = ClusterPhases.Ready, Processes = members };
             }
@@ -284,6 +292,14 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
 
         if (kept.Snapshots.FirstOrDefault(snapshot => snapshot.Id is null) is { } wanted)
         {
+            // Storage takes no snapshot of a volume that no primary has ever opened. It has no commit of its own either.
+            var reports = await Task.WhenAll(storage.Processes.Select(host.Status.AskStorageAsync));
+            if (reports.All(report => report is { Segments.Count: > 0 } && report.Segments.All(segment => segment.Epoch == 0)))
+            {
+                Change(kept.Volume, now => now with { IsSettled = true });
+                return;
+            }
+
             _ = await AskAsync(storage.Client.CallAsync(id, new StorageCall.TakeSnapshot(id, wanted.Name, ""), _stop.Token));
             var all = VolumeSwitch.UsersOwn(await AskAsync(storage.Client.ListSnapshotsAsync(id, _stop.Token)));
             Change(kept.Volume, now => now with { Snapshots = [.. all] });
