@@ -95,7 +95,8 @@ public sealed class UpgradeCommandTests
 
         Assert.Equal("17 a b", await cluster.StateAsync());
         Assert.Equal(
-            (stored, postmaster), (await File.ReadAllTextAsync(cluster.Paths.Spec), (await cluster.StatusAsync()).Processes[0].PostgresPid));
+            (stored, postmaster),
+            (await File.ReadAllTextAsync(cluster.Paths.Spec), (await cluster.StatusAsync()).Processes[0].PostgresPid));
     }
 
     [Fact]

@@ -35,7 +35,8 @@ internal sealed class UpgradeBench(BenchOptions options, CancellationToken cance
             var ((pause, result), stock) = await options.InTurnAsync(() => RedoubtAsync(mib, bin), () => StockAsync(mib, bin));
             report.Add($"pause, {mib} MiB", "s", pause.TotalSeconds, stock.TotalSeconds, Peer, $"longest pause of a writer, {mib} MiB");
             report.Add(
-                $"expected pause, {mib} MiB", "s", result.ExpectedPauseSeconds!.Value, label: $"pause that the rehearsal predicts, {mib} MiB");
+                $"expected pause, {mib} MiB", "s", result.ExpectedPauseSeconds!.Value,
+                label: $"pause that the rehearsal predicts, {mib} MiB");
             report.Notes.Add($"{mib} MiB, in ms: {Parts(result.StepsMs)}. Of the agent: {Parts(result.StagesMs)}.");
         }
 
