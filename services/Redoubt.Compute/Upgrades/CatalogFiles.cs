@@ -12,6 +12,7 @@ internal sealed class CatalogFiles
 {
     private const uint FirstUserOid = 16384; // FirstNormalObjectId, access/transam.h
     private const uint Class = 1259, LargeObjects = 2613, LargeObjectIndex = 2683;
+    private const uint Template0 = 4; // Template0DbOid, catalog/pg_database.h
     private const int FileNumberAt = 88; // relfilenode, catalog/pg_class.h
 
     private readonly HashSet<(uint Database, uint Number)> _named = [];
@@ -43,9 +44,10 @@ internal sealed class CatalogFiles
     /// <summary>The most rows that <see cref="ReadClasses"/> has seen in one database.</summary>
     public int MostRelations { get; private set; }
 
-    /// <summary>Whether it is known so far to be read.</summary>
-    public bool Has(in RelFileLocator rel) =>
-        rel.RelNumber is < FirstUserOid and not (LargeObjects or LargeObjectIndex) || _named.Contains((rel.DbOid, rel.RelNumber));
+    /// <summary>Whether it is known so far to be read. All of template0 is, when a dropped template1 is made from it.</summary>
+    public bool Has(in RelFileLocator rel) => rel.DbOid == Template0
+        || rel.RelNumber is < FirstUserOid and not (LargeObjects or LargeObjectIndex)
+        || _named.Contains((rel.DbOid, rel.RelNumber));
 
     /// <summary>Adds what pg_class names. Its files must have been fetched.</summary>
     public void ReadClasses(IEnumerable<PageFile> files)

@@ -42,7 +42,11 @@ public sealed class UpgradeHolesTests
         await cluster.SqlAsync("postgres", Setup);
         await cluster.SqlAsync("closed", "CREATE TABLE inside AS SELECT 42 AS i");
         Assert.Contains("1 prepared transaction", (await cluster.TryUpgradeAsync()).Failure, StringComparison.Ordinal);
-        await cluster.SqlAsync("postgres", "ROLLBACK PREPARED 'open'", "ALTER DATABASE closed ALLOW_CONNECTIONS false");
+        await cluster.SqlAsync("postgres", "ROLLBACK PREPARED 'open'", "CREATE TABLE refused (p regproc)");
+        var refused = await cluster.TryUpgradeAsync();
+        Assert.Matches(@"pg_upgrade has failed: Your installation contains .*reg\*.*public\.refused\.p", refused.Failure);
+        Assert.Contains("tables_using_reg.txt:", refused.Output, StringComparison.Ordinal);
+        await cluster.SqlAsync("postgres", "DROP TABLE refused", "ALTER DATABASE closed ALLOW_CONNECTIONS false");
         await cluster.SqlAsync("postgres", "UPDATE pg_database SET datistemplate = false WHERE oid = 1", "DROP DATABASE template1");
         string? shape = await cluster.SqlAsync("postgres", Shape);
         const string Files = "SELECT concat_ws(' ', pg_relation_filepath('big'), pg_relation_filepath('pg_largeobject'))";

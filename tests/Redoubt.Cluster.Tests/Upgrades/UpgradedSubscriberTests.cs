@@ -1,5 +1,6 @@
+using Npgsql;
 using Redoubt.Control.Upgrades;
-using static Redoubt.Cluster.Tests.Commands;
+using Redoubt.Local.Branches;
 
 namespace Redoubt.Cluster.Tests.Upgrades;
 
@@ -36,7 +37,13 @@ public sealed class UpgradedSubscriberTests
         await cluster.UntilAsync(Rows, "200 200");
         const string OnBranch =
             "SELECT concat_ws(' ', left(version(), 13), count(*), (SELECT bool_or(subenabled) FROM pg_subscription)) FROM t";
-        Assert.Equal("PostgreSQL 18 100 f", await ExecuteAsync(rehearsal.Branch!.Uri, OnBranch));
+        await using (var branch = new NpgsqlConnection(BranchUri.ConnectionString(rehearsal.Branch!.Uri)))
+        {
+            await branch.OpenAsync();
+            await using var command = new NpgsqlCommand(OnBranch, branch);
+            Assert.Equal("PostgreSQL 18 100 f", await command.ExecuteScalarAsync());
+        }
+
         await cluster.CommandAsync("branch", "delete", "trial");
 
         int last = 200;
