@@ -12,7 +12,7 @@ public static class Counters
     public static bool Cover(ControlState control, ulong recordEnd) =>
         recordEnd < VdlRecovery.FirstRecord || control.Lsn.Value >= recordEnd;
 
-    /// <summary>True inside the import of a major upgrade: after its first item, and before the checkpoint that follows it.</summary>
+    /// <summary>True inside the import of a major upgrade: after its first item, and before the LSN of its counters.</summary>
     /// <param name="control">The counters at an LSN.</param>
     /// <param name="version">The volume's.</param>
     /// <param name="lsn">That LSN.</param>

@@ -29,7 +29,7 @@ public enum ImportItemKind : byte
     /// <summary>A fork is gone. Goes to every group. For an SLRU: all its pages are, and it goes to group 0.</summary>
     DropFork = 7,
 
-    /// <summary>A small file is gone. Group 0.</summary>
+    /// <summary>A small file is gone. Goes to every group.</summary>
     DropFile = 8,
 
     /// <summary>A database's folder is gone; its forks and files are dropped one by one. Goes to every group.</summary>
