@@ -157,6 +157,28 @@ public sealed class RecoveryTargetTests : IDisposable
     }
 
     [Fact]
+    public async Task A_time_at_which_the_later_volume_may_have_served_is_not_answered_with_the_earlier_ones_end()
+    {
+        // The switch is at second 50, while the archive is down. Storage is restarted at 80, and the archive is back at 85.
+        await BaseAsync(First, 0, time: 0);
+        await LogAsync(First, 0, 1, Commit(10), Commit(20));
+        await new Heartbeat(Noon.AddSeconds(90), At(2), Noon.AddSeconds(90)).WriteAsync(Open(First), default);
+        await BaseAsync(Second, 100, time: 85, version: 18);
+        await LogAsync(Second, 100, 1, Commit(90), Commit(100));
+        var record = new VolumeRecord(Noon.AddSeconds(80)) { MayHaveBegunEarlier = true, Replaces = First, Parent = First };
+        await record.WriteAsync(Open(Second), default);
+
+        Assert.Equal((First, At(1)), await FindAsync(Second, Time(15)));
+        await RefusesAsync(Second, Time(25), "name a time up to 2026-01-01 12:00:20+00 or after 2026-01-01 12:01:20+00");
+        await RefusesAsync(Second, Time(60), "does not tell whether the cluster had volume");
+        Assert.Equal((Second, At(101)), await FindAsync(Second, Time(95)));
+
+        await (record with { ForkTime = Noon.AddSeconds(30) }).WriteAsync(Open(Second), default);
+        Assert.Equal((First, At(2)), await FindAsync(Second, Time(25)));
+        await RefusesAsync(Second, Time(60), "name a time up to 2026-01-01 12:00:30+00");
+    }
+
+    [Fact]
     public async Task The_current_volume_is_the_one_that_none_has_replaced()
     {
         await ThreeVolumesAsync();

@@ -77,7 +77,7 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
     public async Task<List<string>> DescribeAsync(string volume, CancellationToken cancellation)
     {
         var record = await RecordAsync(volume, cancellation).ConfigureAwait(false);
-        var newest = NewestTransaction(await EndAsync(volume, cancellation).ConfigureAwait(false));
+        var newest = await NewestTransactionAsync(volume, cancellation).ConfigureAwait(false);
         var successor = await SuccessorAsync(volume, cancellation).ConfigureAwait(false);
         string?[] facts =
         [
@@ -90,6 +90,10 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         ];
         return [.. facts.OfType<string>()];
     }
+
+    /// <summary>When a volume's newest archived transaction ended; null: it is not known.</summary>
+    internal async Task<DateTimeOffset?> NewestTransactionAsync(string volume, CancellationToken cancellation) =>
+        NewestTransaction(await EndAsync(volume, cancellation).ConfigureAwait(false));
 
     private static DateTimeOffset? NewestTransaction(RestorePoint? end) =>
         end is { Time: not 0 and var time } ? TransactionTime.ToMoment(time) : null;

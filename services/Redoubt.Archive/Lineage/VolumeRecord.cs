@@ -1,13 +1,20 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 
 namespace Redoubt.Archive.Lineage;
 
-/// <summary>The object <c>lineage</c> of a volume's archive: whose volume it is and, after an in-place restore or a major upgrade, its ancestry.</summary>
+/// <summary>
+/// The object <c>lineage</c> of a volume's archive: whose volume it is and, after an in-place restore or a major upgrade, its ancestry.
+/// </summary>
 /// <param name="Began">When the volume began to archive.</param>
 /// <param name="Format">Of the object. One with another number is ignored.</param>
 public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
 {
     private const string Name = "lineage";
+
+    /// <summary>It may have commits from before <see cref="Began"/>: who wrote this was started when it was in use already.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayHaveBegunEarlier { get; init; }
 
     /// <summary>Name of the cluster; null: it is not known.</summary>
     public string? Cluster { get; init; }

@@ -29,6 +29,11 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         for (HashSet<string> seen = [volume];
             await EarlierAsync(holder, target, cancellation).ConfigureAwait(false) is { } earlier && seen.Add(earlier);)
         {
+            if (target is RecoveryTarget.AtTime wanted)
+            {
+                await RequireBeforeSwitchAsync(earlier, holder, wanted.Time, cancellation).ConfigureAwait(false);
+            }
+
             holder = earlier;
         }
 
@@ -107,6 +112,27 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
             ? begin.Time <= TransactionTime.Of(time.Time)
             : begin.At <= ((RecoveryTarget.AtLsn)target).Lsn.Value;
         return isOwn ? null : earlier;
+    }
+
+    /// <summary>Heartbeats do not show that the cluster still had a volume: its storage may run on after the switch.</summary>
+    private async Task RequireBeforeSwitchAsync(string earlier, string later, DateTimeOffset time, CancellationToken cancellation)
+    {
+        if (await catalog.RecordAsync(later, cancellation).ConfigureAwait(false) is not { MayHaveBegunEarlier: true } record
+            || time <= record.ForkTime)
+        {
+            return;
+        }
+
+        var newest = await catalog.NewestTransactionAsync(earlier, cancellation).ConfigureAwait(false);
+        if (newest is null || time > newest)
+        {
+            string until = (newest is null || record.ForkTime > newest ? record.ForkTime : newest) is { } known
+                ? $"up to {Show(known)} or "
+                : "";
+            throw new ArchiveException(
+                $"the archive does not tell whether the cluster had volume {earlier} or {later} at {Show(time)}, so transactions "
+                + $"may be missing; name a time {until}after {Show(record.Began)}, or name the volume");
+        }
     }
 
     /// <summary>Waits while the archive is being written and is about to reach the time.</summary>

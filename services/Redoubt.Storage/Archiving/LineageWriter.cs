@@ -1,17 +1,22 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Lineage;
+using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Archiving;
 
 /// <summary>Sees to it that a volume's archive has its <see cref="VolumeRecord"/>.</summary>
-internal sealed class LineageWriter(SegmentContext context, VolumeArchive archive, ArchiveIdentity identity)
+internal sealed class LineageWriter(
+    SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, ArchiveIdentity identity)
 {
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1), QuorumPoll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Before a forked volume's first commit. The volume that it replaces may go on writing heartbeats after that.</summary>
+    /// <summary>When a forked volume began. The volume that it replaces may go on writing heartbeats after that.</summary>
     private readonly DateTimeOffset _opened = context.Time.GetUtcNow();
+
+    /// <summary>Whether the volume may have commits from before <see cref="_opened"/>; null: the other copies must tell.</summary>
+    private bool? _isLate = ledger.Epoch > 0 ? true : null;
     private DateTimeOffset _due;
     private bool _hasTriedEarly;
 
@@ -31,6 +36,11 @@ internal sealed class LineageWriter(SegmentContext context, VolumeArchive archiv
         // Followers of the replaced volume must hear of a fork before the new volume has any log.
         _hasTriedEarly = true;
         var fork = identity.Fork ?? (context.Options.RestoreFile is { } file ? RestoreFile.Read(file).Fork : null);
+        if (fork is not null)
+        {
+            _isLate ??= await HasHadWriterAsync(cancellation).ConfigureAwait(false);
+        }
+
         if (!isWriter && (fork is null || await archive.ListAsync("", cancellation).AnyAsync(cancellation).ConfigureAwait(false)))
         {
             return;
@@ -43,6 +53,7 @@ internal sealed class LineageWriter(SegmentContext context, VolumeArchive archiv
                 : now;
             var record = new VolumeRecord(identity.Began ?? (fork is not null && _opened < began ? _opened : began))
             {
+                MayHaveBegunEarlier = fork is not null && _isLate == true,
                 Cluster = identity.Cluster,
                 Replaces = fork?.Replaces ?? identity.Replaces,
                 Parent = fork?.Parent,
@@ -57,5 +68,21 @@ internal sealed class LineageWriter(SegmentContext context, VolumeArchive archiv
         }
 
         (_due, IsStored) = (now + CheckInterval, true);
+    }
+
+    /// <summary>A writer has its epoch on a write quorum before it commits, so every read quorum knows of it.</summary>
+    private async Task<bool> HasHadWriterAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var others = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
+            bool hasEpoch = others.Exists(other => other.State.Epoch > 0);
+            if (hasEpoch || others.Count + 1 >= context.Options.Shape.ReadQuorum)
+            {
+                return hasEpoch;
+            }
+
+            await Pause.ForAsync(QuorumPoll, context.Time, cancellation).ConfigureAwait(false);
+        }
     }
 }
