@@ -124,6 +124,10 @@ public sealed class RecoveryTargetTests : IDisposable
         await ForkAsync(Second, First, First, fork: 2, first: 100, began: 50, version: 18);
         var upgraded = (await (await CatalogAsync()).SuccessorAsync(First, default))!;
         Assert.Contains("was upgraded to PostgreSQL 18", upgraded.Warning, StringComparison.Ordinal);
+        Assert.Contains(
+            $"upgraded to PostgreSQL 18 from {new Lsn(At(2))} of {First}", await (await CatalogAsync()).DescribeAsync(Second, default));
+        Assert.Equal((First, At(1)), await FindAsync(Second, Time(15)));
+        Assert.Contains(_notices, notice => notice.Contains("before a major upgrade", StringComparison.Ordinal));
         await ForkAsync(Third, Second, First, fork: 2, first: 3, began: 100, version: 17);
         await ForkAsync(Fourth, Third, Third, fork: 5, first: 200, began: 150, version: 18);
 

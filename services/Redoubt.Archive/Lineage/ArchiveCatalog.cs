@@ -79,12 +79,15 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         var record = await RecordAsync(volume, cancellation).ConfigureAwait(false);
         var newest = await NewestTransactionAsync(volume, cancellation).ConfigureAwait(false);
         var successor = await SuccessorAsync(volume, cancellation).ConfigureAwait(false);
+        bool isUpgrade = record?.Parent is { } before
+            && record.PgVersion > (await EndAsync(before, cancellation).ConfigureAwait(false))?.Base.PgVersion;
+        string made = isUpgrade ? $"upgraded to PostgreSQL {record!.PgVersion}" : "restored in place";
         string?[] facts =
         [
             record?.Cluster is { } cluster ? $"cluster {cluster}" : null,
             newest is { } time ? $"newest transaction {VolumeRecord.Show(time)}" : null,
             record is null ? null : $"began {VolumeRecord.Show(record.Began)}",
-            record?.Parent is { } parent ? $"restored in place from {record.ForkLsn} of {parent}" : null,
+            record?.Parent is { } parent ? $"{made} from {record.ForkLsn} of {parent}" : null,
             successor is null ? null : $"replaced by {successor.Volume}",
             record is null && newest is null ? "another encryption key, or nothing to restore" : null,
         ];

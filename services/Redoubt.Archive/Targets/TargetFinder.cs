@@ -38,7 +38,9 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         }
 
         bool isReset = holder != volume && (await catalog.RecordAsync(volume, cancellation).ConfigureAwait(false))?.IsOfReset() == true;
-        var (change, whose) = isReset ? ("a reset", "branch") : ("an in-place restore", "cluster");
+        bool isUpgrade = holder != volume
+            && await catalog.SuccessorAsync(holder, cancellation).ConfigureAwait(false) is { IsUpgrade: true };
+        var (change, whose) = isReset ? ("a reset", "branch") : (isUpgrade ? "a major upgrade" : "an in-place restore", "cluster");
         var archive = catalog.Open(holder);
         var planner = new RestorePlanner(archive);
         try
