@@ -101,6 +101,9 @@ public sealed record StorageOptions
     /// <summary>Rate of a bulk rebuild (bytes per second); 0: as fast as it goes.</summary>
     public long RebuildBytesPerSecond { get; init; } = 512L << 20;
 
+    /// <summary>Of the files into which a restore copies pages: as large as the store's files of images.</summary>
+    public long HydrationFileBytes { get; init; } = 64 << 20;
+
     /// <summary>Rate at which pages are copied from an archive (bytes per second); 0: as fast as it goes.</summary>
     public long RestoreBytesPerSecond { get; init; }
 

@@ -22,9 +22,6 @@ namespace Redoubt.Storage.Restore;
 internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, StoreSlot slot, RestoreSource source, ulong at)
 {
     private const int KeysPerCall = 64;
-
-    /// <summary>As large as the store's files of images.</summary>
-    private const long FileBytes = 64 << 20;
     private const int MostAbsent = 100_000;
 
     /// <summary>In the store's folder, until the store takes them over.</summary>
@@ -180,7 +177,7 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
                     CopyFreeSpace(pages, held, cancellation);
                 }
 
-                if (chunk.IsLast || file?.Bytes >= FileBytes)
+                if (chunk.IsLast || file?.Bytes >= context.Options.HydrationFileBytes)
                 {
                     // One file becomes durable while the next is written.
                     taking.GetAwaiter().GetResult();
