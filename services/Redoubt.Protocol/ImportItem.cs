@@ -40,8 +40,8 @@ public enum ImportItemKind : byte
 }
 
 /// <summary>
-/// The body of a <see cref="LogEntryKind.Import"/> entry: a piece of an existing data directory (of initdb) that becomes the beginning of a volume,
-/// or a piece of what pg_upgrade has changed in a branch of a newer major version (docs/decisions/0199).
+/// The body of a <see cref="LogEntryKind.Import"/> entry: a piece of an existing data directory (of initdb) that becomes the
+/// beginning of a volume, or a piece of what pg_upgrade has changed in a branch of a newer major version (docs/decisions/0199).
 /// A parsed view; use <see cref="ImportItemWriter"/> to make one.
 /// </summary>
 /// <remarks>
@@ -98,7 +98,8 @@ public sealed class ImportItem
         : throw new InvalidOperationException($"an import item of kind {Kind} has no oid");
 
     /// <summary>Tablespace of a <see cref="ImportItemKind.Database"/>.</summary>
-    public uint DatabaseSpace => BinaryPrimitives.ReadUInt32LittleEndian(Payload(ImportItemKind.Database, ImportItemKind.DropDatabase)[4..]);
+    public uint DatabaseSpace =>
+        BinaryPrimitives.ReadUInt32LittleEndian(Payload(ImportItemKind.Database, ImportItemKind.DropDatabase)[4..]);
 
     /// <summary>Id of an <see cref="ImportItemKind.Origin"/>.</summary>
     public ushort OriginId => BinaryPrimitives.ReadUInt16LittleEndian(Payload(ImportItemKind.Origin));

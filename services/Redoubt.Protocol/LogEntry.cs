@@ -8,7 +8,7 @@ public enum LogEntryKind : byte
     /// <summary>One PostgreSQL log record, <c>xl_tot_len</c> bytes.</summary>
     WalRecord = 1,
 
-    /// <summary>A piece of an imported data directory, see <c>ImportItem</c>; lives at LSNs below every record, or between two versions' WAL.</summary>
+    /// <summary>A piece of an imported data directory, see <c>ImportItem</c>; below every record, or between two versions' WAL.</summary>
     Import = 2,
 
     /// <summary>Bytes of a record that is longer than <see cref="LogFrame.MaxBodyLength"/>; more follow in the next entry.</summary>
@@ -32,8 +32,8 @@ public readonly ref struct LogEntry
     /// <summary>End of this group's entry before this one; 0 for the first.</summary>
     public required Lsn PrevEnd { get; init; }
 
-    /// <summary>First byte of the record in PostgreSQL's log (for imports: where the volume's entry before it ends). Below <see cref="PrevEnd"/> in every part of a record but the
-    /// first.</summary>
+    /// <summary>First byte of the record in PostgreSQL's log (for imports: where the volume's entry before it ends).
+    /// Below <see cref="PrevEnd"/> in every part of a record but the first.</summary>
     public required Lsn Start { get; init; }
 
     /// <summary>End of the record, or the position inside it that this part reaches; greater than <see cref="PrevEnd"/>.</summary>

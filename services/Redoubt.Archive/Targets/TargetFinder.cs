@@ -133,7 +133,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
                 : "";
             throw new ArchiveException(
                 $"the archive does not tell whether the cluster had volume {earlier} or {later} at {Show(time)}, so transactions "
-                + $"may be missing; name a time {until}after {Show(record.Began)}, or name the volume");
+                + $"may be missing; name a time {until}after {Show(record.Began)}, or name the earlier volume");
         }
     }
 
