@@ -29,7 +29,7 @@ public enum ImportItemKind : byte
     /// <summary>A fork is gone. Goes to every group. For an SLRU: all its pages are, and it goes to group 0.</summary>
     DropFork = 7,
 
-    /// <summary>A small file is gone. Group 0.</summary>
+    /// <summary>A small file is gone. Goes to every group.</summary>
     DropFile = 8,
 
     /// <summary>A database's folder is gone; its forks and files are dropped one by one. Goes to every group.</summary>
@@ -40,8 +40,8 @@ public enum ImportItemKind : byte
 }
 
 /// <summary>
-/// The body of a <see cref="LogEntryKind.Import"/> entry: a piece of an existing data directory (of initdb) that becomes the beginning of a volume,
-/// or a piece of what pg_upgrade has changed in a branch of a newer major version (docs/decisions/0199).
+/// The body of a <see cref="LogEntryKind.Import"/> entry: a piece of an existing data directory (of initdb) that becomes the
+/// beginning of a volume, or a piece of what pg_upgrade has changed in a branch of a newer major version (docs/decisions/0199).
 /// A parsed view; use <see cref="ImportItemWriter"/> to make one.
 /// </summary>
 /// <remarks>
@@ -98,7 +98,8 @@ public sealed class ImportItem
         : throw new InvalidOperationException($"an import item of kind {Kind} has no oid");
 
     /// <summary>Tablespace of a <see cref="ImportItemKind.Database"/>.</summary>
-    public uint DatabaseSpace => BinaryPrimitives.ReadUInt32LittleEndian(Payload(ImportItemKind.Database, ImportItemKind.DropDatabase)[4..]);
+    public uint DatabaseSpace =>
+        BinaryPrimitives.ReadUInt32LittleEndian(Payload(ImportItemKind.Database, ImportItemKind.DropDatabase)[4..]);
 
     /// <summary>Id of an <see cref="ImportItemKind.Origin"/>.</summary>
     public ushort OriginId => BinaryPrimitives.ReadUInt16LittleEndian(Payload(ImportItemKind.Origin));
