@@ -124,6 +124,10 @@ public sealed class RecoveryTargetTests : IDisposable
         await ForkAsync(Second, First, First, fork: 2, first: 100, began: 50, version: 18);
         var upgraded = (await (await CatalogAsync()).SuccessorAsync(First, default))!;
         Assert.Contains("was upgraded to PostgreSQL 18", upgraded.Warning, StringComparison.Ordinal);
+        Assert.Contains(
+            $"upgraded to PostgreSQL 18 from {new Lsn(At(2))} of {First}", await (await CatalogAsync()).DescribeAsync(Second, default));
+        Assert.Equal((First, At(1)), await FindAsync(Second, Time(15)));
+        Assert.Contains(_notices, notice => notice.Contains("before a major upgrade", StringComparison.Ordinal));
         await ForkAsync(Third, Second, First, fork: 2, first: 3, began: 100, version: 17);
         await ForkAsync(Fourth, Third, Third, fork: 5, first: 200, began: 150, version: 18);
 
@@ -154,6 +158,28 @@ public sealed class RecoveryTargetTests : IDisposable
                 PgVersion = version,
             }.WriteAsync(Open(volume), default);
         }
+    }
+
+    [Fact]
+    public async Task A_time_at_which_the_later_volume_may_have_served_is_not_answered_with_the_earlier_ones_end()
+    {
+        // The switch is at second 50, while the archive is down. Storage is restarted at 80, and the archive is back at 85.
+        await BaseAsync(First, 0, time: 0);
+        await LogAsync(First, 0, 1, Commit(10), Commit(20));
+        await new Heartbeat(Noon.AddSeconds(90), At(2), Noon.AddSeconds(90)).WriteAsync(Open(First), default);
+        await BaseAsync(Second, 100, time: 85, version: 18);
+        await LogAsync(Second, 100, 1, Commit(90), Commit(100));
+        var record = new VolumeRecord(Noon.AddSeconds(80)) { MayHaveBegunEarlier = true, Replaces = First, Parent = First };
+        await record.WriteAsync(Open(Second), default);
+
+        Assert.Equal((First, At(1)), await FindAsync(Second, Time(15)));
+        await RefusesAsync(Second, Time(25), "name a time up to 2026-01-01 12:00:20+00 or after 2026-01-01 12:01:20+00");
+        await RefusesAsync(Second, Time(60), "does not tell whether the cluster had volume");
+        Assert.Equal((Second, At(101)), await FindAsync(Second, Time(95)));
+
+        await (record with { ForkTime = Noon.AddSeconds(30) }).WriteAsync(Open(Second), default);
+        Assert.Equal((First, At(2)), await FindAsync(Second, Time(25)));
+        await RefusesAsync(Second, Time(60), "name a time up to 2026-01-01 12:00:30+00");
     }
 
     [Fact]
