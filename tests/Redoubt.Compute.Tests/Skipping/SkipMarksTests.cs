@@ -17,10 +17,10 @@ public sealed class SkipMarksTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData("postgres", 17, true)]
-    [InlineData("postgres", 19, false)]
-    [InlineData("initdb", 17, false)]
-    public async Task An_unknown_version_or_a_missing_symbol_leaves_the_redo_alone(string program, int major, bool skips)
+    [InlineData("postgres", 17, true, "^$")]
+    [InlineData("postgres", 19, false, "^pgshim: WARNING:  Record skipping is off.* list of heap and B-tree records$")]
+    [InlineData("initdb", 17, false, "^$")]
+    public async Task Another_version_or_another_program_leaves_the_redo_alone(string program, int major, bool skips, string message)
     {
         using var marks = NewMarks(major);
         var environment = new Dictionary<string, string>
@@ -30,7 +30,8 @@ public sealed class SkipMarksTests : IDisposable
             ["REDOUBT_SHIM_MARKS"] = MarksFile,
         };
         var run = await Tool.RunAsync(Path.Combine(await PostgresBinaries.EnsureAsync(17), program), ["--version"], _folder, environment);
-        Assert.Equal((0, "", skips), (run.ExitCode, run.Error, marks.IsSkipping));
+        Assert.Equal((0, skips), (run.ExitCode, marks.IsSkipping));
+        Assert.Matches(message, run.Error);
     }
 
     [Fact]
