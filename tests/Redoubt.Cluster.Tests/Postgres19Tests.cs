@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Redoubt.Cluster.Tests.Gateway;
+using Redoubt.Cluster.Tests.Imports;
 using Redoubt.Cluster.Tests.Streams;
 using Redoubt.Control.Status;
 
@@ -68,7 +69,7 @@ public sealed class Postgres19Tests
             copies: 1, postgres: Major, replicas: 1, cacheSizeMb: 128,
             parameters: new Dictionary<string, string> { ["shared_buffers"] = "16MB" });
         await cluster.ExecuteAsync($"{Extensions}; {Table}; ALTER TABLE t SET (fillfactor = 10)");
-        await cluster.ExecuteAsync("INSERT INTO t SELECT i, 0, repeat('x', 500) FROM generate_series(1, 20000) i"); // a page each
+        await cluster.ExecuteAsync("INSERT INTO t SELECT i, 0, repeat('x', 1000) FROM generate_series(1, 20000) i"); // a page each
         await ScanUntilVisibleAsync(cluster);
         Assert.Equal(0, await cluster.QueryAsync<long>(WrongBits));
         Assert.True((await cluster.MetricsAsync("compute"))["redoubt_cache_evicted"] > 1000, "hardly a page was evicted");
@@ -87,25 +88,25 @@ public sealed class Postgres19Tests
     public async Task Up_calls_it_a_preview_and_a_branch_has_the_rows_and_holds_a_subscription_of_a_foreign_server()
     {
         await using var clusters = new CommandClusters();
-        await clusters.PlaceAsync("source", postgres: Major);
         var up = await Commands.RunAsync(
-            "up", "--postgres", "19", "--dir", clusters.Dir("source"), "--port", Commands.FreePort(), "--gateway", "--detach");
+            "up", "--postgres", "19", "--copies", "1", "--name", "source", "--dir", clusters.Dir("source"), "--port", Commands.FreePort(),
+            "--gateway", "--detach");
         Assert.True(up.ExitCode == 0, up.Error);
         Assert.Single(up.Error.Split('\n'), line => line.Contains("is a preview", StringComparison.Ordinal));
         await clusters.SqlAsync("source", $"""
-            {Table}; INSERT INTO t SELECT i, 1, 'x' FROM generate_series(1, 1000) i; GRANT ALL ON t TO PUBLIC;
+            {Table}; INSERT INTO t SELECT i, 1, 'x' FROM generate_series(1, 1000) i;
             CREATE EXTENSION postgres_fdw;
             CREATE SERVER publisher FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '127.0.0.1', port '{Commands.FreePort()}');
             CREATE USER MAPPING FOR postgres SERVER publisher;
             CREATE SUBSCRIPTION s SERVER publisher PUBLICATION p WITH (connect = false)
-            """, "app");
+            """);
 
         var branch = JsonElement.Parse(await clusters.OnAsync("source", "branch", "create", "b", "-o", "json"));
         string uri = branch.GetProperty("uri").GetString()!;
         Assert.Equal(true, await Commands.ExecuteAsync(uri, "SELECT subserver = 0 AND subslotname IS NULL FROM pg_subscription"));
         await Commands.ExecuteAsync(uri, "UPDATE t SET v = 2");
         Assert.Equal(2000L, await Commands.ExecuteAsync(uri, "SELECT sum(v) FROM t"));
-        Assert.Equal("1000", await clusters.SqlAsync("source", "SELECT sum(v) FROM t", "app"));
+        Assert.Equal("1000", await clusters.SqlAsync("source", "SELECT sum(v) FROM t"));
     }
 
     [Fact]
@@ -140,6 +141,22 @@ public sealed class Postgres19Tests
         await stream.SqlAsync("INSERT INTO t VALUES (4)");
         await stream.CatchUpAsync();
         Assert.Equal("r1 c2 c3 c4", stream.Outline(stream.TopicOf("t")));
+    }
+
+    [Fact]
+    public async Task A_physical_import_brings_multixacts_and_turns_checksums_off()
+    {
+        await using var rig = await PhysicalRig.StartAsync(Major);
+        await rig.Source.ExecuteAsync($"{Extensions}; {Table}; INSERT INTO t SELECT i, 0, 'x' FROM generate_series(1, 3000) i");
+        const string Multi = "BEGIN; SELECT FROM t WHERE id < 9 FOR SHARE; SAVEPOINT s; UPDATE t SET v = v + 1 WHERE id < 9; COMMIT";
+        await rig.Source.ExecuteAsync(Multi);
+        await rig.ImportAsync();
+        await rig.CaughtUpAsync();
+        await rig.Source.ExecuteAsync($"{Multi}; SELECT count(pad) FROM t");
+        await rig.SucceedAsync("import", "cutover");
+        Assert.Equal("off 16 t", await rig.SqlAsync(
+            "SELECT concat_ws(' ', current_setting('data_checksums'), sum(v), EXISTS (SELECT FROM pg_get_multixact_members('1'))) FROM t"));
+        Assert.Equal("0", await rig.SqlAsync(WrongBits));
     }
 
     private static async Task ScanUntilVisibleAsync(TestCluster cluster)

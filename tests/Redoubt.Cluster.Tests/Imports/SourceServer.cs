@@ -60,7 +60,7 @@ internal sealed class SourceServer : IAsyncDisposable
     /// <summary>PostgreSQL 18 with PostGIS and pgvector. A cluster runs on it with <c>REDOUBT_PG_BIN_18</c>.</summary>
     public static Task<string> ExtendedBinAsync() => CondaAsync("postgresql-18-extended", "postgresql=18", "postgis", "pgvector");
 
-    /// <param name="major">14 to 18.</param>
+    /// <param name="major">14 to 19.</param>
     /// <param name="settings">Such as <c>wal_level=replica</c>. The default level is logical, and fsync is off.</param>
     public static async Task<SourceServer> StartAsync(int major = 17, params string[] settings) =>
         await StartAsync(major, await BinAsync(major), settings);
