@@ -164,12 +164,16 @@ static const char *show_state(void)
     if (session_id) add_memory_obstacles(&out), add_unlogged(&out);
     for (int i = 0; i < count; i++) add_setting(&out, settings[i]);
 
+    /* SHOW has no snapshot. SPI would give one to the portal, which may not exist yet, and does not release it. */
+    _Bool has_snapshot = pg.ActiveSnapshotSet();
+    if (!has_snapshot) pg.PushActiveSnapshot(pg.GetTransactionSnapshot());
     pg.GetTempNamespaceState(&schema, &toast_schema);
     pg.SPI_connect();
     if (schema) add_rows(&out, temporary_query, &temporary_plan);
     begin_statements();
     if (add_rows(&out, state_query, &state_plan)) end_statements(&out, state_plan);
     pg.SPI_finish();
+    if (!has_snapshot) pg.PopActiveSnapshot();
     return out.len > MAX_STATE_BYTES ? "1\nx size" : out.data;
 }
 

@@ -74,6 +74,8 @@ extern struct session_api
     struct abi_plan_source *(*CreateCachedPlan)(struct abi_raw_statement *, const char *text, int tag);
     void (*CompleteCachedPlan)(struct abi_plan_source *, void *queries, void *context, uint32_t *types, int count, void *setup,
                                void *argument, int options, _Bool fixed_result);
+    _Bool (*ActiveSnapshotSet)(void);
+    void *(*GetTransactionSnapshot)(void), (*PushActiveSnapshot)(void *snapshot), (*PopActiveSnapshot)(void);
     int (*SPI_connect)(void), (*SPI_finish)(void), (*SPI_keepplan)(void *plan);
     void *(*SPI_prepare)(const char *query, int count, uint32_t *types);
     int (*SPI_execute_plan)(void *plan, void *values, const char *nulls, _Bool read_only, long limit);

@@ -45,6 +45,7 @@ int find_session_api(void)
         && FIND(get_rel_name) && FIND(text_to_cstring) && FIND(get_typisdefined) && FIND(RequestAddinShmemSpace) && FIND(ShmemInitStruct)
         && FIND(palloc) && FIND(pfree) && FIND(pg_strong_random) && FIND(initStringInfo) && FIND(appendStringInfoChar)
         && FIND(appendStringInfoString) && FIND(appendStringInfo)
+        && FIND(ActiveSnapshotSet) && FIND(GetTransactionSnapshot) && FIND(PushActiveSnapshot) && FIND(PopActiveSnapshot)
         && FIND(fmgr_hook) && FIND(XactLastCommitEnd) && FIND(GetTopTransactionIdIfAny) && FIND(XLogFlush)
         && (pg_major < 19 ? FIND(replorigin_session_origin)
             : check_symbol(SESSION_MOVES, &pg.replorigin_session_origin, "replorigin_xact_state") && FIND(TupleDescFinalize));

@@ -26,6 +26,7 @@ public sealed class StartCheckTests
         Assert.All(
             ["\ns random_page_cost 1.5\n", "\nd work_mem 5120 4096\n", "\nx seed\n", "\nx origin\n", " 1/1043.7.100.1:y "],
             line => Assert.Contains(line, state, StringComparison.Ordinal));
+        Assert.Contains("\nx seed\n", (string)(await ScalarAsync("SHOW redoubt.session_state"))!, StringComparison.Ordinal);
         if (major >= 19)
         {
             int id = (int)(await ScalarAsync("SELECT pg_backend_pid()"))!;
@@ -36,6 +37,7 @@ public sealed class StartCheckTests
         await server.StopAsync();
         Assert.True(files.IsSkipping);
         Assert.Empty(Messages(server));
+        Assert.DoesNotContain("still active", server.Log, StringComparison.Ordinal);
 
         async Task<object?> ScalarAsync(string sql)
         {

@@ -53,6 +53,7 @@
 #include "utils/guc_tables.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 #include "utils/tuplestore.h"
 #include "utils/wait_event.h"
@@ -234,6 +235,8 @@ IS(pg_parameter_aclcheck, AclResult (const char *, uint32, uint64)); IS(GetAuthe
 IS(GetOuterUserId, uint32 (void)); IS(GetTempNamespaceState, void (uint32 *, uint32 *));
 IS(FetchPreparedStatement, PreparedStatement *(const char *, bool)); IS(GetCurrentStatementStartTimestamp, int64 (void));
 IS(CreateCommandTag, CommandTag (Node *)); IS(GetCommandTagName, const char *(CommandTag));
+IS(ActiveSnapshotSet, bool (void)); IS(GetTransactionSnapshot, Snapshot (void));
+IS(PushActiveSnapshot, void (Snapshot)); IS(PopActiveSnapshot, void (void));
 IS(SPI_connect, int (void)); IS(SPI_finish, int (void)); IS(SPI_keepplan, int (SPIPlanPtr));
 IS(SPI_prepare, SPIPlanPtr (const char *, int, uint32 *));
 IS(SPI_execute_plan, int (SPIPlanPtr, CONST_19 Datum *, const char *, bool, long));
