@@ -98,12 +98,13 @@ public sealed class Postgres19Tests
             CREATE EXTENSION postgres_fdw;
             CREATE SERVER publisher FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '127.0.0.1', port '{Commands.FreePort()}');
             CREATE USER MAPPING FOR postgres SERVER publisher;
-            CREATE SUBSCRIPTION s SERVER publisher PUBLICATION p WITH (connect = false)
+            CREATE SUBSCRIPTION s SERVER publisher PUBLICATION p WITH (connect = false, retain_dead_tuples = true)
             """);
 
         var branch = JsonElement.Parse(await clusters.OnAsync("source", "branch", "create", "b", "-o", "json"));
         string uri = branch.GetProperty("uri").GetString()!;
         Assert.Equal(true, await Commands.ExecuteAsync(uri, "SELECT subserver = 0 AND subslotname IS NULL FROM pg_subscription"));
+        Assert.Equal(true, await Commands.ExecuteAsync(uri, "SELECT subretaindeadtuples AND NOT subretentionactive FROM pg_subscription"));
         await Commands.ExecuteAsync(uri, "UPDATE t SET v = 2");
         Assert.Equal(2000L, await Commands.ExecuteAsync(uri, "SELECT sum(v) FROM t"));
         Assert.Equal("1000", await clusters.SqlAsync("source", "SELECT sum(v) FROM t"));

@@ -25,7 +25,7 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
     private string Commands =>
         Sql.Command("SET lock_timeout = '100ms'")
         + Sql.Command($"""
-            UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL, {NoServer}subconninfo = CASE
+            UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL, {NewColumns}subconninfo = CASE
               WHEN starts_with(subconninfo, '{Marker}') THEN subconninfo
               ELSE format($f${Marker}dbname=%s user='%s' password='=%s'$f$, CASE WHEN subenabled THEN 'enabled' ELSE 'disabled' END,
                           substring(subslotname FROM '^[a-z0-9_]+$'), replace(replace({Connection}, $$\$$, $$\\$$), $$'$$, $$\'$$)) END
@@ -34,7 +34,8 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
     /// <summary>Since 19 a foreign server can stand for the connection string.</summary>
     private bool HasServers => options.PgVersion >= PgVersion.Pg19;
 
-    private string NoServer => HasServers ? "subserver = 0, " : "";
+    /// <summary>With retain_dead_tuples, a disabled subscription would stop VACUUM for good. Its worker resumes the retention.</summary>
+    private string NewColumns => HasServers ? "subserver = 0, subretentionactive = false, " : "";
 
     private string Connection => HasServers ? "coalesce(subconninfo, 'use_alter_subscription_server=' || subserver)" : "subconninfo";
 
