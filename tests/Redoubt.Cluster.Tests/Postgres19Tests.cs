@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Redoubt.Cluster.Tests.Branches;
 using Redoubt.Cluster.Tests.Gateway;
 using Redoubt.Cluster.Tests.Imports;
 using Redoubt.Cluster.Tests.Streams;
@@ -103,9 +104,9 @@ public sealed class Postgres19Tests
 
         var branch = JsonElement.Parse(await clusters.OnAsync("source", "branch", "create", "b", "-o", "json"));
         string uri = branch.GetProperty("uri").GetString()!;
-        Assert.Equal(true, await Commands.ExecuteAsync(uri, "SELECT subserver = 0 AND subslotname IS NULL FROM pg_subscription"));
-        await Commands.ExecuteAsync(uri, "UPDATE t SET v = 2");
-        Assert.Equal(2000L, await Commands.ExecuteAsync(uri, "SELECT sum(v) FROM t"));
+        Assert.Equal("True", await BranchCluster.SqlAsync(uri, "SELECT subserver = 0 AND subslotname IS NULL FROM pg_subscription"));
+        await BranchCluster.SqlAsync(uri, "UPDATE t SET v = 2");
+        Assert.Equal("2000", await BranchCluster.SqlAsync(uri, "SELECT sum(v) FROM t"));
         Assert.Equal("1000", await clusters.SqlAsync("source", "SELECT sum(v) FROM t"));
     }
 
