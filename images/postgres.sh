@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # postgres.sh BIN ROOT: copies the PostgreSQL whose programs are in BIN (./redoubt bindir) into the root file system ROOT, to the path
 # that it has in the official image. It is for images that are made without a registry: rootfs.sh and tests/kubernetes/buildah.sh.
-# It takes the server, the usual clients, the modules and the libraries that came with them, but no system library and no JIT.
+# It takes the server, the usual clients, pg_upgrade, the modules and the libraries that came with them, but no system library and no JIT.
 set -euo pipefail
 [ $# = 2 ] || { echo "Usage: postgres.sh BIN ROOT" >&2; exit 2; }
 bin=$(realpath "$1") root=$(realpath -m "$2")
@@ -24,7 +24,7 @@ fi
 out=$root$place
 mkdir -p "$out"/{bin,"$modules"}
 mkdir -p "$out/$share"
-for program in postgres initdb pg_ctl pg_controldata pg_isready psql pg_dump pg_restore pgbench; do
+for program in postgres initdb pg_ctl pg_controldata pg_isready psql pg_dump pg_restore pgbench pg_upgrade pg_dumpall pg_resetwal vacuumdb; do
   [ ! -e "$bin/$program" ] || cp -L "$bin/$program" "$out/bin/"
 done
 for entry in "$prefix/$share"/{*.bki,*.sql,*.txt,*.sample,extension,timezone,timezonesets,tsearch_data}; do

@@ -15,4 +15,7 @@ public sealed record ClusterPlan(
 
     /// <summary>Whether the next plans need to know at once when a client waits at a gateway.</summary>
     public bool WatchesGateways { get; init; }
+
+    /// <summary>To be made after the status is written; null: none.</summary>
+    public UpgradeCall? Call { get; init; }
 }

@@ -5,6 +5,7 @@ using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Retention;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Planning.Upgrades;
 
 namespace Redoubt.Operator.Planning;
 
@@ -32,7 +33,7 @@ public static class ClusterPlanner
             draft.Steps.Add(new PlanStep.SetFinalizer(true, new OperatorClaim(me, snapshot.Now).ToString()) { IsRenewal = isRenewal });
         }
 
-        if (draft.Spec.Paused)
+        if (draft.Spec.Paused && !UpgradePlan.OverrulesPause(draft))
         {
             return PausePlan.Plan(draft);
         }
@@ -59,6 +60,11 @@ public static class ClusterPlanner
             if (!InPlacePlan.Plan(draft))
             {
                 return InPlacePlan.Finish(draft);
+            }
+
+            if (new UpgradePlan(draft).Plan() is { } paused)
+            {
+                return paused;
             }
 
             ComputePlan.Plan(draft);

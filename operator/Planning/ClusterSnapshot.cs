@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Sleep;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning;
@@ -20,8 +21,11 @@ public sealed record ClusterSnapshot
     /// <summary>Makes a certificate authority of a name.</summary>
     public required Func<string, IssuedCertificate> NewAuthority { get; init; }
 
-    /// <summary>Makes a certificate that an authority signs, for a role and a volume.</summary>
-    public required Func<IssuedCertificate, string, string, IssuedCertificate> NewCertificate { get; init; }
+    /// <summary>Makes a certificate that an authority signs, for a role, a volume, and the gateway volume if that is another.</summary>
+    public required Func<IssuedCertificate, string, string, string?, IssuedCertificate> NewCertificate { get; init; }
+
+    /// <summary>The same for a branch's volume in a root.</summary>
+    public required Func<IssuedCertificate, string, string, IssuedCertificate> NewBranchCertificate { get; init; }
 
     /// <summary>Makes the certificate of a server that clients know by these names and addresses.</summary>
     public required Func<IssuedCertificate, IReadOnlyList<string>, IssuedCertificate> NewServerCertificate { get; init; }
@@ -55,6 +59,16 @@ public sealed record ClusterSnapshot
 
     /// <summary>Protection groups that the spec asks for, when the volume has another number; filled in by <see cref="InPlacePlan"/>.</summary>
     public int? WantedGroups { get; init; }
+
+    /// <summary>The spec as it is written, when the volume has another major version; filled in by <see cref="InPlacePlan"/>.</summary>
+    public DatabaseClusterSpec? WantedSpec { get; init; }
+    public int? WantedVersion => WantedSpec?.Postgres.Version;
+
+    /// <summary>Names of the standby clusters that follow its volume, as far as this operator sees them.</summary>
+    public IReadOnlyList<string> Standbys { get; init; } = [];
+
+    /// <summary>How each <see cref="ClusterPlan.Call"/> last ended, by its subject. A new operator makes them again.</summary>
+    public IReadOnlyDictionary<string, CallResult> StorageResults { get; init; } = new Dictionary<string, CallResult>();
 
     /// <summary>The cluster's own snapshots; null while they are not known.</summary>
     public IReadOnlyList<DatabaseSnapshot>? Snapshots { get; init; }

@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Imports;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Retention;
+using Redoubt.Operator.Planning.Upgrades;
 using Redoubt.Operator.Runtime;
 using Redoubt.Processes;
 
@@ -28,11 +29,19 @@ internal static class DeletionPlan
         draft.ChosenComputeImages = draft.OldComputeImages;
         var storagePods = draft.Snapshot.Pods.Where(p => p.Role() == Names.Storage).ToList();
         List<V1Pod> computePods = [.. draft.ComputePods, .. draft.Replicas, .. PointInTimePlan.Pods(draft)];
+        computePods.AddRange(draft.Snapshot.Pods.Where(p => p.Role() is Names.Upgrade or Names.Reserve));
         if (draft.Import.Order is not null)
         {
             // Only the agent can drop the slot on the other server.
             ParametersPlan.Plan(draft);
             draft.Activities.Add($"Deleting: cancelling the {draft.Import.Status!.Title()}");
+            return StatusPlan.Finish(draft);
+        }
+
+        // Retained claims that lack pages would be taken for the whole database by the next cluster of this name.
+        if (draft is { Spec.DeletionPolicy: not "Delete", OldStatus.Restore: { RootVolumeId: not null, Copied: false } } && CopiesOn(draft))
+        {
+            draft.Activities.Add("Deleting: waiting until the upgraded volume has all pages; with spec.deletionPolicy Delete nothing is waited for");
             return StatusPlan.Finish(draft);
         }
 
@@ -68,6 +77,11 @@ internal static class DeletionPlan
                 draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Metadata.Uid, null, "the cluster is deleted with its data"));
             }
         }
+        else if (draft.ReservedClaims.Any())
+        {
+            draft.Activities.Add("Deleting: deleting the empty volumes of an unfinished upgrade");
+            VolumeReserve.Release(draft, keepsClaims: false);
+        }
         else if (!RetentionPlan.Settle(draft))
         {
             draft.Activities.Add(draft.Spec.DeletionPolicy == "Delete" ? "Deleting: deleting Secrets" : "Deleting: releasing the Secrets that are retained");
@@ -82,6 +96,10 @@ internal static class DeletionPlan
 
         return StatusPlan.Finish(draft);
     }
+
+    /// <summary>Whether storage of both volumes runs, and a copy of the new one still lacks pages.</summary>
+    private static bool CopiesOn(PlanDraft draft) => draft.OtherStoragePods.Any(p => p.IsLiving())
+        && draft.Copies.Any(c => c.Pod?.IsLiving() == true && (!c.Answers || c.View(draft.Groups).IsHydrating));
 
     /// <summary>
     /// Deletes a pod; one that is overdue on a node that does not answer, by force: nobody is left to confirm its end, and nothing will be

@@ -33,6 +33,10 @@ internal static class Endings
         return string.IsNullOrEmpty(said) ? how : $"{how}; termination message: {Short(said)}";
     }
 
+    /// <summary>Why the upgrade in a pod that has ended has failed. images/agent.sh says what an image lacks.</summary>
+    public static string OfUpgrade(V1Pod pod, ComputeReport? report) =>
+        pod.Ended() is { ExitCode: ImageFallback.Unusable } state && LastSentence(state.Message) is { } lack ? Short(lack) : Of(pod, report);
+
     /// <summary>The last sentence of a termination message, which is the end of the container's log: JSON lines, or plain ones of what came before the program.</summary>
     public static string? LastSentence(string? message)
     {

@@ -10,7 +10,7 @@ namespace Redoubt.Operator.Planning;
 internal static class ImageFallback
 {
     /// <summary>Exit status of images/agent.sh in an image that lacks what is needed.</summary>
-    private const int Unusable = 4;
+    public const int Unusable = 4;
 
     /// <summary>What the next compute pod is made from.</summary>
     public static ComputeImages Choose(PlanDraft draft)

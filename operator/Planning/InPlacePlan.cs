@@ -24,15 +24,23 @@ internal static class InPlacePlan
     private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// The cluster as the builders are to see it: with the groups and the generation that its volume has. Claims tell which volume is the
+    /// The cluster as the builders are to see it: with the groups, the major version and the generation that its volume has. Claims tell which volume is the
     /// newest when the status was lost with the cluster's object.
     /// </summary>
     public static ClusterSnapshot View(ClusterSnapshot snapshot)
     {
         var cluster = snapshot.Cluster;
         int generation = cluster.Status?.StorageGeneration
-            ?? (cluster.Status?.VolumeId is not null ? 1 : snapshot.Claims.Select(c => Names.StorageGeneration(cluster.Metadata.Name, c.Metadata.Name)).Append(1).Max());
-        var groups = snapshot.Claims.Where(c => Names.StorageGeneration(cluster.Metadata.Name, c.Metadata.Name) == generation).Select(ClaimBuilder.GroupsOf).FirstOrDefault(g => g is not null);
+            ?? (cluster.Status?.VolumeId is not null ? 1 : snapshot.Claims.Where(c => c.Metadata.Label(Names.ReservedLabel) is null)
+                .Select(c => Names.StorageGeneration(cluster.Metadata.Name, c.Metadata.Name)).Append(1).Max());
+        var claims = snapshot.Claims.Where(c => Names.StorageGeneration(cluster.Metadata.Name, c.Metadata.Name) == generation).ToList();
+        if (VersionView.Of(cluster, claims, snapshot.Options) is var running && running != cluster)
+        {
+            snapshot = snapshot with { Cluster = running, WantedSpec = cluster.Spec };
+            cluster = running;
+        }
+
+        var groups = claims.Select(ClaimBuilder.GroupsOf).FirstOrDefault(g => g is not null);
         if (groups is { } has && has != cluster.Spec.Storage.Groups)
         {
             snapshot = snapshot with { Cluster = With(cluster, has), WantedGroups = cluster.Spec.Storage.Groups };
@@ -51,14 +59,17 @@ internal static class InPlacePlan
             return snapshot with { Cluster = seen };
         }
 
-        return snapshot with { Cluster = seen, SourceCluster = VolumeOrigin.Of(seen) is VolumeOrigin.Snapshot ? Earlier(cluster, restore.VolumeId, restore.StorageGeneration, snapshot.Claims) : null };
+        return snapshot with { Cluster = seen, SourceCluster = VolumeOrigin.Of(seen) is VolumeOrigin.Snapshot ? Earlier(snapshot, restore.RootVolumeId ?? restore.VolumeId, restore.StorageGeneration) : null };
     }
 
     /// <summary>A cluster as it was with a volume that it had before; as it is when it has that one now, or has it no more.</summary>
-    public static DatabaseCluster WithVolume(DatabaseCluster cluster, string? volumeId, IReadOnlyList<V1PersistentVolumeClaim> claims) =>
-        volumeId is null || claims.FirstOrDefault(c => c.Metadata.Label(Names.VolumeLabel) == volumeId) is not { } claim ? cluster
-        : volumeId != cluster.Status?.VolumeId ? Earlier(cluster, volumeId, Names.StorageGeneration(cluster.Metadata.Name, claim.Metadata.Name), claims)
-        : With(cluster, ClaimBuilder.GroupsOf(claim));
+    public static DatabaseCluster WithVolume(DatabaseCluster cluster, string? volumeId, IReadOnlyList<V1PersistentVolumeClaim> claims, OperatorOptions options) =>
+        volumeId is null || claims.FirstOrDefault(c => c.Metadata.Label(Names.VolumeLabel) == volumeId) is not { } claim ? VersionView.Of(cluster, [], options)
+        : volumeId != cluster.Status?.VolumeId ? Earlier(cluster, volumeId, Names.StorageGeneration(cluster.Metadata.Name, claim.Metadata.Name), claims, options)
+        : With(VersionView.Of(cluster, [claim], options), ClaimBuilder.GroupsOf(claim));
+
+    /// <summary>Whether the spec asks for an in-place restore or for other groups, and that is not done yet.</summary>
+    public static bool IsAskedFor(PlanDraft draft) => draft.Snapshot.WantedGroups is not null || (draft.Spec.RestoreTo is { } wanted && wanted.Id != draft.RestoredTo);
 
     /// <returns>Whether the cluster goes on as it is; otherwise PostgreSQL is stopped, and the plan is finished with <see cref="Finish"/>.</returns>
     public static bool Plan(PlanDraft draft)
@@ -67,7 +78,7 @@ internal static class InPlacePlan
         var wanted = draft.Spec.RestoreTo;
         if (draft.OldStatus.Restoring is { } decided)
         {
-            if (decided.Groups is { } groups ? groups == draft.Snapshot.WantedGroups : wanted?.Id == decided.Id)
+            if (decided.Groups is { } groups ? groups == draft.Snapshot.WantedGroups : wanted?.Id == decided.Id && (decided.PostgresVersion is null || decided.PostgresVersion == draft.Snapshot.WantedVersion))
             {
                 if (BranchHostPlan.AgainstAnotherVolume(draft) is { } branches)
                 {
@@ -137,9 +148,14 @@ internal static class InPlacePlan
             moment.Before += $"-{draft.StorageGeneration.ToString(CultureInfo.InvariantCulture)}"; // the second one in a second
         }
 
+        moment.Before = IsUnused(draft) ? null : moment.Before;
         draft.Restoring = moment;
         draft.CheckAgain(TimeSpan.Zero);
     }
+
+    /// <summary>The volume of a major upgrade that PostgreSQL has never opened has nothing to keep, and no snapshot can be taken of it.</summary>
+    private static bool IsUnused(PlanDraft draft) => draft is { Restore.RootVolumeId: not null, WasOpened: false, Snapshot.WantedGroups: null }
+        && !draft.ComputePods.Any(p => p.IsReady());
 
     private static string What(RestoreStatus decided) => decided.Groups is { } groups ? $"Changing to {Plural.Of(groups, "protection group")}" : $"Restoring in place to {decided.Lsn}";
 
@@ -149,30 +165,12 @@ internal static class InPlacePlan
         var decided = draft.Restoring!;
         draft.ComputeGeneration = ComputePlan.Newest(draft);
         draft.ChosenComputeImages = draft.OldComputeImages;
-        var running = draft.ComputePods.Concat(draft.Replicas).Where(p => !p.IsTerminal()).ToList();
-        foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() is Names.Compute or Names.Replica or Names.Restore))
-        {
-            if (pod.Role() == Names.Replica && !pod.IsTerminating())
-            {
-                // Its drain would prolong the outage, and it has nothing to save.
-                draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 1, What(decided)));
-                continue;
-            }
-
-            draft.DeletePod(pod, What(decided));
-        }
-
+        bool isRunning = StopComputes(draft, What(decided));
         var before = draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Metadata.Name == decided.Before);
         var kept = before?.Status is { Phase: SnapshotPhases.Ready } ready && ready.VolumeId == draft.VolumeId ? ready : null;
-        var steps = InPlace.Plan(new(IsRecorded: true, running.Count > 0, kept is not null));
+        var steps = InPlace.Plan(new(IsRecorded: true, isRunning, kept is not null || decided.Before is null));
         if (steps is [InPlace.Step.StopComputes])
         {
-            draft.Activities.Insert(0, $"{What(decided)}: stopping PostgreSQL");
-            foreach (var pod in running.Where(p => draft.NodeTrouble(p) is not null))
-            {
-                draft.Problems.Add(new Problem("NodeLost", $"{pod.Metadata.Name} must terminate before the cluster switches to another volume, and {draft.NodeTrouble(pod)}: bring the node back, or delete it when it is off", Blocks: true));
-            }
-
             return StatusPlan.Finish(draft);
         }
 
@@ -195,11 +193,43 @@ internal static class InPlacePlan
         return StatusPlan.Finish(draft);
     }
 
+    /// <summary>Deletes the primary and the replicas before the cluster switches to another volume.</summary>
+    /// <returns>Whether any of them still runs.</returns>
+    public static bool StopComputes(PlanDraft draft, string what)
+    {
+        foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() is Names.Compute or Names.Replica or Names.Restore))
+        {
+            if (pod.Role() == Names.Replica && !pod.IsTerminating())
+            {
+                // Its drain would prolong the outage, and it has nothing to save.
+                draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 1, what));
+                continue;
+            }
+
+            draft.DeletePod(pod, what);
+        }
+
+        var running = draft.ComputePods.Concat(draft.Replicas).Where(p => !p.IsTerminal()).ToList();
+        if (running.Count > 0)
+        {
+            draft.Activities.Insert(0, $"{what}: stopping PostgreSQL");
+        }
+
+        foreach (var pod in running.Where(p => draft.NodeTrouble(p) is not null))
+        {
+            draft.Problems.Add(new Problem("NodeLost", $"{pod.Metadata.Name} must terminate before the cluster switches to another volume, and {draft.NodeTrouble(pod)}: bring the node back, or delete it when it is off", Blocks: true));
+        }
+
+        return running.Count > 0;
+    }
+
     /// <summary>Looks after volumes that the cluster had before: those that pages are copied from run, the others lie still, and one without any snapshot goes.</summary>
     public static void KeepEarlier(PlanDraft draft)
     {
-        var sources = draft.Snapshot.CopiedByOthers.Concat(draft is { Origin: VolumeOrigin.Snapshot { IsInPlace: true }, Restore: { Copied: false } own } ? [own] : [])
-            .Where(r => r.VolumeId != draft.VolumeId).DistinctBy(r => r.VolumeId).Select(r => Earlier(draft.Cluster, r.VolumeId, r.StorageGeneration, draft.Snapshot.Claims)).ToList();
+        var sources = draft.Snapshot.CopiedByOthers.Concat(draft is { Origin: VolumeOrigin.Snapshot { IsInPlace: true }, Restore: { } own }
+                && (!own.Copied || draft.Upgrade?.Phase == UpgradePhases.Switched) ? [own] : [])
+            .Select(r => (Id: r.RootVolumeId ?? r.VolumeId, r.StorageGeneration)).Where(v => v.Id != draft.VolumeId).DistinctBy(v => v.Id)
+            .Select(v => Earlier(draft.Snapshot, v.Id, v.StorageGeneration)).ToList();
         foreach (var pod in draft.OtherStoragePods.Where(p => sources.All(s => Names.StorageGeneration(s) != Generation(draft, p.Metadata))))
         {
             draft.DeletePod(pod, "the cluster has another volume now, and nothing is copied from this one");
@@ -208,7 +238,11 @@ internal static class InPlacePlan
         foreach (var source in sources)
         {
             var earlier = new PlanDraft(draft.Snapshot with { Cluster = source });
-            TlsPlan.Plan(earlier);
+            if (earlier.VolumeId != draft.GatewayVolumeId)
+            {
+                TlsPlan.Plan(earlier);
+            }
+
             StoragePlan.Keep(earlier);
             draft.Steps.AddRange(earlier.Steps);
             draft.Problems.AddRange(earlier.Problems);
@@ -229,7 +263,7 @@ internal static class InPlacePlan
             .Where(v => !snapshots.Any(s => s.Status?.VolumeId == v.Key) && !sources.Any(s => s.Status!.VolumeId == v.Key));
         foreach (var volume in unused)
         {
-            var told = new PlannedEvent(false, "EarlierVolumeDeleted", $"Volume {volume.Key}, which the cluster had before an in-place restore, is deleted, because no DatabaseSnapshot refers to it any more");
+            var told = new PlannedEvent(false, "EarlierVolumeDeleted", $"Volume {volume.Key}, which the cluster had before an in-place restore or an upgrade, is deleted, because no DatabaseSnapshot refers to it any more");
             foreach (var claim in volume)
             {
                 draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Metadata.Uid, null, "no snapshot of its volume is left") { Told = claim == volume.First() ? [told] : [] });
@@ -242,8 +276,11 @@ internal static class InPlacePlan
     /// <summary>Why the cluster cannot be put back now; null: nothing is in the way.</summary>
     private static string? Hindrance(PlanDraft draft) =>
         draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
+        : draft.Upgrade is { Phase: not (null or UpgradePhases.Switched or UpgradePhases.Complete or UpgradePhases.Failed) } || draft.ReservedClaims.Any()
+            ? "its major upgrade is being cancelled"
+        : draft.Upgrade?.Phase == UpgradePhases.Switched && draft.Snapshot.WantedGroups is not null ? "its major upgrade is not complete yet"
         : InPlace.Against(
-            draft.IsFollowing, draft.WasOpened, draft.Restore is { Copied: false }, BranchHostPlan.AgainstAnotherVolume(draft) is not null,
+            draft.IsFollowing, draft.WasOpened || IsUnused(draft), draft.Restore is { Copied: false } && !IsUnused(draft), BranchHostPlan.AgainstAnotherVolume(draft) is not null,
             draft.Import.IsUnfinished) switch
         {
             InPlace.Obstacle.Import => "it has an unfinished import or export; finish or cancel that first",
@@ -275,10 +312,8 @@ internal static class InPlacePlan
             return null;
         }
 
-        if (found.PgVersion != draft.Spec.Postgres.Version)
+        if (!HasVersion(draft, $"volume {found.Volume}", found.PgVersion))
         {
-            draft.Problems.Add(new Problem(
-                RestorePlan.Failed, $"The in-place restore is not possible, and the cluster keeps running: volume {found.Volume} is from PostgreSQL {found.PgVersion}; restore it as a new cluster, with spec.bootstrap.restore"));
             return null;
         }
 
@@ -291,7 +326,24 @@ internal static class InPlacePlan
 
         var moment = FinderPlan.StatusOf(found);
         moment.ObjectStore = store;
+        moment.PostgresVersion = Other(draft, found.PgVersion);
         return moment;
+    }
+
+    private static int? Other(PlanDraft draft, int version) => version == draft.Spec.Postgres.Version ? null : version;
+
+    /// <summary>A recovery target of another major version needs that version and its image in the spec.</summary>
+    private static bool HasVersion(PlanDraft draft, string target, int version)
+    {
+        string? why = Other(draft, version) is null ? null
+            : version != draft.Snapshot.WantedVersion ? $"{target} is from PostgreSQL {version}; set spec.postgres.version to {version} too"
+            : VersionView.AgainstImage(draft);
+        if (why is not null)
+        {
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {why}"));
+        }
+
+        return why is null;
     }
 
     private static void Await(PlanDraft draft, string time, TimeSpan since)
@@ -325,26 +377,52 @@ internal static class InPlacePlan
             return null;
         }
 
-        return new RestoreStatus
+        int version = ClaimBuilder.VersionOf(claims[0]) ?? draft.Spec.Postgres.Version;
+        return !HasVersion(draft, $"DatabaseSnapshot {name}", version) ? null : new RestoreStatus
         {
+            PostgresVersion = Other(draft, version),
             VolumeId = status.VolumeId!, Lsn = status.Lsn, Time = status.Time, Pin = status.Pin,
             Cluster = draft.Name, StorageGeneration = Generation(draft, claims[0].Metadata),
         };
     }
 
-    private static string? TooFewNodes(PlanDraft draft) =>
+    public static string? TooFewNodes(PlanDraft draft) =>
         draft.Spec.Storage.AntiAffinity == "Required" && draft.Snapshot.Nodes.Count(n => Zones.Admits(draft.Spec, n)) is > 0 and var nodes && nodes < 2 * draft.Shape.Copies
             ? $"the old and the new copies run side by side until all pages are copied, which makes {2 * draft.Shape.Copies} pods on {Plural.Of(nodes, "node")}: set spec.storage.antiAffinity to Preferred"
             : null;
 
-    /// <summary>From this write on the cluster has another volume, of which nothing exists yet.</summary>
-    private static ClusterPlan Switch(PlanDraft draft, RestoreStatus decided)
+    /// <summary>Id of the volume that the cluster gets next.</summary>
+    public static string NextVolumeId(PlanDraft draft) =>
+        new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{draft.Cluster.Metadata.Uid} {draft.StorageGeneration + 1}")).AsSpan(0, 16)).ToString("D");
+
+    /// <summary>From the write of this status on the cluster has another volume, which has no pod yet.</summary>
+    public static DatabaseClusterStatus NextStatus(PlanDraft draft, RestoreStatus decided)
     {
         var status = Copy(draft.OldStatus);
         status.StorageGeneration = draft.StorageGeneration + 1;
-        status.VolumeId = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{draft.Cluster.Metadata.Uid} {status.StorageGeneration}")).AsSpan(0, 16)).ToString("D");
-        (status.Restore, status.Restoring, status.RestoredTo) = (decided, null, decided.Groups is null ? decided.Id : status.RestoredTo);
+        status.VolumeId = NextVolumeId(draft);
+        (status.Restore, status.Restoring) = (decided, null);
         (status.Epoch, status.Vdl, status.Archive, status.Segments, status.SegmentsReady, status.StorageSize) = (null, null, null, null, null, null);
+
+        // Storage that is new is not storage that was lost.
+        status.Conditions = status.Conditions?.Where(c => c.Type is not (ConditionTypes.WriteQuorum or ConditionTypes.StorageHealthy)).ToList();
+        status.PostgresVersion = decided.PostgresVersion ?? draft.Spec.Postgres.Version;
+        if (decided.PostgresVersion is not null)
+        {
+            // No image of the other version may be fallen back on.
+            var images = ComputeImages.Wanted(draft.Snapshot.WantedSpec!, draft.Snapshot.Options);
+            (status.ComputeImage, status.AgentImage, status.FailedComputeImage) = (images.Postgres, images.Agent, null);
+            (status.LastGoodComputeImage, status.LastGoodAgentImage) = (images.Postgres, images.Agent);
+        }
+
+        return status;
+    }
+
+    private static ClusterPlan Switch(PlanDraft draft, RestoreStatus decided)
+    {
+        var status = NextStatus(draft, decided);
+        (status.RestoredTo, status.GatewayVolume) = (decided.Groups is null ? decided.Id : status.RestoredTo, null);
+        status.Upgrade = status.Upgrade?.Rollback is { } point && point.Version < status.PostgresVersion ? new UpgradeStatus { Rollback = point } : null;
 
         // With its own past it stays the cluster that it is; with the archive of a volume that it does not hold it is a copy of that one.
         if (decided.ObjectStore is not null && draft.Spec.RestoreTo?.VolumeId is { } named
@@ -353,13 +431,13 @@ internal static class InPlacePlan
             status.CopyId = status.VolumeId;
         }
 
-        // Storage that is new is not storage that was lost.
-        status.Conditions = status.Conditions?.Where(c => c.Type is not (ConditionTypes.WriteQuorum or ConditionTypes.StorageHealthy)).ToList();
         status.Message = $"{What(decided)}: creating the new volume";
         draft.Event(
             "Restoring",
             decided.Groups is { } groups ? $"Pages are spread over {Plural.Of(groups, "protection group")} instead of {draft.Groups}, on a new volume"
-            : $"The cluster is being restored in place to {decided.Lsn}{(decided.Time is null ? "" : $", as of {decided.Time}")}. Its previous state is saved as DatabaseSnapshot {decided.Before}. To undo: kubectl redoubt restore {draft.Name} --snapshot {decided.Before}");
+            : $"The cluster is being restored in place to {decided.Lsn}{(decided.Time is null ? "" : $", as of {decided.Time}")}"
+            + (decided.PostgresVersion is null ? "" : $", with PostgreSQL {decided.PostgresVersion}")
+            + (decided.Before is null ? "" : $". Its previous state is saved as DatabaseSnapshot {decided.Before}. To undo: kubectl redoubt restore {draft.Name} --snapshot {decided.Before}"));
         draft.CheckAgain(TimeSpan.Zero);
         return new ClusterPlan(draft.Steps, status, draft.Events, draft.CheckAgainAfter);
     }
@@ -376,9 +454,14 @@ internal static class InPlacePlan
         return seen;
     }
 
-    private static DatabaseCluster Earlier(DatabaseCluster cluster, string volumeId, int? generation, IEnumerable<V1PersistentVolumeClaim> claims)
+    /// <summary>The cluster with a volume that it had before, and with that volume's groups and version.</summary>
+    public static DatabaseCluster Earlier(ClusterSnapshot snapshot, string volumeId, int? generation) =>
+        Earlier(snapshot.Cluster, volumeId, generation, snapshot.Claims, snapshot.Options);
+
+    private static DatabaseCluster Earlier(DatabaseCluster cluster, string volumeId, int? generation, IEnumerable<V1PersistentVolumeClaim> claims, OperatorOptions options)
     {
-        var earlier = Copy(With(cluster, claims.Where(c => c.Metadata.Label(Names.VolumeLabel) == volumeId).Select(ClaimBuilder.GroupsOf).FirstOrDefault()));
+        var claim = claims.FirstOrDefault(c => c.Metadata.Label(Names.VolumeLabel) == volumeId);
+        var earlier = Copy(claim is null ? cluster : With(VersionView.At(cluster, ClaimBuilder.VersionOf(claim), options), ClaimBuilder.GroupsOf(claim)));
         earlier.Spec.Bootstrap = new BootstrapSpec();
         earlier.Status = new DatabaseClusterStatus { VolumeId = volumeId, StorageGeneration = generation, Epoch = 1 };
         return earlier;

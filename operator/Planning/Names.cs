@@ -14,6 +14,9 @@ public static class Names
 
     /// <summary>On storage pods that copy pages from another cluster: its name. That one's storage lets them in.</summary>
     public const string SourceLabel = "redoubt.dev/source";
+
+    /// <summary>On a claim that is made for the volume of a major upgrade, until the cluster has switched to it.</summary>
+    public const string ReservedLabel = "redoubt.dev/reserved";
     public const string ShapeLabel = "redoubt.dev/shape";
     public const string PodLabel = "redoubt.dev/pod";
     public const string ManagedByLabel = "app.kubernetes.io/managed-by";
@@ -88,6 +91,12 @@ public static class Names
     /// <summary>Role of a pod that holds clients' sessions in front of the primary.</summary>
     public const string Gateway = "gateway";
 
+    /// <summary>Role of the pod that upgrades a temporary branch to a newer major version.</summary>
+    public const string Upgrade = "upgrade";
+
+    /// <summary>Role of a pod that holds the place of a storage pod of the upgraded volume.</summary>
+    public const string Reserve = "reserve";
+
     /// <summary>Container that brings the agent to an image that somebody else has built.</summary>
     public const string Agent = "agent";
 
@@ -102,6 +111,9 @@ public static class Names
 
     /// <summary>How many volumes a cluster has had, with the one that it has.</summary>
     public static int StorageGeneration(Control.Resources.DatabaseCluster cluster) => cluster.Status?.StorageGeneration ?? 1;
+
+    /// <summary>The generation whose Secret has the gateways' certificates, and the one that clients see. A major upgrade keeps it.</summary>
+    public static int GatewayGeneration(Control.Resources.DatabaseCluster cluster) => cluster.Status?.GatewayVolume?.StorageGeneration ?? StorageGeneration(cluster);
 
     /// <summary>Pod and claim of a copy.</summary>
     public static string StoragePod(string cluster, int index, int generation = 1) => $"{OfVolume(cluster + "-storage", generation)}-{index.ToString(CultureInfo.InvariantCulture)}";

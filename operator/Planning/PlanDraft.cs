@@ -6,6 +6,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Planning;
@@ -66,6 +67,7 @@ public sealed class PlanDraft
 
         // A follower that an earlier release made has not run any subscription yet.
         CopyId = OldStatus.CopyId ?? (IsFollowing ? VolumeId : null);
+        Upgrade = OldStatus.Upgrade;
     }
 
     public ClusterSnapshot Snapshot { get; }
@@ -79,6 +81,10 @@ public sealed class PlanDraft
     /// <summary>The claims of the volume that the cluster has now.</summary>
     public IReadOnlyList<V1PersistentVolumeClaim> Claims { get; }
 
+    /// <summary>Claims that are made for the volume of a major upgrade which has not switched.</summary>
+    public IEnumerable<V1PersistentVolumeClaim> ReservedClaims =>
+        Snapshot.Claims.Where(c => c.Metadata.Label(Names.ReservedLabel) is not null && Names.StorageGeneration(Name, c.Metadata.Name) > StorageGeneration);
+
     /// <summary>Storage pods of volumes that the cluster had before.</summary>
     public IEnumerable<V1Pod> OtherStoragePods => Snapshot.Pods.Where(p => p.Role() == Names.Storage && !IsHere(p.Metadata.Name));
     public VolumeShape Shape { get; }
@@ -87,6 +93,9 @@ public sealed class PlanDraft
     public VolumeOrigin Origin => VolumeOrigin.Of(Cluster);
     public int Groups => Spec.Storage.Groups;
     public string VolumeId { get; }
+
+    /// <summary>The volume whose identity the gateways have.</summary>
+    public string GatewayVolumeId => OldStatus.GatewayVolume?.VolumeId ?? VolumeId;
     public IReadOnlyList<string> KnownZones { get; }
     public IReadOnlyList<CopyState> Copies { get; }
 
@@ -147,6 +156,13 @@ public sealed class PlanDraft
     /// <summary>Filled in by <see cref="InPlacePlan"/>: to where the cluster is about to go back, and the last request that was dealt with.</summary>
     public RestoreStatus? Restoring { get; set; }
     public string? RestoredTo { get; set; }
+
+    /// <summary>Changed by the plan of a major upgrade, which also says whether it waits for the primary's report.</summary>
+    public UpgradeStatus? Upgrade { get; set; }
+    public bool UpgradeNeedsPrimary { get; set; }
+
+    /// <inheritdoc cref="ClusterPlan.Call"/>
+    public UpgradeCall? Call { get; private set; }
 
     internal Imports.ImportPlan Import => field ??= Imports.ImportPlan.Of(this);
 
@@ -242,6 +258,15 @@ public sealed class PlanDraft
         {
             Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, null, why) { Told = told });
         }
+    }
+
+    /// <summary>Asks for a call to storage, unless that has succeeded.</summary>
+    /// <returns>How it last ended; null: it was not made.</returns>
+    public CallResult? Ask(StorageCall call, DatabaseCluster host)
+    {
+        var result = Snapshot.StorageResults.GetValueOrDefault(call.Subject);
+        Call = result is { Error: null } ? Call : new UpgradeCall(host, call);
+        return result;
     }
 
     public void Event(string reason, string message, bool warning = false) => Events.Add(new PlannedEvent(warning, reason, message));

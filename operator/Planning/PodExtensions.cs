@@ -18,8 +18,8 @@ public static class PodExtensions
 
     public static string? Role(this V1Pod pod) => pod.Metadata.Label(Names.RoleLabel);
 
-    /// <summary>Whether a PostgreSQL runs in it, the primary's, a replica's or a branch's.</summary>
-    public static bool IsCompute(this V1Pod pod) => pod.Role() is Names.Compute or Names.Replica or Names.PointInTime or Names.Branch;
+    /// <summary>Whether a PostgreSQL runs in it, the primary's, a replica's, a branch's or an upgrade's.</summary>
+    public static bool IsCompute(this V1Pod pod) => pod.Role() is Names.Compute or Names.Replica or Names.PointInTime or Names.Branch or Names.Upgrade;
 
     /// <summary>Whether it is there to stay.</summary>
     public static bool IsLiving(this V1Pod pod) => !pod.IsTerminating() && !pod.IsTerminal();

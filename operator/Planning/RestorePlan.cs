@@ -170,7 +170,7 @@ internal static class RestorePlan
                 : $"DatabaseBranch {name} cannot be used: there is no DatabaseCluster {branch.Spec.Cluster}, whose storage holds it",
                 Blocks: true));
         }
-        else if (Differs(draft, $"{source.Metadata.Name} is", source.Spec.Postgres.Version, null))
+        else if (Differs(draft, $"{(VersionOf(branch) is null ? source.Metadata.Name : name)} is", VersionOf(branch) ?? source.Spec.Postgres.Version, null))
         {
             return;
         }
@@ -188,6 +188,8 @@ internal static class RestorePlan
             draft.Activities.Add($"Waiting for DatabaseBranch {name}: {branch.Status?.Message ?? "it is not ready yet"}");
         }
     }
+
+    private static int? VersionOf(DatabaseBranch branch) => branch.Status?.VolumeId is null ? branch.Spec.PostgresVersion : branch.Status.PostgresVersion;
 
     private static void Begin(PlanDraft draft)
     {
@@ -214,8 +216,8 @@ internal static class RestorePlan
     /// <summary>The ancestry of a volume that has taken another one's place; null: it is the cluster's first, or there is no archive to record it in.</summary>
     private static VolumeFork? ForkOf(PlanDraft draft) => draft is not { StorageGeneration: > 1, Spec.ObjectStore: not null, Restore: { Id: not null } restore } ? null : new VolumeFork(
         draft.Snapshot.Claims.FirstOrDefault(c => Names.StorageGeneration(draft.Name, c.Metadata.Name) == draft.StorageGeneration - 1)?.Metadata.Label(Names.VolumeLabel),
-        restore.VolumeId,
-        restore.Lsn,
+        restore.RootVolumeId ?? restore.VolumeId,
+        restore.RootLsn ?? restore.Lsn,
         DateTimeOffset.TryParse(restore.Time, CultureInfo.InvariantCulture, out var time) ? time : null);
 
     /// <summary>What storage reads (docs/reference/configuration.md); null: the source is gone.</summary>
@@ -230,7 +232,7 @@ internal static class RestorePlan
         return draft.Origin switch
         {
             { Store: { } store } => RestoreDocument.FromArchive(status.VolumeId, ObjectStoreParts.Point(store, Lsn.Parse(status.Base!), Lsn.Parse(status.Lsn))),
-            VolumeOrigin.Snapshot snapshot when draft.Snapshot.SourceCluster is { } source && (snapshot.IsOfBranch || source.Status?.VolumeId == status.VolumeId) => RestoreDocument.FromSnapshot(
+            VolumeOrigin.Snapshot snapshot when draft.Snapshot.SourceCluster is { } source && (snapshot.IsOfBranch || source.Status?.VolumeId == (status.RootVolumeId ?? status.VolumeId)) => RestoreDocument.FromSnapshot(
                 status.VolumeId, status.Pin, snapshot.Name, PodParts.Endpoints(source), ObjectStoreParts.SourceFolder, source.Spec.Storage.Groups),
             _ => null,
         };

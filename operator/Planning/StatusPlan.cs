@@ -92,6 +92,14 @@ internal static class StatusPlan
             conditions.All.Add(growth);
         }
 
+        if (!deleting && draft.Snapshot.WantedVersion is { } version)
+        {
+            var stop = draft.Problems.Find(p => p.Reason is UpgradeStatus.BlockedReason or UpgradeStatus.ConsentReason or UpgradeStatus.FailedReason or UpgradeStatus.LoweredReason or "Paused");
+            conditions.Set(
+                ConditionTypes.MajorUpgrade, stop is null, stop?.Reason ?? "UnderWay",
+                stop?.Message ?? $"The cluster changes from PostgreSQL {draft.Spec.Postgres.Version} to {version}");
+        }
+
         conditions.All.AddRange(cutOver);
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
@@ -127,6 +135,9 @@ internal static class StatusPlan
             Archive = archive,
             Restore = draft.Restore ?? draft.OldStatus.Restore,
             Restoring = draft.Restoring,
+            PostgresVersion = draft.ChosenComputeImages is null ? draft.OldStatus.PostgresVersion : draft.Spec.Postgres.Version,
+            Upgrade = draft.Upgrade,
+            GatewayVolume = draft.OldStatus.GatewayVolume,
             CopyId = draft.CopyId,
             Import = draft.Import.Status,
             Follow = FollowPlan.Status(draft),
@@ -146,6 +157,7 @@ internal static class StatusPlan
         };
         return new ClusterPlan(draft.Steps, status, [.. draft.Events, .. conditions.Events], draft.CheckAgainAfter)
         {
+            Call = draft.Call,
             Draining = draft.Draining,
             WatchesGateways = draft.WatchesGateways,
         };
@@ -247,7 +259,7 @@ internal static class StatusPlan
         if (!string.IsNullOrEmpty(report?.TlsProblem))
         {
             draft.Problems.Add(new Problem("ServerCertificate", $"{report.TlsProblem}: " + (draft.Spec.Tls.IssuerRef is null
-                ? $"fix tls.crt and tls.key of Secret {draft.ServerCertificate ?? Names.TlsSecret(draft.Name, draft.StorageGeneration)}"
+                ? $"fix tls.crt and tls.key of Secret {draft.ServerCertificate ?? Names.TlsSecret(draft.Name, Names.GatewayGeneration(draft.Cluster))}"
                 : $"see kubectl describe certificate {Names.ServerCertificate(draft.Name)}")));
         }
     }
@@ -293,7 +305,8 @@ internal static class StatusPlan
             return draft.Problems is [var first, ..] ? Phases.Of(ClusterPhases.Importing, first.Reason) : ClusterPhases.Importing;
         }
 
-        return draft.OldStatus.Restoring is not null || (draft.Restore?.Id is not null && !draft.WasOpened) ? ClusterPhases.Restoring
+        return draft.OldStatus.Upgrade?.Phase == UpgradePhases.Pausing || (draft.Restore?.RootVolumeId is not null && (!draft.WasOpened || draft.IsFirstStart)) ? ClusterPhases.Upgrading
+            : draft.OldStatus.Restoring is not null || (draft.Restore?.Id is not null && !draft.WasOpened) ? ClusterPhases.Restoring
             : draft.WasOpened && !draft.IsFirstStart ? ClusterPhases.Recovering
             : draft.Primary is not null ? ClusterPhases.Starting
             : $"{ClusterPhases.Creating} ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})";

@@ -27,8 +27,20 @@ internal static class TlsPlan
     {
         draft.ServerCertificate = Given(draft);
         var authority = Authority(draft);
+        Keep(draft, authority);
+        if (draft.OldStatus.GatewayVolume is { } first)
+        {
+            // The gateways mount this Secret for good, also when its volume is deleted.
+            var earlier = new PlanDraft(draft.Snapshot with { Cluster = InPlacePlan.Earlier(draft.Snapshot, first.VolumeId, first.StorageGeneration) });
+            Keep(earlier, authority);
+            draft.Steps.AddRange(earlier.Steps);
+        }
+    }
+
+    private static void Keep(PlanDraft draft, IssuedCertificate authority)
+    {
         var existing = Existing(draft, Names.TlsSecret(draft.Name, draft.StorageGeneration));
-        string signer = SecretBuilder.SignerOf(draft.Cluster, authority, draft.VolumeId, BranchHostPlan.Hosts(draft));
+        string signer = SecretBuilder.SignerOf(draft.Cluster, authority, draft.VolumeId + draft.OldStatus.GatewayVolume?.VolumeId, BranchHostPlan.Hosts(draft));
         if (existing?.Data is null || SecretBuilder.TlsKeys.Any(k => Text(existing, k) is null))
         {
             Issue(draft, authority, signer, authority.Certificate, existing is null);
@@ -101,7 +113,7 @@ internal static class TlsPlan
         {
             foreach (string role in new[] { Names.Storage, Names.Compute })
             {
-                var issued = draft.Snapshot.NewCertificate(authority, role, draft.VolumeId);
+                var issued = draft.Snapshot.NewCertificate(authority, role, draft.VolumeId, role == Names.Compute ? draft.OldStatus.GatewayVolume?.VolumeId : null);
                 values[role + ".crt"] = issued.Certificate;
                 values[role + ".key"] = issued.Key;
             }
@@ -132,10 +144,10 @@ internal static class TlsPlan
     private static void AddGateway(PlanDraft draft, IssuedCertificate authority, Dictionary<string, string> values, V1Secret? existing)
     {
         const string Certificate = Names.Gateway + ".crt", Key = Names.Gateway + ".key";
-        if (draft.Spec.GatewayInForce() is not null)
+        if (draft.Spec.GatewayInForce() is not null && draft.OldStatus.GatewayVolume is null)
         {
             var issued = Text(existing, Certificate) is { } certificate && Text(existing, Key) is { } key
-                ? new IssuedCertificate(certificate, key) : draft.Snapshot.NewCertificate(authority, Names.Gateway, draft.VolumeId);
+                ? new IssuedCertificate(certificate, key) : draft.Snapshot.NewCertificate(authority, Names.Gateway, draft.VolumeId, null);
             (values[Certificate], values[Key]) = (issued.Certificate, issued.Key);
         }
     }

@@ -41,12 +41,15 @@ public sealed class ClusterController(
         var refusals = new Refusals(time);
         var events = new EventRecorder(api, options.Identity, time, repeats, log);
         var orders = new AgentOrders(http, caches, monitor, repeats, log);
+        var storage = branchStorage ?? new BranchStorage(caches);
+        var upgrades = new UpgradeCalls(storage, time, stop.Token);
         var reconciler = new ClusterReconciler(
             options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, repeats, log), refusals, new StatusWriter(api, time),
-            events, monitor, gateways, expectations, metrics, time, log);
+            events, monitor, gateways, upgrades, expectations, metrics, time, log);
         caches.OnChange(queue.Add);
         monitor.Changed += queue.Add;
         gateways.Changed += queue.Add;
+        upgrades.Changed += queue.Add;
 
         var definitions = Definitions.RenewAsync(api, log, stop.Token);
         var tasks = caches.All.Select(i => i.RunAsync(stop.Token)).ToList();
@@ -57,7 +60,7 @@ public sealed class ClusterController(
             IsRunning = true;
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));
             var branches = new BranchServices(options, api, caches, http, monitor, events, metrics, time, log);
-            tasks.Add(branches.RunAsync(branchStorage ?? new BranchStorage(caches), stop.Token));
+            tasks.Add(branches.RunAsync(storage, stop.Token));
             var streams = new StreamObserver(options, api, caches, http, time);
             tasks.Add(new StreamController(api, caches, streams, orders, events, metrics, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));

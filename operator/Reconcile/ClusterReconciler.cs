@@ -10,6 +10,7 @@ using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Reconcile.Branches;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
 
@@ -18,7 +19,7 @@ namespace Redoubt.Operator.Reconcile;
 /// <summary>Brings one cluster a step further: observe, plan, do, tell.</summary>
 public sealed class ClusterReconciler(
     OperatorOptions options, ObjectCaches caches, PlanExecutor executor, Refusals refusals, StatusWriter statusWriter, EventRecorder events,
-    DataPlaneMonitor monitor, GatewayWatcher gateways, Expectations expectations, OperatorMetrics metrics, TimeProvider time, ILogger log)
+    DataPlaneMonitor monitor, GatewayWatcher gateways, UpgradeCalls upgrades, Expectations expectations, OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
     public static readonly ActivitySource Tracing = new("Redoubt.Operator");
 
@@ -70,16 +71,23 @@ public sealed class ClusterReconciler(
             HadStreams = caches.NetworkPolicies.Get(key with { Name = StreamNames.Shared(key.Name) }) is not null,
             Snapshots = caches.Snapshots.Synced.IsCompletedSuccessfully ? caches.Snapshots.OwnedBy(key) : null,
             CopiedByOthers = [.. caches.Clusters.All.Where(c => ObjectCaches.CopiesFrom(c) == key).Select(c => c.Status!.Restore!)],
+            Standbys = cluster.Spec.Postgres.Version == cluster.Status?.PostgresVersion ? [] : [.. StandbysOf(cluster)],
+            StorageResults = upgrades.Results(key),
             Cluster = cluster,
             Options = options,
             Now = Seconds(time.GetUtcNow().UtcDateTime),
             NewPassword = () => RandomNumberGenerator.GetString("abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789", 32),
             NewAuthority = name => CertificateAuthority.Create(name, time.GetUtcNow(), CertificateAuthority.AuthorityLifetime),
-            NewCertificate = (authority, role, volume) =>
+            NewCertificate = (authority, role, volume, gatewayVolume) =>
             {
                 using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
                 return role == Names.Gateway ? signer.IssueServerOnly(role, volume, time.GetUtcNow(), CertificateAuthority.Lifetime)
-                    : signer.Issue(role, volume, serves: role == Names.Storage, time.GetUtcNow(), CertificateAuthority.Lifetime);
+                    : signer.Issue(role, volume, serves: role == Names.Storage, time.GetUtcNow(), CertificateAuthority.Lifetime, gatewayVolume);
+            },
+            NewBranchCertificate = (authority, volume, root) =>
+            {
+                using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
+                return signer.IssueForBranch(Names.Branch, volume, root, time.GetUtcNow(), CertificateAuthority.Lifetime);
             },
             NewServerCertificate = (authority, hosts) =>
             {
@@ -103,7 +111,7 @@ public sealed class ClusterReconciler(
         var busy = plan.Status?.Conditions?.Any(c => (c.Type == ConditionTypes.Progressing && c.Status == "True") || (c.Type == ConditionTypes.Degraded && c.Status == "True")) == true;
         var asleep = snapshot.Now - plan.Status?.Sleep?.Since > Settled
             && plan.Status!.Conditions!.All(c => c is not ({ Type: ConditionTypes.Progressing, Status: "True" } or { Type: ConditionTypes.Ready, Status: "False" }));
-        monitor.Track(key, pods, busy, asleep, plan.Draining);
+        monitor.Track(key, pods, busy, asleep, plan.Draining, isPausing: plan.Status?.Upgrade?.Phase == UpgradePhases.Pausing);
         gateways.Track(key, plan.WatchesGateways ? pods : []);
         var done = await executor.DoAsync(cluster, plan.Steps, cancel);
         var refused = refusals.Of(key);
@@ -140,6 +148,15 @@ public sealed class ClusterReconciler(
             }
         }
 
+        if (plan.Call is { } call)
+        {
+            upgrades.Start(key, call);
+        }
+        else if (cluster.Status?.Upgrade?.BranchVolumeId is null)
+        {
+            upgrades.Forget(key);
+        }
+
         foreach (var planned in done.Concat(plan.Events))
         {
             if (planned.Reason == Planning.Imports.ImportPlan.LeftBehind)
@@ -168,8 +185,13 @@ public sealed class ClusterReconciler(
         }
 
         var key = new ObjectKey(cluster.Metadata.NamespaceProperty, name);
-        return caches.Clusters.Get(key) is { } source ? InPlacePlan.WithVolume(source, cluster.Status?.Restore?.VolumeId ?? snapshot?.Status?.VolumeId, caches.Claims.OwnedBy(key)) : null;
+        return caches.Clusters.Get(key) is { } source ? InPlacePlan.WithVolume(source, cluster.Status?.Restore?.VolumeId ?? snapshot?.Status?.VolumeId, caches.Claims.OwnedBy(key), options) : null;
     }
+
+    /// <summary>The names of other namespaces' objects are not for this cluster's users.</summary>
+    private IEnumerable<string> StandbysOf(DatabaseCluster cluster) => caches.Clusters.All
+        .Where(c => c.Status?.Restore is { Follows: true } followed && followed.VolumeId == cluster.Status?.VolumeId)
+        .Select(c => c.Metadata.NamespaceProperty == cluster.Metadata.NamespaceProperty ? c.Metadata.Name : "one in another namespace");
 
     /// <summary>Another operator looks after the cluster: say so on it, and look again when that operator should have said that it is still there.</summary>
     private async Task<TimeSpan?> StandAsideAsync(DatabaseCluster cluster, OperatorClaim other, CancellationToken cancel)
@@ -212,6 +234,7 @@ public sealed class ClusterReconciler(
         standing.TryRemove(key, out _);
         monitor.Track(key, [], busy: false);
         gateways.Track(key, []);
+        upgrades.Forget(key);
         executor.Forget(key);
         statusWriter.Forget(key);
         expectations.Forget(key);

@@ -62,7 +62,8 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     /// <param name="busy">Whether something is going on, so that answers are wanted more often.</param>
     /// <param name="asleep">Whether the primary sleeps and nothing is going on, so that storage has no news.</param>
     /// <param name="draining">A terminating primary whose successor waits for it.</param>
-    public void Track(ObjectKey cluster, IEnumerable<V1Pod> pods, bool busy, bool asleep = false, string? draining = null)
+    /// <param name="isPausing">Whether clients wait for the pod of a major upgrade.</param>
+    public void Track(ObjectKey cluster, IEnumerable<V1Pod> pods, bool busy, bool asleep = false, string? draining = null, bool isPausing = false)
     {
         var wanted = new Dictionary<TargetId, Target>();
         foreach (var pod in pods.Where(p => IsAsked(p) && p.Status is { Phase: "Running", PodIP.Length: > 0 }
@@ -79,7 +80,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             // Clients wait for a replica that becomes the primary.
             var period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == ProcessRoles.Replica ? Hurried : busy ? Busy : Quiet;
             target.IsDraining = pod.Metadata.Name == draining;
-            period = target.IsDraining ? Hurried : asleep && kind == Kind.Storage ? Drowsy : period;
+            period = target.IsDraining || (isPausing && pod.Role() == Names.Upgrade) ? Hurried : asleep && kind == Kind.Storage ? Drowsy : period;
             target.Due = period < target.Period ? default : target.Due;
             target.Period = period;
         }
@@ -165,7 +166,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     public void Dispose() => parallel.Dispose();
 
     /// <summary>A gateway matters while its Service could lead to it, or is kept from that.</summary>
-    private static bool IsAsked(V1Pod pod) => pod.Role() == Names.Gateway ? pod.IsReady() || pod.IsWithdrawn() : pod.Role() != Names.Restore;
+    private static bool IsAsked(V1Pod pod) => pod.Role() == Names.Gateway ? pod.IsReady() || pod.IsWithdrawn() : pod.Role() is not (Names.Restore or Names.Reserve);
 
     /// <summary>Notes the silent nodes.</summary>
     /// <returns>By node, when a pod there last began to fail. Its neighbours are asked at once, however rarely they are otherwise.</returns>
@@ -372,7 +373,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     private static string Essence(PodReport? report) => report switch
     {
         null => "",
-        { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.ScriptError} {c.LastWords} {string.Join(',', report.Lagging())}",
+        { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.ScriptError} {c.Upgrade?.Stage} {c.Slots?.Count} {c.LastWords} {string.Join(',', report.Lagging())}",
         { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Disk?.Total} {DiskPressure.Of(report)} {DiskPressure.Causes(report)} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
         _ => report.IsReachable ? "reachable" : "unreachable",
     };

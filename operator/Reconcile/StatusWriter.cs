@@ -46,7 +46,7 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
 
         try
         {
-            var result = await api.ApplyAsync<DatabaseCluster>(key, new JsonObject { ["status"] = wanted.DeepClone() }, "status", cancel);
+            var result = await ApplyAsync(key, wanted, cancel);
             written[key] = time.GetUtcNow();
             refused.TryRemove(key, out _);
             return result.Metadata.ResourceVersion;
@@ -66,6 +66,21 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
         owed.TryRemove(cluster, out _);
         written.TryRemove(cluster, out _);
         refused.TryRemove(cluster, out _);
+    }
+
+    private async Task<DatabaseCluster> ApplyAsync(ObjectKey key, JsonObject status, CancellationToken cancel)
+    {
+        var body = new JsonObject { ["status"] = status.DeepClone() };
+        try
+        {
+            return await api.ApplyAsync<DatabaseCluster>(key, body.DeepClone().AsObject(), "status", cancel);
+        }
+        catch (KubeApiException e) when (Definitions.AreOldBy(e) && e.Message.Contains("postgresVersion", StringComparison.Ordinal))
+        {
+            // A definition without this field lets no version change, and every other cluster must not wait for a newer one.
+            body["status"]!.AsObject().Remove("postgresVersion");
+            return await api.ApplyAsync<DatabaseCluster>(key, body, "status", cancel);
+        }
     }
 
     /// <summary>Without <c>verify</c>, which <see cref="VerifyController"/> writes.</summary>

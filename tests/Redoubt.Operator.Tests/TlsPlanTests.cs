@@ -143,7 +143,8 @@ public sealed class TlsPlanTests
             Now = _now,
             NewPassword = () => "generated",
             NewAuthority = name => CertificateAuthority.Create(name, _now, CertificateAuthority.AuthorityLifetime),
-            NewCertificate = (authority, role, volume) =>
+            NewBranchCertificate = (_, _, _) => throw new NotSupportedException(),
+            NewCertificate = (authority, role, volume, _) =>
             {
                 using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
                 return signer.Issue(role, volume, serves: role == Names.Storage, _now, CertificateAuthority.Lifetime);

@@ -4,7 +4,7 @@ set -euo pipefail
 # shellcheck source=tests/kubernetes/common.sh
 . "$(dirname "$0")/common.sh"
 
-[ -n "${REDOUBT_E2E_ROOTFS:-}" ] || REDOUBT_IMAGE_BUILD=${REDOUBT_IMAGE_BUILD:-development} "$top/images/rootfs.sh" "$images" 17
+[ -n "${REDOUBT_E2E_ROOTFS:-}" ] || REDOUBT_IMAGE_BUILD=${REDOUBT_IMAGE_BUILD:-development} "$top/images/rootfs.sh" "$images" 17 18
 exec 9>"$images/.lock"
 flock 9
 store=$images/containerd
@@ -51,6 +51,7 @@ import "$work/pause" localhost/pause:1
 # The second names are for upgrades.
 import "$images/redoubt" "redoubt:$tag" "redoubt:$tag-again"
 import "$images/redoubt-compute-pg17" "redoubt-compute:$tag-pg17" "redoubt-compute:$tag-pg17-again"
+import "$images/redoubt-compute-pg18" "redoubt-compute:$tag-pg18"
 import "$images/postgres-17" postgres:17
 kill "$containerd"
 wait "$containerd" || :

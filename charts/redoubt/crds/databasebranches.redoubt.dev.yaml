@@ -95,6 +95,13 @@ spec:
                     (has(self.script) ? has(oldSelf.script) && self.script == oldSelf.script : !has(oldSelf.script))
                     || (has(self.reset) && (!has(oldSelf.reset) || self.reset != oldSelf.reset))
                   message: spec.script runs only in a new or reset branch; write a new value into spec.reset in the same change, which discards the branch's data
+                - rule: '!has(self.postgresImage) || has(self.postgresVersion)'
+                  message: spec.postgresImage is the image of a newer major version; write spec.postgresVersion, or remove postgresImage
+                - rule: >-
+                    ((has(self.postgresVersion) ? self.postgresVersion : 0) == (has(oldSelf.postgresVersion) ? oldSelf.postgresVersion : 0)
+                    && (has(self.postgresImage) ? self.postgresImage : '') == (has(oldSelf.postgresImage) ? oldSelf.postgresImage : ''))
+                    || (has(self.reset) && (!has(oldSelf.reset) || self.reset != oldSelf.reset))
+                  message: spec.postgresVersion and spec.postgresImage apply only to a new or reset branch; write a new value into spec.reset in the same change, which discards the branch's data
                 - rule: '!self.deleteOnExpiry || has(self.expiresAfter)'
                   message: spec.deleteOnExpiry has no effect on a branch that never expires; write spec.expiresAfter, or remove deleteOnExpiry
               properties:
@@ -123,6 +130,17 @@ spec:
                   type: string
                   maxLength: 40
                   pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                postgresVersion:
+                  description: A newer PostgreSQL major version than the cluster's. The branch is upgraded to it when it is created or reset, as a rehearsal. Defaults to the parent's version.
+                  type: integer
+                  format: int32
+                  minimum: 17
+                postgresImage:
+                  description: Image with that version, like spec.postgres.image of a cluster. Required if the cluster names an image for its computes.
+                  type: string
+                  minLength: 1
+                  maxLength: 512
+                  pattern: ^\S+$
                 reset:
                   description: Any text, such as a commit hash. Each new value discards the branch's data and makes it again from its starting point, with the same Secrets. It also brings back a branch that has expired.
                   type: string
@@ -265,6 +283,25 @@ spec:
                 expiresAt: {description: When the branch expires., type: string, format: date-time}
                 size: {description: What the branch adds to one copy. It is refreshed every minute., type: string}
                 reset: {description: The last value of spec.reset that was carried out., type: string}
+                postgresVersion: {description: "PostgreSQL major version of the branch, if it is newer than the cluster's.", type: integer, format: int32}
+                postgresImage: {description: "The branch's own or inherited spec.postgresImage.", type: string}
+                upgrade:
+                  description: The major upgrade of a branch with spec.postgresVersion.
+                  type: object
+                  properties:
+                    stage: {description: "preparing, fetching, upgrading, shipping, reindexing, done or failed.", type: string}
+                    findings:
+                      description: What the upgrade changes or cannot carry over.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          kind: {description: "One of the kinds of spec.upgrade.accept of a DatabaseCluster, or Reindex or Notice, which need no consent.", type: string}
+                          message: {description: The objects and what happens to them., type: string}
+                          fromJob: {description: "True if the upgrade's job has found it, and not the operator.", type: boolean}
+                    expectedPauseSeconds: {description: The pause that the same upgrade of the cluster would take., type: integer, format: int32}
+                    failure: {description: Why the upgrade has failed., type: string}
+                    output: {description: "Errors, warnings, reports and scripts of pg_upgrade.", type: string}
                 next:
                   description: The volume that a creation or a reset is making.
                   type: object
@@ -273,6 +310,9 @@ spec:
                     parentVolumeId: {description: UUID of its parent., type: string}
                     reset: {description: The value of spec.reset that it is made for., type: string}
                     scripts: {description: Number of its scripts., type: integer, format: int32}
+                    postgresVersion: {description: "Its PostgreSQL major version, if it is newer than the cluster's.", type: integer, format: int32}
+                    postgresImage: {description: The image for that version., type: string}
+                    upgrades: {description: True if that version is newer than its parent's., type: boolean}
                 scripts: {description: Number of the branch's own and inherited scripts., type: integer, format: int32}
                 scriptsDone: {description: True once they have run. They run when the first client connects., type: boolean}
                 scriptError: {description: Why a script has failed., type: string}

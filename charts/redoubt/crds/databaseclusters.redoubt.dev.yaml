@@ -107,15 +107,13 @@ spec:
                   default: {}
                   properties:
                     version:
-                      description: PostgreSQL major version, 17 or 18. Immutable.
+                      description: PostgreSQL major version, 17 or 18. Raising it starts a major upgrade. Lowering it cancels that upgrade, or after the switch rolls it back together with spec.restoreTo.
                       type: integer
                       format: int32
                       default: 17
                       x-kubernetes-validations:
                         - rule: self in [17, 18]
                           message: spec.postgres.version is not a version that Redoubt runs; write 17 or 18
-                        - rule: self == oldSelf
-                          message: spec.postgres.version cannot change; make a new cluster of the other version and move the data with pg_dump
                     image:
                       description: Image with that PostgreSQL version, such as the official one or your own with more extensions. An init container copies the agent into it from spec.images.compute. The image needs glibc (Debian, Ubuntu or RHEL 9 or later, not Alpine). A change replaces the compute pods.
                       type: string
@@ -1192,6 +1190,29 @@ spec:
                       message: a DatabaseSnapshot already identifies its volume; remove spec.restoreTo.volumeId
                     - rule: self.id != oldSelf.id || self == oldSelf
                       message: an in-place restore runs once and cannot be changed; write another spec.restoreTo.id together with the new recovery target
+                upgrade:
+                  description: Consent to a major upgrade, which starts when spec.postgres.version rises. An upgrade without findings needs none.
+                  type: object
+                  required: [version]
+                  properties:
+                    version:
+                      description: The target version that this consent is for. It does not apply to an upgrade to another one.
+                      type: integer
+                      format: int32
+                      minimum: 18
+                    accept:
+                      description: Kinds of findings that the upgrade may go on with. status.upgrade.findings lists those of this cluster.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        enum: [Branches, Streams, Standbys, PointInTimeReplicas, Slots, StoredText, LongPause]
+                    attempt:
+                      description: Any text. A new value retries an upgrade that has failed, or restarts one that has not switched.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
                 objectStore:
                   description: Object store for continuous backup and WAL archiving. It allows point-in-time recovery (spec.bootstrap.restore of a new cluster) even after all volumes are lost.
                   type: object
@@ -1906,6 +1927,9 @@ spec:
                       description: New number of protection groups, after a change of spec.storage.groups.
                       type: integer
                       format: int32
+                    postgresVersion: {description: "New PostgreSQL major version, after an upgrade or its rollback.", type: integer, format: int32}
+                    rootVolumeId: {description: UUID of the volume that a major upgrade started from., type: string}
+                    rootLsn: {description: The last LSN of that volume., type: string}
                     copied:
                       description: Whether all pages have been copied. Until then, the cluster needs its source.
                       type: boolean
@@ -2085,9 +2109,56 @@ spec:
                       description: New number of protection groups, after a change of spec.storage.groups.
                       type: integer
                       format: int32
+                    postgresVersion: {description: "New PostgreSQL major version, after an upgrade or its rollback.", type: integer, format: int32}
+                    rootVolumeId: {description: UUID of the volume that a major upgrade started from., type: string}
+                    rootLsn: {description: The last LSN of that volume., type: string}
                     copied:
                       description: Whether all pages have been copied. Until then, the cluster needs its source.
                       type: boolean
+                postgresVersion:
+                  description: PostgreSQL major version of the cluster's volume. It differs from the spec until an upgrade has switched.
+                  type: integer
+                  format: int32
+                upgrade:
+                  description: The last attempt at a major upgrade, and the rollback point.
+                  type: object
+                  properties:
+                    phase: {description: "Rehearsing, Rehearsed, Preparing, Pausing, Switched, Complete, Abandoning or Failed.", type: string}
+                    from: {description: The old version., type: integer, format: int32}
+                    to: {description: The new version., type: integer, format: int32}
+                    request: {description: "Hash of the version, the images and spec.upgrade.attempt that the attempt was made for.", type: string}
+                    branchVolumeId: {description: UUID of the temporary branch., type: string}
+                    findings:
+                      description: What the upgrade changes or cannot carry over.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          kind: {description: "One of the kinds of spec.upgrade.accept of a DatabaseCluster, or Reindex or Notice, which need no consent.", type: string}
+                          message: {description: The objects and what happens to them., type: string}
+                          fromJob: {description: "True if the upgrade's job has found it, and not the operator.", type: boolean}
+                    expectedPauseSeconds: {description: The pause that the rehearsal predicts., type: integer, format: int32}
+                    superuser: {description: Name of the bootstrap superuser., type: string}
+                    charIsSigned: {description: Whether the data was written with a signed char., type: boolean}
+                    snapshot: {description: DatabaseSnapshot that is taken in the pause., type: string}
+                    deadline: {description: "When the old version serves again, unless the cluster has switched.", type: string, format: date-time}
+                    failure: {description: Why the attempt has ended., type: string}
+                    output: {description: "Errors, warnings, reports and scripts of pg_upgrade.", type: string}
+                    rollback:
+                      description: What a rollback of the last upgrade needs. Absent once its snapshot is deleted.
+                      type: object
+                      properties:
+                        snapshot: {description: DatabaseSnapshot of the old version's last state., type: string}
+                        version: {description: The old version., type: integer, format: int32}
+                        postgresImage: {description: The spec.postgres.image of the old version., type: string}
+                        computeImage: {description: The spec.images.compute of the old version., type: string}
+                        nextXid: {description: First transaction ID of the new version., type: integer, format: int64}
+                gatewayVolume:
+                  description: The volume before the first major upgrade, whose identity the gateways keep. Absent if it is the current one.
+                  type: object
+                  properties:
+                    volumeId: {description: Its UUID., type: string}
+                    storageGeneration: {description: Its storage generation., type: integer, format: int32}
                 copyId:
                   description: Identifies a cluster that was created from another cluster's data. Such a cluster detaches its subscriptions before its first start, and refuses outbound connections until they are allowed.
                   type: string

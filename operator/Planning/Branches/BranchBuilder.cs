@@ -93,7 +93,11 @@ public static class BranchBuilder
                 ?.Where(p => !MemoryParameters.Contains(p.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary();
         }
 
-        var status = new DatabaseClusterStatus { StorageGeneration = cluster.Status?.StorageGeneration };
+        var status = new DatabaseClusterStatus
+        {
+            StorageGeneration = cluster.Status?.StorageGeneration,
+            GatewayVolume = cluster.Status?.GatewayVolume,
+        };
         return new DatabaseCluster { Metadata = cluster.Metadata, Spec = spec, Status = status };
     }
 

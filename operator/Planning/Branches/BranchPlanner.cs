@@ -66,6 +66,7 @@ public static class BranchPlanner
         BranchPodPlan.Observe(draft);
         DetachPlan.Plan(draft);
         BranchPodPlan.Plan(draft);
+        BranchUpgradePlan.Tell(draft);
         return Finish(draft);
     }
 

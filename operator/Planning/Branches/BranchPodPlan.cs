@@ -27,6 +27,8 @@ internal static class BranchPodPlan
             return;
         }
 
+        var newest = draft.Pods.LastOrDefault(p => IsOfVolume(draft, p));
+        BranchUpgradePlan.Observe(draft, newest, Report(draft, newest)?.Compute);
         draft.Status = Report(draft, Current(draft))?.Compute switch
         {
             { ScriptError: { Length: > 0 } error } => draft.Status with { ScriptError = error },
@@ -64,7 +66,8 @@ internal static class BranchPodPlan
         }
 
         var demand = new BranchDemand.View(
-            mayRun, current is not null, draft.View.IsWanted || (current is null && DetachPlan.AwaitsScripts(draft)),
+            mayRun, current is not null,
+            draft.View.IsWanted || (current is null && (DetachPlan.AwaitsScripts(draft) || BranchUpgradePlan.IsPending(draft))),
             Report(draft, current) is { IsReachable: true } report ? report.Compute : null,
             BranchBuilder.Delay(draft.Spec.Compute.ReleasePodAfter));
         if (current is not null)
@@ -85,10 +88,21 @@ internal static class BranchPodPlan
         pod is null ? null : draft.View.Reports.GetValueOrDefault(pod.Name());
 
     /// <summary>With the images that last served the cluster, so that a branch follows an upgrade only when it has worked.</summary>
+    private static ComputeImages ClusterImages(BranchDraft draft) =>
+        ComputeImages.From(draft.Cluster.Status?.LastGoodComputeImage, draft.Cluster.Status?.LastGoodAgentImage)
+            ?? ComputeImages.Wanted(draft.Cluster.Spec, draft.View.Options);
+
     private static V1Pod Build(BranchDraft draft, DatabaseCluster cluster, long generation) => BranchBuilder.Pod(
         draft.Branch, cluster, draft.View.Options.RunAsUser, generation, draft.Status.VolumeId!,
-        ComputeImages.From(draft.Cluster.Status?.LastGoodComputeImage, draft.Cluster.Status?.LastGoodAgentImage)
-            ?? ComputeImages.Wanted(cluster.Spec, draft.View.Options));
+        BranchUpgradePlan.Images(draft, ClusterImages(draft)));
+
+    /// <summary>With the status of this plan, which may have another volume and version than the last one.</summary>
+    private static DatabaseCluster AsCluster(BranchDraft draft)
+    {
+        var cluster = BranchBuilder.AsCluster(draft.Branch, draft.Cluster);
+        cluster.Spec.Postgres.Version = draft.Status.PostgresVersion ?? cluster.Spec.Postgres.Version;
+        return cluster;
+    }
 
     private static string HashOf(IReadOnlyDictionary<string, string> files) =>
         PodParts.Hash(string.Join('\0', files.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => f.Value)));
@@ -114,7 +128,7 @@ internal static class BranchPodPlan
             return;
         }
 
-        var cluster = BranchBuilder.AsCluster(draft.Branch, draft.Cluster);
+        var cluster = AsCluster(draft);
         if (BranchSecretsPlan.PutFiles(draft, draft.Status.VolumeId!, cluster) is not { } files)
         {
             return;
@@ -124,17 +138,19 @@ internal static class BranchPodPlan
         pod.Metadata.Annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
         pod.Metadata.Annotations[Names.ConfigHashAnnotation] = HashOf(files);
         pod.Metadata.Annotations[Names.StartConfigAnnotation] = PodParts.Hash(files[PostgresConfigBuilder.ParametersKey]);
+        BranchUpgradePlan.AddTo(pod, draft, cluster, ClusterImages(draft));
         UnhashedParts.AddTo(pod, cluster, draft.View.Options, draft.View.Refusals);
 
         // A predecessor that has not ended may be all that was on a lost node.
         var left = draft.Pods.Where(p => !p.IsTerminal()).Select(p => p.Spec.NodeName).OfType<string>();
         SuccessorParts.Avoid(pod, draft.View.SilentNodes.Concat(left));
-        draft.Steps.Add(new PlanStep.Create(pod, "a client waits for the branch") { IfPreviousDone = true });
+        string why = BranchUpgradePlan.IsPending(draft) ? "it upgrades the branch" : "a client waits for the branch";
+        draft.Steps.Add(new PlanStep.Create(pod, why) { IfPreviousDone = true });
     }
 
     private static void Keep(BranchDraft draft, V1Pod pod, BranchDemand.View demand)
     {
-        var (report, cluster) = (Report(draft, pod), BranchBuilder.AsCluster(draft.Branch, draft.Cluster));
+        var (report, cluster) = (Report(draft, pod), AsCluster(draft));
         var files = BranchSecretsPlan.PutFiles(draft, draft.Status.VolumeId!, cluster);
         if (ReasonToEnd(draft, pod, Build(draft, cluster, 0), files) is { } why)
         {
@@ -174,6 +190,7 @@ internal static class BranchPodPlan
     private static string? ReasonToEnd(BranchDraft draft, V1Pod pod, V1Pod wanted, IReadOnlyDictionary<string, string>? files) =>
         Report(draft, pod) switch
         {
+            { IsReachable: true } when BranchUpgradePlan.IsPending(draft) => null,
             _ when !PlanDraft.IsCurrent(pod, wanted) => "its image, resources or placement have changed",
             { UnreachableSince: { } since } report when draft.View.IsWanted
                 && !draft.Waits(since + Patience(pod, report) - draft.View.Now) => "it does not answer, and a client waits",

@@ -64,6 +64,9 @@ public sealed record BranchView
     /// <summary>Nodes on which a pod of any cluster has fallen silent and none answers.</summary>
     public IReadOnlyList<string> SilentNodes { get; init; } = [];
 
+    /// <summary>What the cluster's primary says of that; null: it does not answer.</summary>
+    public bool? CharIsSigned { get; init; }
+
     /// <summary>Whether a client waits at a gateway to which no agent of the branch is linked.</summary>
     public bool IsWanted { get; init; }
 

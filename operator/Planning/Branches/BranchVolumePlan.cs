@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
@@ -60,6 +61,10 @@ internal static class BranchVolumePlan
             CreatedAt = Time(made.CreatedUnixMs),
             Reset = next.Reset ?? draft.Old.Reset,
             Scripts = next.Scripts,
+            PostgresVersion = next.PostgresVersion,
+            PostgresImage = next.PostgresImage,
+            Upgrade = next.Upgrades is null ? null : made.PgVersion == next.PostgresVersion ? new() { Stage = UpgradeStages.Preparing }
+                : new() { Stage = UpgradeStages.Failed, Failure = "storage runs a release without major upgrades" },
         };
     }
 

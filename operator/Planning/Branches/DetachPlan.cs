@@ -22,7 +22,8 @@ internal static class DetachPlan
         }
 
         var (cluster, detach) = (Copies(draft).FirstOrDefault()?.Metadata.Name, draft.Status.Detach);
-        if (detach is null && (draft.Status is not { Refusal: null, Next: null } || NextVolumePlan.IsCalledFor(draft)))
+        if (detach is null && (draft.Status is not { Refusal: null, Next: null } || NextVolumePlan.IsCalledFor(draft)
+            || BranchUpgradePlan.IsPending(draft)))
         {
             return;
         }

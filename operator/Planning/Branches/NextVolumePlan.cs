@@ -3,6 +3,7 @@ using System.Text.Json;
 using k8s.Models;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Upgrades;
 using Redoubt.Orchestration.Branches;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
@@ -51,14 +52,20 @@ internal static class NextVolumePlan
             return;
         }
 
+        if (BranchUpgradePlan.Against(draft) is { } invalid)
+        {
+            draft.Fail(BranchPhases.Failed, BranchUpgradePlan.Invalid, invalid);
+            return;
+        }
+
         var parent = draft.View.Parent?.Status;
-        var next = new NextVolumeStatus
+        var next = BranchUpgradePlan.WithVersion(draft, new NextVolumeStatus
         {
             VolumeId = recorded?.VolumeId ?? "",
             ParentVolumeId = parent?.VolumeId ?? draft.Cluster.Status!.VolumeId!,
             Reset = IsCalledFor(draft) ? draft.Spec.Reset : recorded!.Reset,
             Scripts = (parent?.Scripts ?? 0) + (draft.Spec.Script is null ? 0 : 1),
-        };
+        });
         draft.Status = draft.Status with { Next = next };
         var result = draft.ResultOf(new StorageCall.Create(new CreateBranchRequest { Volume = next.VolumeId }));
         bool hasScripts = next == recorded && ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, next.VolumeId))) is not null;
@@ -127,6 +134,11 @@ internal static class NextVolumePlan
             return ("Restoring", $"{cluster} is being restored in place");
         }
 
+        if (draft.Cluster.Status?.Upgrade?.Phase is UpgradePhases.Preparing or UpgradePhases.Pausing)
+        {
+            return ("Upgrading", $"{cluster} is being upgraded to another major version");
+        }
+
         if (BranchBackupPlan.WithoutArchive(draft) is { } refusal)
         {
             return (BranchBackupPlan.NoArchive, refusal);
@@ -162,6 +174,7 @@ internal static class NextVolumePlan
         { Status.Phase: BranchPhases.Expired } => "has expired",
         { Status.Phase: BranchPhases.Lost } => "is lost",
         { Status.VolumeId: null } or { Status: null } => "is not created yet",
+        { Status.Upgrade.Stage: not UpgradeStages.Done } => "has not finished its major upgrade",
         { Spec.Reset: { } reset } parent when reset != parent.Status.Reset => "is being reset",
         _ => null,
     };
@@ -216,6 +229,7 @@ internal static class NextVolumePlan
             ExpiresUnixMs = BranchVolumePlan.UnixMs(draft.View.Now + draft.Spec.Lifetime()),
             MaxBytes = BranchVolumePlan.MaxBytes(draft),
             Owner = BranchNames.Owner(draft.Branch),
+            PgVersion = (uint)(next.Upgrades is null ? 0 : next.PostgresVersion ?? 0),
             Replaces = draft.View.Stored is [var current, ..] ? current.Volume : "",
         };
         if (draft.Spec.Backup == true && BranchBackupPlan.LastScript(draft, next.VolumeId, next.Scripts) is { } script)

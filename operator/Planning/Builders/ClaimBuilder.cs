@@ -39,7 +39,12 @@ public static class ClaimBuilder
     public static string Shape(DatabaseClusterSpec spec) => $"copies-{spec.Storage.Copies}.groups-{spec.Storage.Groups}.pg-{spec.Postgres.Version}";
 
     /// <summary>Protection groups of the volume that a claim is of; null: it does not say.</summary>
-    public static int? GroupsOf(V1PersistentVolumeClaim claim) =>
-        claim.Metadata.Label(Names.ShapeLabel)?.Split('.').FirstOrDefault(p => p.StartsWith("groups-", StringComparison.Ordinal)) is { } part
-        && int.TryParse(part.AsSpan("groups-".Length), NumberStyles.None, CultureInfo.InvariantCulture, out int groups) ? groups : null;
+    public static int? GroupsOf(V1PersistentVolumeClaim claim) => Part(claim, "groups-");
+
+    /// <summary>Its major version of PostgreSQL; null: it does not say.</summary>
+    public static int? VersionOf(V1PersistentVolumeClaim claim) => Part(claim, "pg-");
+
+    private static int? Part(V1PersistentVolumeClaim claim, string prefix) =>
+        claim.Metadata.Label(Names.ShapeLabel)?.Split('.').FirstOrDefault(p => p.StartsWith(prefix, StringComparison.Ordinal)) is { } part
+        && int.TryParse(part.AsSpan(prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : null;
 }

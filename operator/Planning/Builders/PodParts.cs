@@ -87,7 +87,7 @@ public static class PodParts
     /// <param name="given">Secret with a certificate of the user's or of an issuer, which may be missing: the agent says so. Null: the cluster's own.</param>
     public static V1Volume ServerTlsFiles(DatabaseCluster cluster, string? given)
     {
-        string secret = given ?? Names.TlsSecret(cluster.Metadata.Name, Names.StorageGeneration(cluster));
+        string secret = given ?? Names.TlsSecret(cluster.Metadata.Name, Names.GatewayGeneration(cluster));
         bool? optional = given is null ? null : true;
         (string, string)[] shown =
             [(given is null ? "server.crt" : TlsIdentity.CertificateFile, TlsIdentity.CertificateFile), (given is null ? "server.key" : TlsIdentity.KeyFile, TlsIdentity.KeyFile)];
@@ -120,7 +120,7 @@ public static class PodParts
 
     /// <summary>What a role shows and trusts, under the names that the processes read.</summary>
     public static V1Volume TlsFiles(DatabaseCluster cluster, string role) => SecretFiles(
-        "tls", Names.TlsSecret(cluster.Metadata.Name, Names.StorageGeneration(cluster)),
+        "tls", Names.TlsSecret(cluster.Metadata.Name, role == Names.Gateway ? Names.GatewayGeneration(cluster) : Names.StorageGeneration(cluster)),
         (TlsIdentity.AuthoritiesFile, TlsIdentity.AuthoritiesFile), (role + ".crt", TlsIdentity.CertificateFile), (role + ".key", TlsIdentity.KeyFile));
 
     /// <summary>By what the storage of another cluster, of which this one is made, is asked; it may be gone when it is not needed any more.</summary>

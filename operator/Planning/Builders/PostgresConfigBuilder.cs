@@ -66,6 +66,7 @@ public static class PostgresConfigBuilder
         new([$"{Names.LinkHost(cluster)}:{Ports.GatewayLink}"], (long?)cluster.Spec.SleepDelay()?.TotalMilliseconds)
         {
             ClientAddress = $"{Names.ClientHost(cluster)}:{Ports.Postgres}",
+            Volume = cluster.Status?.GatewayVolume?.VolumeId,
         };
 
     /// <summary>What the spec gives a compute's disk, MiB.</summary>

@@ -28,7 +28,8 @@ public static class ScratchClusterBuilder
     public static DatabaseCluster Build(DatabaseCluster source, OperatorOptions options, DateTime now)
     {
         // Images, parameters, resources, pod templates and scheduling stay: a real restore would have them too.
-        var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(source.Spec));
+        var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(VersionView.Of(source, [], options).Spec));
+        spec.Upgrade = null;
         spec.Bootstrap = new BootstrapSpec
         {
             Restore = new RestoreSpec { ObjectStore = spec.ObjectStore!, VolumeId = source.Status!.VolumeId },

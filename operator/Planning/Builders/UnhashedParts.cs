@@ -28,7 +28,7 @@ internal static class UnhashedParts
             RequestDisk(container, cluster, refusals);
         }
 
-        if (pod.Role() is not (Names.Restore or Names.Gateway))
+        if (pod.Role() is not (Names.Restore or Names.Gateway or Names.Reserve))
         {
             Trace(container, pod.Metadata, cluster.Metadata.Name, options);
         }

@@ -19,7 +19,7 @@ public static class GatewayBuilder
     /// <param name="cluster">A cluster with gateways.</param>
     /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
     /// <param name="name">Name of the pod.</param>
-    /// <param name="volumeId">Id of the volume.</param>
+    /// <param name="volumeId">Id of the gateway volume.</param>
     /// <param name="image">The image of storage.</param>
     /// <param name="certificate">Secret with what clients are shown; null: the cluster's own.</param>
     public static V1Pod Pod(DatabaseCluster cluster, long? userId, string name, string volumeId, string image, string? certificate)
@@ -148,7 +148,7 @@ public static class GatewayBuilder
     private static V1Volume ServerTlsFiles(DatabaseCluster cluster, string? given) => given is not null
         ? PodParts.SecretFiles("server-tls", given, TlsIdentity.CertificateFile, TlsIdentity.KeyFile)
         : PodParts.SecretFiles(
-            "server-tls", Names.TlsSecret(cluster.Metadata.Name, Names.StorageGeneration(cluster)),
+            "server-tls", Names.TlsSecret(cluster.Metadata.Name, Names.GatewayGeneration(cluster)),
             ("server.crt", TlsIdentity.CertificateFile), ("server.key", TlsIdentity.KeyFile));
 
     private static Dictionary<string, string> Selector(DatabaseCluster cluster) => Names.Selector(cluster.Metadata.Name, Names.Gateway);

@@ -15,7 +15,7 @@ internal static class GatewayPlan
     /// <summary>Reason when no gateway is ready.</summary>
     public const string Unavailable = "GatewayUnavailable";
 
-    private static readonly TimeSpan LongStart = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LongStart = TimeSpan.FromMinutes(1), UsualHold = TimeSpan.FromSeconds(120);
 
     public static void Plan(PlanDraft draft)
     {
@@ -67,9 +67,13 @@ internal static class GatewayPlan
         }
     }
 
+    /// <summary>How long a gateway holds a client while there is no primary.</summary>
+    public static TimeSpan HoldTime(DatabaseClusterSpec spec) =>
+        spec.Settings?.TryGetValue("REDOUBT_GATEWAY_WAIT_TIMEOUT_MS", out int ms) == true ? TimeSpan.FromMilliseconds(ms) : UsualHold;
+
     /// <summary>The gateways that Kubernetes takes for ready. One that is withdrawn from the Service may still have clients.</summary>
     public static List<V1Pod> Ready(PlanDraft draft) =>
-        Living(draft).FindAll(p => p.IsReady() && p.Metadata.Label(Names.VolumeLabel) == draft.VolumeId);
+        Living(draft).FindAll(p => p.IsReady() && p.Metadata.Label(Names.VolumeLabel) == draft.GatewayVolumeId);
 
     /// <summary>Adds the gateways' activities and problems to the plan.</summary>
     /// <returns>Null once the cluster has no gateway and nothing is left of one.</returns>
@@ -163,7 +167,7 @@ internal static class GatewayPlan
     {
         foreach (var pod in draft.Gateways)
         {
-            if (pod.Metadata.Label(Names.VolumeLabel) != draft.VolumeId)
+            if (pod.Metadata.Label(Names.VolumeLabel) != draft.GatewayVolumeId)
             {
                 DeleteAtOnce(draft, pod, "the cluster has another volume now");
                 living.Remove(pod);
@@ -203,5 +207,5 @@ internal static class GatewayPlan
         .Select(number => Names.GatewayPod(draft.Name, number)).Where(name => draft.Gateways.All(p => p.Metadata.Name != name));
 
     private static V1Pod Build(PlanDraft draft, string name) => GatewayBuilder.Pod(
-        draft.Cluster, draft.Snapshot.Options.RunAsUser, name, draft.VolumeId, draft.StorageImage, draft.ServerCertificate);
+        draft.Cluster, draft.Snapshot.Options.RunAsUser, name, draft.GatewayVolumeId, draft.StorageImage, draft.ServerCertificate);
 }

@@ -27,6 +27,7 @@ internal static class ReleasePlan
             : draft.Snapshot.Gateways.Values.Contains(GatewayAnswer.Wanted) || old.WakingSince is not null ? "a client needs it"
             : SleepPlan.IsAskedToWake(draft) ? "that was requested"
             : draft.Import.AwaitsAnswer ? "an import or export needs it"
+            : draft.UpgradeNeedsPrimary ? "a major upgrade needs it"
             : old.ReleasedWith != Fingerprint(draft) ? "the spec or a password has changed"
             : SilentGateway(draft) is { } silent ? $"{silent} does not answer the operator, and a client may wait there"
             : null;
@@ -46,6 +47,11 @@ internal static class ReleasePlan
         if (draft.Spec.Replicas > 0 || draft.Replicas.Any(p => p.IsLiving()))
         {
             return status with { PodKeptBy = "the cluster has replicas" };
+        }
+
+        if (draft.UpgradeNeedsPrimary || draft.Upgrade?.Phase is UpgradePhases.Rehearsing or UpgradePhases.Preparing or UpgradePhases.Pausing)
+        {
+            return status with { PodKeptBy = "a major upgrade is under way" };
         }
 
         if (draft.Waits(status.Since + delay - draft.Snapshot.Now))

@@ -27,8 +27,9 @@ internal sealed class BranchObserver(
         {
             Branch = branch,
 
-            // With the protection groups that its volume has, whatever the spec asks for.
-            Cluster = cluster is null ? null : InPlacePlan.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host)),
+            // With the protection groups and the version that its volume has, whatever the spec asks for.
+            Cluster = cluster is null ? null
+                : InPlacePlan.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host), services.Options),
             Options = services.Options,
             Now = DateTime.UnixEpoch.AddSeconds(now.ToUnixTimeSeconds()),
             NewId = () => Guid.NewGuid().ToString("D"),
@@ -36,7 +37,8 @@ internal sealed class BranchObserver(
             NewCertificate = (authority, volume, root) =>
             {
                 using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
-                return signer.IssueForBranch(Names.Branch, volume, root, now, CertificateAuthority.Lifetime);
+                return signer.IssueForBranch(
+                    Names.Branch, volume, root, now, CertificateAuthority.Lifetime, cluster?.Status?.GatewayVolume?.VolumeId);
             },
             NewServerCertificate = () =>
             {
@@ -55,6 +57,8 @@ internal sealed class BranchObserver(
             Result = calls.ResultOf(branch),
             Reports = monitor.Reports(key),
             SilentNodes = [.. services.Clusters.SilentNodes().Union(monitor.SilentNodes())],
+            CharIsSigned = branch.Spec.PostgresVersion is null ? null
+                : services.Clusters.Reports(host).GetValueOrDefault(cluster?.Status?.Primary ?? "")?.Compute?.CharIsSigned,
             IsWanted = routes.IsWanted(host, key.Name),
             RoutedVolume = routes.RoutedVolume(host, key.Name),
         };

@@ -9,8 +9,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Reconcile.Branches;
 
 /// <summary>
-/// Lists the branches in the storage of each cluster that has any, once a minute, and deletes those whose object is gone. A cluster
-/// without branches is never asked.
+/// Lists the branches in the storage of each cluster that has any, once a minute, and deletes those whose object or whose
+/// major upgrade is gone. A cluster without branches is never asked.
 /// </summary>
 internal sealed class CatalogController(BranchServices services, IBranchStorage storage, BranchCatalogs catalogs)
 {
@@ -91,7 +91,10 @@ internal sealed class CatalogController(BranchServices services, IBranchStorage 
         {
             // The API server decides, never the cache. It is asked after storage, and an object is older than its volume.
             var (objects, _) = await services.Api.ListAsync<DatabaseBranch>(key.Namespace, null, cancel);
-            foreach (var orphan in Orphans(suspects, objects))
+            string? upgrading = suspects.Exists(b => b.Owner == UpgradeCall.Owner)
+                ? (await services.Api.GetAsync<DatabaseCluster>(key, cancel))?.Status?.Upgrade?.BranchVolumeId
+                : null;
+            foreach (var orphan in Orphans(suspects, objects).Where(b => b.Volume != upgrading))
             {
                 await storage.CallAsync(cluster!, new StorageCall.Delete(orphan.Volume), cancel);
                 Log.OrphanDeleted(services.Log, key, orphan.Name);
@@ -104,6 +107,6 @@ internal sealed class CatalogController(BranchServices services, IBranchStorage 
     private static List<Branch> Orphans(IEnumerable<Branch> stored, IEnumerable<DatabaseBranch> objects) =>
     [
         .. stored.Where(b => b.Owner.StartsWith(BranchNames.OwnerPrefix, StringComparison.Ordinal))
-            .ExceptBy(objects.Select(BranchNames.Owner), b => b.Owner),
+            .ExceptBy(objects.Select(BranchNames.Owner), b => b.Owner == UpgradeCall.Owner ? b.Volume : b.Owner),
     ];
 }

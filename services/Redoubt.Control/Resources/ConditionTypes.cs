@@ -39,6 +39,9 @@ public static class ConditionTypes
     /// <summary>The target of the import or export takes the writes. Only of a cluster that has one.</summary>
     public const string CutOver = "CutOver";
 
+    /// <summary>A major upgrade is advancing; false: it needs somebody. Only while the spec has another version than the volume.</summary>
+    public const string MajorUpgrade = "MajorUpgrade";
+
     /// <summary>A gateway accepts connections. Only of a cluster that has gateways.</summary>
     public const string GatewayReady = "GatewayReady";
 

@@ -41,6 +41,9 @@ public sealed class DatabaseClusterSpec
     /// <summary>An earlier moment that the cluster goes back to, once; null: it stays.</summary>
     [JsonPropertyName("restoreTo")] public RestoreToSpec? RestoreTo { get; set; }
 
+    /// <summary>Consent to a major upgrade; null: none.</summary>
+    [JsonPropertyName("upgrade")] public UpgradeSpec? Upgrade { get; set; }
+
     /// <summary>Where the cluster is archived all the time; null: nowhere.</summary>
     [JsonPropertyName("objectStore")] public ArchiveSpec? ObjectStore { get; set; }
 

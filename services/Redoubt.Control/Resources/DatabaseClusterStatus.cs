@@ -72,6 +72,15 @@ public sealed class DatabaseClusterStatus
     /// <summary>The last <c>spec.restoreTo.id</c> that was dealt with: no request is met twice.</summary>
     [JsonPropertyName("restoredTo")] public string? RestoredTo { get; set; }
 
+    /// <summary>Major version of the volume, which differs from the spec's until an upgrade has switched.</summary>
+    [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; set; }
+
+    /// <summary>Null: there is no major upgrade, and none to roll back.</summary>
+    [JsonPropertyName("upgrade")] public UpgradeStatus? Upgrade { get; set; }
+
+    /// <summary>Null: it is the current volume.</summary>
+    [JsonPropertyName("gatewayVolume")] public GatewayVolumeStatus? GatewayVolume { get; set; }
+
     /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
     [JsonPropertyName("copyId")] public string? CopyId { get; set; }
 

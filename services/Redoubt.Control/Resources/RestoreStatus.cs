@@ -47,6 +47,13 @@ public sealed class RestoreStatus
     /// </summary>
     [JsonPropertyName("groups")] public int? Groups { get; set; }
 
+    /// <summary>Of a cluster that gets another major version with this volume: that version.</summary>
+    [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; set; }
+
+    /// <summary>Of a major upgrade, whose source is a branch: the volume that holds the branch, and where the branch left it.</summary>
+    [JsonPropertyName("rootVolumeId")] public string? RootVolumeId { get; set; }
+    [JsonPropertyName("rootLsn")] public string? RootLsn { get; set; }
+
     /// <summary>Whether all pages are copied, so that the source is needed no more.</summary>
     [JsonPropertyName("copied")] public bool Copied { get; set; }
 

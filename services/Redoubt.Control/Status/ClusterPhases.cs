@@ -33,7 +33,7 @@ public static class ClusterPhases
     /// <summary>Kubernetes only: a new primary takes over.</summary>
     public const string Recovering = "Recovering";
 
-    /// <summary>Kubernetes only: the cluster serves while storage is upgraded.</summary>
+    /// <summary>Kubernetes only: storage is upgraded while the cluster serves, or a major upgrade pauses it.</summary>
     public const string Upgrading = "Upgrading";
 
     /// <summary>Kubernetes only: a standby cluster serves reads.</summary>

@@ -26,7 +26,7 @@ internal static class Help
     public static string Of(Verb verb)
     {
         string timeout = $" Default: {(int)verb.DefaultTimeout.TotalMinutes}m.";
-        var options = verb.OwnOptions.Concat(Options.Common).Select(o => Row(o, o == Options.Timeout ? timeout : ""));
+        var options = verb.OwnOptions.Concat(Options.Common).Select(o => Row(o, verb.Describe(o) + (o == Options.Timeout ? timeout : "")));
         return $"""
             {verb.Summary}
 
@@ -49,6 +49,6 @@ internal static class Help
         return $"kubectl redoubt {verb.Name} {syntax}";
     }
 
-    private static string[] Row(Option option, string remark) =>
-        [$"{string.Join(", ", option.Aliases.Append(option.Name))} {option.HelpName}", option.Description + remark];
+    private static string[] Row(Option option, string text) =>
+        [$"{string.Join(", ", option.Aliases.Append(option.Name))} {option.HelpName}", text];
 }

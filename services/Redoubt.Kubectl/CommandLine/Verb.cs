@@ -32,6 +32,9 @@ internal abstract class Verb
 
     public virtual TimeSpan DefaultTimeout => TimeSpan.FromMinutes(1);
 
+    /// <summary>What its help says of an option, which other verbs may share.</summary>
+    public virtual string Describe(Option option) => option.Description ?? "";
+
     /// <returns>The exit status.</returns>
     public abstract Task<int> RunAsync(Invocation invocation);
 }

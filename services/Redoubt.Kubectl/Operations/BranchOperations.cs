@@ -27,9 +27,15 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         }
 
         var wait = new Wait(deadline, $"branch {name}", $"The operator continues; to cancel: kubectl redoubt branch delete {name}");
-        var branch = await ForAsync(wait, name, b => IsReady(b) || (b.Status?.VolumeId is null && IsRefused(b)));
+        var branch = await ForAsync(
+            wait, name, b => IsReady(b) || (IsRefused(b) && b.Status is { VolumeId: null } or { Upgrade.Failure: not null }));
         if (!IsReady(branch))
         {
+            if (branch.Status?.Upgrade?.Output is { } output)
+            {
+                Console.WriteLine(output.TrimEnd());
+            }
+
             await api.DeleteBranchAsync(branch);
             throw new PluginException($"{name} is not created: {branch.Status!.Message!.TrimEnd('.')}.");
         }
@@ -104,8 +110,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
                 throw new PluginException($"{name} cannot be detached: {Progress(branch)}");
             }
 
-            await NewClusterRestore.CreateAsync(
-                api, await api.ClusterAsync(branch.Spec.Cluster), newName, new BranchSourceSpec { Name = name });
+            await NewClusterRestore.CreateAsync(api, await api.ClusterAsync(branch.Spec.Cluster), newName, branch);
         }
 
         string undo = $"to open the branch again: kubectl delete dbc {newName}";
@@ -139,7 +144,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     /// <summary>Whether waiting would not help.</summary>
     private static bool IsRefused(DatabaseBranch branch) =>
         Ready(branch)?.Reason is "CreateFailed" or "ResetFailed" or "ScriptInvalid" or "ScriptsLost"
-            or "NameTaken" or "NoGateway" or "NoCluster" or "NoArchive";
+            or "NameTaken" or "NoGateway" or "NoCluster" or "NoArchive" or "VersionInvalid" or UpgradeStatus.FailedReason;
 
     private static bool IsBackedUp(DatabaseBranch branch) => branch.Status?.Backup is { State: not BranchBackupStatus.Stopped };
 

@@ -19,14 +19,19 @@ internal static class InPlaceRestore
         await CheckAsync(api, cluster, target);
         string id = string.Create(CultureInfo.InvariantCulture, $"kubectl-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{Environment.ProcessId}");
 
+        // A snapshot of another major version needs that version in the spec, and a consent to an upgrade ends with it.
+        var version = await VersionChoice.OfAsync(api, cluster, target.Snapshot);
+        bool isOther = version.Version != VersionChoice.Running(cluster).Version;
+
         // The nulls remove what an earlier request left.
         await api.PatchAsync(name, Request(new JsonObject
         {
             ["id"] = id, ["snapshot"] = target.Snapshot, ["lsn"] = target.Lsn, ["time"] = target.TimeField, ["volumeId"] = null,
-        }));
+        }, isOther ? version : null));
 
         var clock = Stopwatch.StartNew();
-        var wait = new Wait(deadline, $"{name} to be restored", () => Wait.WithdrawAsync(api, name, IsPending, Request(null)));
+        var removal = Request(null, isOther ? VersionChoice.Of(cluster.Spec) : null);
+        var wait = new Wait(deadline, $"{name} to be restored", () => Wait.WithdrawAsync(api, name, IsPending, removal));
         cluster = await wait.ForClusterAsync(api, name, c => IsMet(c) ? c.Is(ConditionTypes.Ready) : !IsAsked(c) || IsFailing(c));
         if (!IsMet(cluster))
         {
@@ -37,9 +42,17 @@ internal static class InPlaceRestore
 
         var restore = cluster.Status!.Restore!;
         Console.WriteLine($"{name} is restored to {restore.Lsn}{(restore.Time is null ? "" : $" ({restore.Time})")}");
-        Console.WriteLine(
-            $"Its previous state is saved as DatabaseSnapshot {restore.Before}. "
-            + $"To undo: kubectl redoubt restore {name} --snapshot {restore.Before}");
+        if (isOther)
+        {
+            Console.WriteLine($"{name} serves with PostgreSQL {version.Version}");
+        }
+
+        if (restore.Before is { } before)
+        {
+            Console.WriteLine(
+                $"Its previous state is saved as DatabaseSnapshot {before}. To undo: kubectl redoubt restore {name} --snapshot {before}");
+        }
+
         cluster.PrintHeld();
 
         bool IsAsked(DatabaseCluster c) => c.Spec.RestoreTo?.Id == id;
@@ -77,5 +90,15 @@ internal static class InPlaceRestore
         }
     }
 
-    private static JsonObject Request(JsonObject? restoreTo) => new() { ["spec"] = new JsonObject { ["restoreTo"] = restoreTo } };
+    private static JsonObject Request(JsonObject? restoreTo, VersionChoice? version)
+    {
+        var spec = version?.Patch() ?? [];
+        spec["restoreTo"] = restoreTo;
+        if (version is not null)
+        {
+            spec["upgrade"] = null;
+        }
+
+        return new JsonObject { ["spec"] = spec };
+    }
 }

@@ -22,6 +22,7 @@ internal static class NewClusterRestore
             Restore = branch is not null ? InBackup(source, branch, target) : target.Snapshot is null ? InArchive(source, target) : null,
         });
         await target.CheckSnapshotAsync(api, source);
+        (branch is null ? await VersionChoice.OfAsync(api, source, target.Snapshot) : VersionChoice.Of(source, branch)).ApplyTo(spec);
         await RequireUnusedAsync(api, name);
         if (target.Time is { } time && !source.IsStandby() && branch is null)
         {
@@ -39,10 +40,12 @@ internal static class NewClusterRestore
     }
 
     /// <summary>Creates the cluster that one of the source's branches is detached into.</summary>
-    public static async Task CreateAsync(ClusterApi api, DatabaseCluster source, string name, BranchSourceSpec branch)
+    public static async Task CreateAsync(ClusterApi api, DatabaseCluster source, string name, DatabaseBranch branch)
     {
         await RequireUnusedAsync(api, name);
-        await CreateAsync(api, source, name, SpecOf(source, new BootstrapSpec { Branch = branch }));
+        var spec = SpecOf(source, new BootstrapSpec { Branch = new BranchSourceSpec { Name = branch.Name() } });
+        VersionChoice.Of(source, branch).ApplyTo(spec);
+        await CreateAsync(api, source, name, spec);
     }
 
     private static async Task CreateAsync(ClusterApi api, DatabaseCluster source, string name, DatabaseClusterSpec spec)
@@ -74,7 +77,7 @@ internal static class NewClusterRestore
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Paused) = (null, null, null, null, false);
         (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
         spec.Storage.StartAt(source.Status?.StorageSize);
-        (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas, spec.Export) = (null, null, null, null);
+        (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas, spec.Export, spec.Upgrade) = (null, null, null, null, null);
         return spec;
     }
 

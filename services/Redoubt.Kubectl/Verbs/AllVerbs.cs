@@ -8,7 +8,7 @@ internal static class AllVerbs
     public static IReadOnlyList<Verb> Create() =>
     [
         new StatusVerb(), new PsqlVerb(), new SwitchoverVerb(), new PromoteVerb(), new SnapshotVerb(), new RestoreVerb(), new BranchVerb(),
-        new StreamVerb(), new ImportVerb(), new ExportVerb(), new BenchVerb(), new SleepVerb(), new WakeVerb(), new RestartGatewaysVerb(),
-        new LogsVerb(), new ReportVerb(),
+        new StreamVerb(), new ImportVerb(), new ExportVerb(), new UpgradeVerb(), new BenchVerb(), new SleepVerb(), new WakeVerb(),
+        new RestartGatewaysVerb(), new LogsVerb(), new ReportVerb(),
     ];
 }

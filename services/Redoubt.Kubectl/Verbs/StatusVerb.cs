@@ -5,6 +5,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Operations;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -84,7 +85,12 @@ internal sealed class StatusVerb : Verb
             Section($"Archived until {archived}");
         }
 
-        if (status.Restore is { Before: { } before, Groups: null } restore)
+        if (UpgradeOperations.Describe(cluster).ToList() is [_, ..] upgrade)
+        {
+            Section(string.Join('\n', upgrade));
+        }
+
+        if (status.Restore is { Before: { } before, Groups: null, RootVolumeId: null } restore)
         {
             Section($"Restored in place to {restore.Lsn}; to undo: kubectl redoubt restore {name} --snapshot {before}");
         }

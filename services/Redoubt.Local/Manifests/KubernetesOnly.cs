@@ -19,6 +19,7 @@ internal static class KubernetesOnly
     private static readonly Dictionary<string, string> Alternatives = new()
     {
         ["spec.restoreTo"] = "./redoubt restore --in-place",
+        ["spec.upgrade"] = "./redoubt upgrade",
         ["spec.bootstrap.import"] = "./redoubt import start",
         ["spec.export"] = "./redoubt export",
         ["spec.promote"] = "./redoubt promote",

@@ -64,5 +64,6 @@ internal sealed class FakeBranchStorage : IBranchStorage
             ExpiresUnixMs = request.ExpiresUnixMs,
             MaxBytes = request.MaxBytes,
             Owner = request.Owner,
+            PgVersion = request.PgVersion,
         });
 }

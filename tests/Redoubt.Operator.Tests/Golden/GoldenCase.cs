@@ -224,7 +224,9 @@ internal sealed class GoldenCase
             NewPassword = () => "generated",
             NewAuthority = name => new IssuedCertificate($"authority {name}", "key"),
             NewServerCertificate = (authority, hosts) => new IssuedCertificate($"{string.Join(' ', hosts)}, by {authority.Certificate}", "key"),
-            NewCertificate = (authority, role, volumeId) => new IssuedCertificate($"{role} of {volumeId}, by {authority.Certificate}", "key"),
+            NewCertificate = (authority, role, volumeId, gateways) =>
+                new IssuedCertificate($"{role} of {volumeId}{(gateways is null ? "" : $" behind {gateways}")}, by {authority.Certificate}", "key"),
+            NewBranchCertificate = (_, branch, root) => new IssuedCertificate($"branch {branch} of {root}", "key"),
             Pods = pods,
             Claims = claims,
             Snapshots = [],

@@ -4,7 +4,7 @@ namespace Redoubt.Operator.Tests.Runtime;
 public sealed class PluginUsageTests
 {
     private const string Verbs =
-        "status psql switchover promote snapshot restore branch stream import export bench sleep wake restart-gateways logs report";
+        "status psql switchover promote snapshot restore branch stream import export upgrade bench sleep wake restart-gateways logs report";
 
     [Fact]
     public async Task Every_help_names_the_program_and_has_an_example()
@@ -56,6 +56,11 @@ public sealed class PluginUsageTests
     [InlineData("stream snapshot a --tables a.b.c", 2, "more than two parts")]
     [InlineData("stream status a --tables a", 2, "no option --tables")]
     [InlineData("stream status", 2, "Which stream?")]
+    [InlineData("upgrade demo", 2, "Write --postgres")]
+    [InlineData("upgrade demo --postgres 18.1", 2, "Write --postgres")]
+    [InlineData("upgrade demo --rollback --postgres 17", 2, "leave out --postgres")]
+    [InlineData("upgrade demo --postgres 18 --rehearse a --force", 2, "leave out --force")]
+    [InlineData("upgrade demo --postgres 18 --rehearse A_1", 2, "is not a valid name")]
     [InlineData("psql --at a --replica", 2, "leave out --replica")]
     [InlineData("psql --branch a --replica", 2, "not both")]
     [InlineData("status", 1, "set KUBECONFIG")]

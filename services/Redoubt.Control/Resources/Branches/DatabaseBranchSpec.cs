@@ -21,6 +21,12 @@ public sealed record DatabaseBranchSpec
     /// <summary>RFC 3339.</summary>
     [JsonPropertyName("time")] public string? Time { get; init; }
 
+    /// <summary>A newer major version, to which the branch is upgraded; null: its parent's.</summary>
+    [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; init; }
+
+    /// <summary>What <see cref="PostgresSpec.Image"/> is for a cluster, for <see cref="PostgresVersion"/>.</summary>
+    [JsonPropertyName("postgresImage")] public string? PostgresImage { get; init; }
+
     /// <summary>Each new value resets the branch once.</summary>
     [JsonPropertyName("reset")] public string? Reset { get; init; }
 

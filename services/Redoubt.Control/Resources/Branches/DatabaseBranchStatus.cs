@@ -29,6 +29,15 @@ public sealed record DatabaseBranchStatus
     /// <summary>Where it left its parent.</summary>
     [JsonPropertyName("lsn")] public string? Lsn { get; init; }
 
+    /// <summary>Major version of its volume; null: that of the cluster's.</summary>
+    [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; init; }
+
+    /// <summary>The user's image for that version, its own or an ancestor's; null: none.</summary>
+    [JsonPropertyName("postgresImage")] public string? PostgresImage { get; init; }
+
+    /// <summary>Null: the volume has its parent's version.</summary>
+    [JsonPropertyName("upgrade")] public BranchUpgradeStatus? Upgrade { get; init; }
+
     /// <summary>When the volume was made.</summary>
     [JsonPropertyName("createdAt")] public DateTime? CreatedAt { get; init; }
 

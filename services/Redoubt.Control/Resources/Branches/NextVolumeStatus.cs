@@ -14,4 +14,13 @@ public sealed record NextVolumeStatus
 
     /// <summary>Its scripts, its ancestors' included.</summary>
     [JsonPropertyName("scripts")] public int Scripts { get; init; }
+
+    /// <inheritdoc cref="DatabaseBranchStatus.PostgresVersion"/>
+    [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; init; }
+
+    /// <inheritdoc cref="DatabaseBranchStatus.PostgresImage"/>
+    [JsonPropertyName("postgresImage")] public string? PostgresImage { get; init; }
+
+    /// <summary>True: that version is newer than its parent's.</summary>
+    [JsonPropertyName("upgrades")] public bool? Upgrades { get; init; }
 }

@@ -1,0 +1,118 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Control.Upgrades;
+using Redoubt.Operator.Planning.Builders;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>A branch of a newer major version than its cluster. Its first pod upgrades it, without waiting for a client.</summary>
+internal static class BranchUpgradePlan
+{
+    public const string Failed = UpgradeStatus.FailedReason;
+
+    /// <summary>Reason when the spec's version or image cannot be used.</summary>
+    public const string Invalid = "VersionInvalid";
+
+    public static bool IsPending(BranchDraft draft) =>
+        draft.Status is { VolumeId: not null, Upgrade.Stage: not (UpgradeStages.Done or UpgradeStages.Failed) };
+
+    /// <summary>The next volume with its version and image.</summary>
+    public static NextVolumeStatus WithVersion(BranchDraft draft, NextVolumeStatus next)
+    {
+        var parent = draft.View.Parent?.Status;
+        int? version = draft.Spec.PostgresVersion ?? parent?.PostgresVersion;
+        return version is null || version == draft.Cluster.Spec.Postgres.Version ? next
+            : next with
+            {
+                PostgresVersion = version,
+                PostgresImage = draft.Spec.PostgresImage ?? parent?.PostgresImage,
+                Upgrades = parent?.PostgresVersion is null ? true : null,
+            };
+    }
+
+    /// <summary>Why no volume of the spec's version can be made; null: one can.</summary>
+    public static string? Against(BranchDraft draft)
+    {
+        var (cluster, inherited) = (draft.Cluster.Spec, draft.View.Parent?.Status?.PostgresVersion);
+        int parent = inherited ?? cluster.Postgres.Version;
+        return draft.Spec.PostgresVersion is not { } version ? null
+            : version < parent ? $"spec.postgresVersion is {version}, and the parent has PostgreSQL {parent}: remove it"
+            : version == cluster.Postgres.Version && draft.Spec.PostgresImage is not null
+                ? $"{draft.Spec.Cluster} has PostgreSQL {version} too, and its branches run its image: remove spec.postgresImage"
+            : version == parent ? null
+            : inherited is not null ? "The parent is upgraded already: remove spec.postgresVersion, or start from the cluster"
+            : !draft.View.Options.ComputeImages.ContainsKey(version)
+                ? $"Redoubt does not run PostgreSQL {version}: write {draft.View.Options.ComputeImages.Keys.Max()} in spec.postgresVersion"
+            : draft.Spec.PostgresImage is null && (cluster.Postgres.Image ?? cluster.Images.Compute) is not null
+                ? $"{draft.Spec.Cluster} has an image of its own: write one with PostgreSQL {version} in spec.postgresImage"
+            : null;
+    }
+
+    /// <summary>What the branch's pod runs. The agent for a user's image comes from the cluster's.</summary>
+    public static ComputeImages Images(BranchDraft draft, ComputeImages cluster) => draft.Status switch
+    {
+        { PostgresImage: { } image } => new ComputeImages(image, cluster.Agent ?? cluster.Postgres),
+        { PostgresVersion: { } version } => new ComputeImages(draft.View.Options.ComputeImages[version]),
+        _ => cluster,
+    };
+
+    /// <summary>After the hash: the pod that has upgraded the branch goes on serving it.</summary>
+    public static void AddTo(V1Pod pod, BranchDraft draft, DatabaseCluster cluster, ComputeImages old)
+    {
+        if (IsPending(draft))
+        {
+            int from = draft.Cluster.Spec.Postgres.Version;
+            var environment = new UpgradeEnvironment { OldBin = OldPrograms.Bin(from), CharIsSigned = draft.View.CharIsSigned };
+            OldPrograms.AddTo(pod, cluster, from, old.Postgres, environment);
+        }
+    }
+
+    /// <summary>Notes how far the upgrade is. A branch whose upgrade has failed gets no pod until it is reset.</summary>
+    /// <param name="draft">The plan.</param>
+    /// <param name="pod">The newest of its volume; null: there is none.</param>
+    /// <param name="said">That pod's report.</param>
+    public static void Observe(BranchDraft draft, V1Pod? pod, ComputeReport? said)
+    {
+        if (IsPending(draft))
+        {
+            // A child of the cluster inherits the report of the cluster's own last upgrade.
+            var report = said?.Upgrade?.To == draft.Status.PostgresVersion ? said!.Upgrade : null;
+            if (pod?.Ended()?.ExitCode == ImageFallback.Unusable)
+            {
+                report = new UpgradeReport { Stage = UpgradeStages.Failed, Failure = Endings.OfUpgrade(pod, said) };
+            }
+
+            draft.Status = report is null ? draft.Status : draft.Status with { Upgrade = StatusOf(report) };
+        }
+
+        if (draft.Status.Upgrade is { Stage: UpgradeStages.Failed } failed)
+        {
+            draft.Refuse("its major upgrade has failed");
+            draft.Fail(
+                BranchPhases.Failed, Failed,
+                $"The upgrade to PostgreSQL {draft.Status.PostgresVersion} has failed: {failed.Failure?.TrimEnd('.')}. "
+                + $"{(failed.Output is null ? "" : "status.upgrade.output has the output of pg_upgrade. ")}Fix it, then: {draft.ResetAdvice}");
+        }
+    }
+
+    /// <summary>Runs after the pod's plan, whose troubles say more.</summary>
+    public static void Tell(BranchDraft draft)
+    {
+        if (IsPending(draft))
+        {
+            draft.NotReady(
+                draft.Status.Reset is null ? BranchPhases.Creating : BranchPhases.Resetting, "Upgrading",
+                $"Upgrading the branch to PostgreSQL {draft.Status.PostgresVersion} ({draft.Status.Upgrade!.Stage})");
+        }
+    }
+
+    private static BranchUpgradeStatus StatusOf(UpgradeReport report) => new()
+    {
+        Stage = report.Stage,
+        Failure = report.Failure,
+        Output = report.Output,
+        Findings = report.Findings is { Count: > 0 } ? [.. report.FindingsInStatus()] : null,
+        ExpectedPauseSeconds = report.Stage == UpgradeStages.Done ? report.ExpectedPauseSeconds() : null,
+    };
+}

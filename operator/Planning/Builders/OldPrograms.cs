@@ -1,0 +1,63 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Upgrades;
+
+namespace Redoubt.Operator.Planning.Builders;
+
+/// <summary>
+/// Gives a compute pod the programs of an earlier major version, for pg_upgrade. <c>images/agent.sh</c> copies them out of their image,
+/// and they are mounted where Debian has them.
+/// </summary>
+internal static class OldPrograms
+{
+    /// <summary>Name of the init container that runs in the old image.</summary>
+    public const string Container = "old-programs";
+
+    private const string Script = "/redoubt/agent.sh";
+    private const string Programs = "redoubt-old-programs", Share = "redoubt-old-share";
+
+    /// <summary>Where the agent finds them.</summary>
+    public static string Bin(int version) => string.Create(CultureInfo.InvariantCulture, $"/usr/lib/postgresql/{version}/bin");
+
+    /// <param name="pod">A pod of the new version.</param>
+    /// <param name="cluster">Its cluster.</param>
+    /// <param name="version">The old version.</param>
+    /// <param name="image">The image that PostgreSQL ran in with that version.</param>
+    /// <param name="environment">With <see cref="Bin"/>.</param>
+    public static void AddTo(V1Pod pod, DatabaseCluster cluster, int version, string image, UpgradeEnvironment environment)
+    {
+        var (spec, compute, images) = (pod.Spec, pod.Spec.Containers[0], ComputeImages.Of(pod));
+        string major = version.ToString(CultureInfo.InvariantCulture);
+        var copier = PodParts.Container(cluster) with
+        {
+            Resources = PodParts.Resources(cluster.Spec.Compute.Resources),
+            VolumeMounts = [PodParts.Mount(Programs, "/old/programs"), PodParts.Mount(Share, "/old/share")],
+        };
+        spec.InitContainers =
+        [
+            .. spec.InitContainers ?? [],
+
+            // The old image may be the user's, or of a release without this part of the script.
+            copier with { Name = "old-script", Image = images.Agent ?? images.Postgres, Command = ["cp", Script, "/old/programs/"] },
+            copier with
+            {
+                Name = Container,
+                Image = image,
+                Command = ["/old/programs/agent.sh", "old", "/old"],
+                Env = [PodParts.Env(Variables.PgVersion, major)],
+            },
+        ];
+        spec.Volumes = [.. spec.Volumes, PodParts.Scratch(Programs), PodParts.Scratch(Share)];
+        compute.VolumeMounts =
+        [
+            .. compute.VolumeMounts, PodParts.Mount(Programs, $"/usr/lib/postgresql/{major}", readOnly: true),
+            PodParts.Mount(Share, $"/usr/share/postgresql/{major}", readOnly: true),
+        ];
+
+        // Also in an image of ours, because the script checks that both versions run.
+        compute.Command = [Script];
+        compute.Env = [.. compute.Env.Where(e => e.Name != Variables.PgBin), .. PodParts.Env(environment.ToVariables())];
+    }
+}

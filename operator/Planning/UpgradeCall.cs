@@ -1,0 +1,13 @@
+using Redoubt.Control.Resources;
+using Redoubt.Orchestration.Storage;
+
+namespace Redoubt.Operator.Planning;
+
+/// <summary>A call about the temporary branch of a major upgrade. It depends only on what the status has recorded before.</summary>
+/// <param name="Host">The cluster with the volume that holds the branch.</param>
+/// <param name="Call">The call.</param>
+public sealed record UpgradeCall(DatabaseCluster Host, StorageCall Call)
+{
+    /// <summary>The owner of such a branch in storage.</summary>
+    public const string Owner = "k8s-upgrade";
+}

@@ -1,0 +1,18 @@
+using Redoubt.Control.Resources;
+using Redoubt.Control.Upgrades;
+using Redoubt.Orchestration.Upgrades;
+
+namespace Redoubt.Operator.Planning;
+
+/// <summary>An agent's <see cref="UpgradeReport"/> in the terms of a status.</summary>
+internal static class UpgradeReports
+{
+    /// <summary>What the workflow does not expect: the new volume's pods must be scheduled, start and pass their probes.</summary>
+    private static readonly TimeSpan PodStarts = TimeSpan.FromSeconds(10);
+
+    public static int ExpectedPauseSeconds(this UpgradeReport report) =>
+        (int)Math.Ceiling((MajorUpgrade.ExpectedPause(report) + PodStarts).TotalSeconds);
+
+    public static IEnumerable<UpgradeFindingStatus> FindingsInStatus(this UpgradeReport report) =>
+        (report.Findings ?? []).Select(f => new UpgradeFindingStatus { Kind = f.Kind, Message = f.Message, FromJob = true });
+}

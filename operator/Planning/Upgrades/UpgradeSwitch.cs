@@ -1,0 +1,94 @@
+using Redoubt.Control.Resources;
+using Redoubt.Control.Upgrades;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.Operator.Planning.Upgrades;
+
+/// <summary>The write that gives a cluster its upgraded volume, and the end of the old volume's storage.</summary>
+internal static class UpgradeSwitch
+{
+    /// <param name="draft">The plan.</param>
+    /// <param name="kept">The old version's last state.</param>
+    /// <param name="upgraded">The snapshot of the branch.</param>
+    /// <param name="report">The job's.</param>
+    public static ClusterPlan Plan(PlanDraft draft, DatabaseSnapshotStatus kept, Snapshot upgraded, UpgradeReport report)
+    {
+        var upgrade = draft.Upgrade!;
+        var status = InPlacePlan.NextStatus(draft, new RestoreStatus
+        {
+            Id = $"upgrade-{upgrade.To}",
+            PostgresVersion = upgrade.To,
+            Cluster = draft.Name,
+            StorageGeneration = draft.StorageGeneration,
+            VolumeId = upgrade.BranchVolumeId!,
+            Pin = upgraded.Id,
+            Lsn = new Lsn(upgraded.Lsn).ToString(),
+            RootVolumeId = draft.VolumeId,
+            RootLsn = kept.Lsn,
+            Time = kept.Time,
+            Before = upgrade.Snapshot,
+        });
+        status.GatewayVolume = draft.OldStatus.GatewayVolume
+            ?? new GatewayVolumeStatus { VolumeId = draft.VolumeId, StorageGeneration = draft.StorageGeneration };
+        status.Upgrade = upgrade with
+        {
+            Phase = UpgradePhases.Switched,
+            Deadline = null,
+            Output = report.Output,
+            Findings = [.. upgrade.Findings?.Where(f => f.FromJob is null) ?? [], .. report.FindingsInStatus()],
+            Rollback = new RollbackStatus
+            {
+                Snapshot = upgrade.Snapshot!,
+                Version = draft.Spec.Postgres.Version,
+                PostgresImage = draft.Spec.Postgres.Image,
+                ComputeImage = draft.Spec.Images.Compute,
+                NextXid = report.NextXid,
+            },
+        };
+        status.Message = $"Upgrading to PostgreSQL {upgrade.To}: starting the new volume";
+        draft.Event(
+            "UpgradeSwitched",
+            $"The cluster has switched to PostgreSQL {upgrade.To}. DatabaseSnapshot {upgrade.Snapshot} keeps the last state of "
+            + $"{upgrade.From}. To roll back: kubectl redoubt upgrade {draft.Name} --rollback");
+        draft.CheckAgain(TimeSpan.Zero);
+        return new ClusterPlan(draft.Steps, status, draft.Events, draft.CheckAgainAfter);
+    }
+
+    /// <summary>The old storage runs while the phase is <see cref="UpgradePhases.Switched"/>.</summary>
+    public static void Settle(PlanDraft draft)
+    {
+        if (draft.Restore is { Copied: false })
+        {
+            return;
+        }
+
+        var upgrade = draft.Upgrade!;
+        string doing = $"Upgrading to PostgreSQL {upgrade.To}";
+        if (draft.Restore is { RootVolumeId: { } root } restore
+            && draft.Snapshot.Claims.Any(c => c.Metadata.Label(Names.VolumeLabel) == root))
+        {
+            var old = new PlanDraft(draft.Snapshot with { Cluster = InPlacePlan.Earlier(draft.Snapshot, root, restore.StorageGeneration) });
+            if (draft.Spec.ObjectStore is not null && !IsArchived(old, Lsn.Parse(restore.RootLsn!)))
+            {
+                draft.Activities.Add($"{doing}: waiting until the last WAL of {upgrade.From} is archived");
+                draft.CheckAgain(TimeSpan.FromSeconds(2));
+                return;
+            }
+
+            if (draft.Ask(new StorageCall.Delete(restore.VolumeId), old.Cluster) is not { Error: null })
+            {
+                draft.Activities.Add($"{doing}: deleting the temporary branch");
+                return;
+            }
+        }
+
+        draft.Upgrade = upgrade with { Phase = UpgradePhases.Complete, BranchVolumeId = null };
+        draft.Event("Upgraded", $"The upgrade to PostgreSQL {upgrade.To} is complete, and the old volume's storage stops");
+        draft.CheckAgain(TimeSpan.Zero);
+    }
+
+    private static bool IsArchived(PlanDraft old, Lsn end) => Enumerable.Range(0, old.Groups).All(group => old.Copies.Any(
+        copy => copy.Segment(group)?.Archive is { IsWriter: true } archive && Lsn.TryParse(archive.At, out var at) && at >= end));
+}

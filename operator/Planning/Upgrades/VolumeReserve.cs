@@ -1,0 +1,120 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Upgrades;
+
+/// <summary>
+/// Makes the new volume's claims before the pause, so that no quota, provisioner or scheduler strands a cluster that has switched. Most
+/// classes provision only for a pod, so each claim gets a placeholder with the resources and the placement of its storage pod.
+/// </summary>
+internal static class VolumeReserve
+{
+    private const decimal Headroom = 1.25m, Mebibyte = 1 << 20;
+
+    /// <returns>Whether every placeholder runs.</returns>
+    public static bool Make(PlanDraft draft)
+    {
+        var cluster = VersionView.Wanted(draft);
+        cluster.Spec.Bootstrap = new BootstrapSpec();
+        cluster.Status = new DatabaseClusterStatus
+        {
+            StorageGeneration = draft.StorageGeneration + 1,
+            VolumeId = InPlacePlan.NextVolumeId(draft),
+        };
+        var next = new PlanDraft(draft.Snapshot with { Cluster = cluster });
+        int running = 0;
+        foreach (var copy in next.Copies)
+        {
+            if (copy.Claim is null)
+            {
+                // Applied, so that the first apply after the switch takes the label off.
+                var claim = ClaimBuilder.Build(cluster, copy.Index, copy.Zone, next.VolumeId, Size(draft, next));
+                claim.Metadata.Labels[Names.ReservedLabel] = "yes";
+                draft.Apply(claim);
+            }
+
+            string name = string.Create(CultureInfo.InvariantCulture, $"{draft.Name}-{Names.Reserve}-{copy.Index}");
+            if (draft.Snapshot.Pods.FirstOrDefault(p => p.Name() == name) is not { } pod)
+            {
+                draft.Create(Placeholder(next, copy, name), $"it reserves the volume of {copy.Name}");
+            }
+            else if (!pod.IsLiving() || draft.NodeTrouble(pod) is not null)
+            {
+                draft.DeletePod(pod, "it reserves nothing any more");
+            }
+            else if (pod.Trouble() is var (reason, message))
+            {
+                draft.Problems.Add(new Problem(reason, message));
+            }
+            else
+            {
+                PendingPlan.Check(draft, pod, copy.Claim);
+                running += pod.Status?.Phase == "Running" ? 1 : 0;
+            }
+        }
+
+        return running == next.Copies.Count;
+    }
+
+    /// <summary>Deletes the placeholders, and the claims unless the switch is still to come.</summary>
+    public static void Release(PlanDraft draft, bool keepsClaims)
+    {
+        foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() == Names.Reserve && !p.IsTerminating()))
+        {
+            draft.DeletePod(pod, "its place is needed no longer, or by its storage pod");
+        }
+
+        foreach (var claim in draft.ReservedClaims.Where(c => !keepsClaims && c.Metadata.DeletionTimestamp is null))
+        {
+            draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Uid(), null, "its upgrade has ended"));
+        }
+    }
+
+    /// <summary>Every copy of a new volume begins with all pages, also where the old one has them in shards.</summary>
+    private static string Size(PlanDraft draft, PlanDraft next)
+    {
+        string size = VolumeSizes.ForNewClaim(next);
+        int shards = Math.Max(draft.Spec.Storage.PageShards ?? 1, draft.OldStatus.PageLayout?.PageShards ?? 1);
+        decimal? used = draft.Copies.Select(c => c.Report?.Storage?.Disk).Max(disk => (decimal?)(disk?.Total - disk?.Free));
+        decimal needed = shards * Math.Min(used * Headroom ?? decimal.MaxValue, VolumeSizes.Of(size));
+        return needed > VolumeSizes.Of(size) ? VolumeSizes.Text(Math.Ceiling(needed / Mebibyte) * Mebibyte) : size;
+    }
+
+    private static V1Pod Placeholder(PlanDraft next, CopyState copy, string name)
+    {
+        var pod = StoragePodBuilder.Build(
+            next.Cluster, next.Snapshot.Options.RunAsUser, copy.Index, copy.Zone, next.VolumeId, next.StorageImage);
+        var (spec, storage) = (pod.Spec, pod.Spec.Containers[0]);
+        pod.Metadata = Owners.Owned(next.Cluster, name, Names.Reserve);
+        PodMetadataPlan.Put(next.Cluster, pod.Metadata);
+        (spec.Hostname, spec.Subdomain, spec.InitContainers, spec.TerminationGracePeriodSeconds) = (null, null, null, 1);
+        spec.Volumes = [spec.Volumes[0]];
+        spec.Containers =
+        [
+            PodParts.Container(next.Cluster) with
+            {
+                Name = Names.Reserve,
+                Image = storage.Image,
+                Command = ["sleep", "infinity"],
+                Env = [],
+                Resources = storage.Resources,
+                VolumeMounts = [storage.VolumeMounts[0]],
+            },
+        ];
+
+        // They keep apart as the storage pods will, because a local volume stays on its first node.
+        var apart = spec.Affinity.PodAntiAffinity;
+        var own = apart.RequiredDuringSchedulingIgnoredDuringExecution is [var required, ..] && next.Spec.Storage.AntiAffinity == "Required"
+            ? required : apart.PreferredDuringSchedulingIgnoredDuringExecution[0].PodAffinityTerm;
+        own.LabelSelector = new V1LabelSelector
+        {
+            MatchLabels = Names.Selector(next.Name),
+            MatchExpressions = [new() { Key = Names.RoleLabel, OperatorProperty = "In", Values = [Names.Storage, Names.Reserve] }],
+        };
+        return pod;
+    }
+}

@@ -1,0 +1,78 @@
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+
+namespace Redoubt.Operator.Planning;
+
+/// <summary>
+/// While the spec asks for another major version than the volume has, the builders see the volume's version and the images that last ran
+/// it. The spec's images are for the spec's version.
+/// </summary>
+internal static class VersionView
+{
+    /// <summary>The cluster with the version of its current volume.</summary>
+    /// <param name="cluster">As it is in the API.</param>
+    /// <param name="claims">Those of its current volume.</param>
+    /// <param name="options">Has the default images.</param>
+    public static DatabaseCluster Of(DatabaseCluster cluster, IEnumerable<V1PersistentVolumeClaim> claims, OperatorOptions options) =>
+
+        // Without a status no image is known for retained volumes, and RetainedVolumesPlan asks for their version.
+        cluster.Status is { PostgresVersion: not null } or { ComputeImage: not null }
+            ? At(cluster, claims.Select(ClaimBuilder.VersionOf).FirstOrDefault() ?? cluster.Status.PostgresVersion, options)
+            : cluster;
+
+    /// <summary>The cluster as if its spec had kept a version; itself for null.</summary>
+    public static DatabaseCluster At(DatabaseCluster cluster, int? version, OperatorOptions options)
+    {
+        if (version is not { } has || has == cluster.Spec.Postgres.Version)
+        {
+            return cluster;
+        }
+
+        var seen = KubernetesJson.Deserialize<DatabaseCluster>(KubernetesJson.Serialize(cluster));
+        var (spec, status) = (seen.Spec, seen.Status);
+        spec.Postgres.Version = has;
+        if ((ComputeImages.From(status?.LastGoodComputeImage, status?.LastGoodAgentImage)
+            ?? ComputeImages.From(status?.ComputeImage, status?.AgentImage)) is { } ran)
+        {
+            // A cluster on the default image goes on following the operator's releases.
+            string own = ran.Agent ?? ran.Postgres;
+            bool isDefault = options.ComputeImages.TryGetValue(has, out string? usual)
+                && (own == usual || (spec.Images.Compute is null && Repository(own) == Repository(usual)));
+            (spec.Postgres.Image, spec.Images.Compute) = (ran.Agent is null ? null : ran.Postgres, isDefault ? null : own);
+        }
+
+        return seen;
+    }
+
+    /// <summary>The cluster with the version and the images that its spec asks for.</summary>
+    public static DatabaseCluster Wanted(PlanDraft draft)
+    {
+        var cluster = KubernetesJson.Deserialize<DatabaseCluster>(KubernetesJson.Serialize(draft.Cluster));
+        var (spec, wanted) = (cluster.Spec, draft.Snapshot.WantedSpec ?? draft.Spec);
+        (spec.Postgres.Version, spec.Postgres.Image) = (wanted.Postgres.Version, wanted.Postgres.Image);
+        spec.Images.Compute = wanted.Images.Compute;
+        return cluster;
+    }
+
+    /// <summary>Why the spec's image cannot be that of the spec's version; null: it may be.</summary>
+    public static string? AgainstImage(PlanDraft draft)
+    {
+        var (wanted, runs) = (draft.Snapshot.WantedSpec!, draft.Spec);
+        string? field = wanted.Postgres.Image is { } given ? given == draft.ComputeImages.Postgres ? "spec.postgres.image" : null
+            : wanted.Images.Compute == draft.ComputeImages.Postgres ? "spec.images.compute" : null;
+
+        // An image of the user's may have both versions. An upgrade tries it out, and a rollback knows it from that upgrade.
+        bool mayHaveBoth = wanted.Postgres.Image is not null
+            && (wanted.Postgres.Version > runs.Postgres.Version || wanted.Postgres.Image == draft.Upgrade?.Rollback?.PostgresImage);
+        return field is null || mayHaveBoth ? null
+            : $"{field} is the image of PostgreSQL {runs.Postgres.Version}; set it to one with PostgreSQL {wanted.Postgres.Version}";
+    }
+
+    private static string Repository(string image)
+    {
+        string name = image.Split('@')[0];
+        return name.LastIndexOf(':') is var colon && colon > name.LastIndexOf('/') ? name[..colon] : name;
+    }
+}

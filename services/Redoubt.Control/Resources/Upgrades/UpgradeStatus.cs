@@ -1,0 +1,51 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>The last attempt at a major upgrade. Each id is recorded here before storage hears of it.</summary>
+public sealed record UpgradeStatus
+{
+    /// <summary>Reasons of the conditions <c>Degraded</c> and <c>MajorUpgrade</c>.</summary>
+    public const string ConsentReason = "UpgradeNeedsConsent", FailedReason = "UpgradeFailed", BlockedReason = "UpgradeBlocked";
+
+    /// <summary>The same when the spec has a lower version than the volume, and no rollback is asked for.</summary>
+    public const string LoweredReason = "VersionLowered";
+
+    /// <summary>One of <see cref="UpgradePhases"/>; null when only <see cref="Rollback"/> is left.</summary>
+    [JsonPropertyName("phase")] public string? Phase { get; init; }
+
+    [JsonPropertyName("from")] public int? From { get; init; }
+
+    [JsonPropertyName("to")] public int? To { get; init; }
+
+    /// <summary>Hash of the fields of the spec that the attempt was made for.</summary>
+    [JsonPropertyName("request")] public string? Request { get; init; }
+
+    /// <summary>The temporary branch; null when storage has none.</summary>
+    [JsonPropertyName("branchVolumeId")] public string? BranchVolumeId { get; init; }
+
+    [JsonPropertyName("findings")] public IList<UpgradeFindingStatus>? Findings { get; init; }
+
+    [JsonPropertyName("expectedPauseSeconds")] public int? ExpectedPauseSeconds { get; init; }
+
+    /// <inheritdoc cref="Upgrades.UpgradeEnvironment.Superuser"/>
+    [JsonPropertyName("superuser")] public string? Superuser { get; init; }
+
+    /// <inheritdoc cref="Status.ComputeReport.CharIsSigned"/>
+    [JsonPropertyName("charIsSigned")] public bool? CharIsSigned { get; init; }
+
+    /// <summary>Name of the DatabaseSnapshot that is taken in the pause.</summary>
+    [JsonPropertyName("snapshot")] public string? Snapshot { get; init; }
+
+    /// <summary>When the pause ends with the old version, unless the cluster has switched.</summary>
+    [JsonPropertyName("deadline")] public DateTime? Deadline { get; init; }
+
+    /// <summary>Why the attempt has ended, in one sentence.</summary>
+    [JsonPropertyName("failure")] public string? Failure { get; init; }
+
+    /// <inheritdoc cref="Upgrades.UpgradeReport.Output"/>
+    [JsonPropertyName("output")] public string? Output { get; init; }
+
+    /// <summary>Of the last upgrade that has switched. It outlasts later attempts.</summary>
+    [JsonPropertyName("rollback")] public RollbackStatus? Rollback { get; init; }
+}

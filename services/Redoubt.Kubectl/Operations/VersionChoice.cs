@@ -1,0 +1,74 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>The fields of a cluster's spec that change together with its major version.</summary>
+/// <param name="Version"><c>spec.postgres.version</c>.</param>
+/// <param name="PostgresImage"><c>spec.postgres.image</c>.</param>
+/// <param name="ComputeImage"><c>spec.images.compute</c>.</param>
+internal sealed record VersionChoice(int Version, string? PostgresImage, string? ComputeImage)
+{
+    public static VersionChoice Of(DatabaseClusterSpec spec) => new(spec.Postgres.Version, spec.Postgres.Image, spec.Images.Compute);
+
+    /// <summary>What the cluster runs, which is not what its spec says while an upgrade is pending.</summary>
+    public static VersionChoice Running(DatabaseCluster cluster) =>
+        cluster.Status is not { PostgresVersion: { } version } status || version == cluster.Spec.Postgres.Version ? Of(cluster.Spec) : new(
+            version, status.LastGoodAgentImage is null ? null : status.LastGoodComputeImage,
+            cluster.Spec.Images.Compute is null ? null : status.LastGoodAgentImage ?? status.LastGoodComputeImage);
+
+    /// <summary>That of a branch's data.</summary>
+    public static VersionChoice Of(DatabaseCluster cluster, DatabaseBranch branch) =>
+        branch.Status is not { PostgresVersion: { } version } status ? Running(cluster)
+            : new(version, status.PostgresImage, status.PostgresImage is null ? null : Running(cluster).ComputeImage);
+
+    /// <summary>That of a snapshot's data, which the claims of an earlier volume tell.</summary>
+    /// <param name="api">The API.</param>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="snapshot">Null: the data is the current volume's.</param>
+    public static async Task<VersionChoice> OfAsync(ClusterApi api, DatabaseCluster cluster, string? snapshot)
+    {
+        var (running, rollback) = (Running(cluster), cluster.Status?.Upgrade?.Rollback);
+        int? version = snapshot is null ? null : snapshot == rollback?.Snapshot ? rollback.Version
+            : (await api.FindSnapshotAsync(snapshot))?.Status?.VolumeId is { } volume && volume != cluster.Status?.VolumeId
+                ? await VersionAsync(api, cluster, volume)
+                : null;
+        return version is null || version == running.Version ? running
+            : version == rollback?.Version ? new(rollback.Version, rollback.PostgresImage, rollback.ComputeImage)
+            : version == cluster.Spec.Postgres.Version ? Of(cluster.Spec)
+            : running is { PostgresImage: null, ComputeImage: null } ? running with { Version = version.Value }
+            : throw new PluginException(
+                $"{snapshot} is of PostgreSQL {version}, and no image of {cluster.Name()} is known for that; write the manifest yourself, "
+                + "with spec.postgres.version and the image.");
+    }
+
+    public void ApplyTo(DatabaseClusterSpec spec) =>
+        (spec.Postgres.Version, spec.Postgres.Image, spec.Images.Compute) = (Version, PostgresImage, ComputeImage);
+
+    /// <summary>The <c>spec</c> of a merge patch.</summary>
+    public JsonObject Patch() => new()
+    {
+        ["postgres"] = new JsonObject { ["version"] = Version, ["image"] = PostgresImage },
+        ["images"] = new JsonObject { ["compute"] = ComputeImage },
+    };
+
+    /// <returns>Null when the user may not list claims. The operator then says which version to write.</returns>
+    private static async Task<int?> VersionAsync(ClusterApi api, DatabaseCluster cluster, string volume)
+    {
+        try
+        {
+            var claim = (await api.ClaimsAsync(cluster.Name())).FirstOrDefault(c => c.GetLabel("redoubt.dev/volume") == volume);
+            return int.TryParse(claim?.GetLabel("redoubt.dev/shape")?.Split(".pg-")[^1], CultureInfo.InvariantCulture, out int version)
+                ? version
+                : null;
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
+        {
+            return null;
+        }
+    }
+}
