@@ -92,7 +92,8 @@ internal static class BranchUpgradePlan
             draft.Fail(
                 BranchPhases.Failed, Failed,
                 $"The upgrade to PostgreSQL {draft.Status.PostgresVersion} has failed: {failed.Failure?.TrimEnd('.')}. "
-                + $"{(failed.Output is null ? "" : "status.upgrade.output has the output of pg_upgrade. ")}Fix it, then: {draft.ResetAdvice}");
+                + (failed.Output is null ? "" : "status.upgrade.output has the output of pg_upgrade. ")
+                + $"Fix it, then: {draft.ResetAdvice}");
         }
     }
 

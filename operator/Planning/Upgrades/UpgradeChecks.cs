@@ -57,7 +57,8 @@ internal static class UpgradeChecks
                 names => $"Branches lose their data: {names}."),
             Of(UpgradeFindingKinds.Streams, seen.Streams.Select(s => s.Name()),
                 names => $"Change streams lose their slots and must be created again: {names}."),
-            Of(UpgradeFindingKinds.Standbys, seen.Standbys, names => $"Standby clusters stop advancing and must be created again: {names}."),
+            Of(UpgradeFindingKinds.Standbys, seen.Standbys,
+                names => $"Standby clusters stop advancing and must be created again: {names}."),
             Of(UpgradeFindingKinds.PointInTimeReplicas, draft.Spec.PointInTimeReplicas?.Select(r => r.Name) ?? [],
                 names => $"Point-in-time replicas end: {names}."),
             slots is null ? status.Findings?.FirstOrDefault(f => f is { Kind: UpgradeFindingKinds.Slots, FromJob: null })

@@ -143,7 +143,8 @@ internal static class UpgradeJob
         spec.Volumes = [.. spec.Volumes.Select(v => v.Name == tls.Name ? tls : v)];
         container.Ports = [new V1ContainerPort { Name = Port, ContainerPort = Ports.ComputeHttp, Protocol = "TCP" }];
         (container.StartupProbe.HttpGet.Port, container.LivenessProbe.HttpGet.Port, container.ReadinessProbe) = (Port, Port, null);
-        container.Env = [.. container.Env.Where(e => !UnusedVariables.Contains(e.Name)), PodParts.Env(Variables.Branch, BranchName(volume))];
+        container.Env = [.. container.Env.Where(e => !UnusedVariables.Contains(e.Name))];
+        container.Env.Add(PodParts.Env(Variables.Branch, BranchName(volume)));
 
         int from = draft.Spec.Postgres.Version;
         OldPrograms.AddTo(pod, cluster, from, (draft.LastGoodComputeImages ?? draft.ComputeImages).Postgres, new UpgradeEnvironment

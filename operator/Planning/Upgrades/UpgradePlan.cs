@@ -133,7 +133,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
             // An in-place restore is urgent, and the upgrade begins again after it.
             IsWanted = Status.Request == Request && Wanted > Runs && !draft.Spec.Paused && !InPlacePlan.IsAskedFor(draft),
             Obstacle = isOver ? null : Obstacle(),
-            Findings = [.. (Status.Findings ?? []).Where(_ => phase != MajorUpgrade.Phase.Rehearsing).Select(f => new UpgradeFinding(f.Kind, f.Message))],
+            Findings = [.. (Status.Findings ?? []).Select(f => new UpgradeFinding(f.Kind, f.Message))],
             Accepted = [.. Consent?.Accept ?? []],
             HasJob = job is not null,
             Report = job is null || isOver ? null : UpgradeJob.Report(draft, job),
@@ -158,8 +158,9 @@ internal sealed class UpgradePlan(PlanDraft draft)
     private bool Succeeded(StorageCall call) => ResultOf(call) is { Error: null };
 
     private string? Obstacle() =>
-        ((StorageCall[])[Creation, Pinning]).Select(ResultOf).FirstOrDefault(r => r is { Error: not null, IsOpen: false, IsTransient: false })
-            is { } refused ? $"storage refuses its temporary branch: {refused.Error}"
+        ((StorageCall[])[Creation, Pinning]).Select(ResultOf)
+            .FirstOrDefault(r => r is { Error: not null, IsOpen: false, IsTransient: false }) is { } refused
+            ? $"storage refuses its temporary branch: {refused.Error}"
         : ResultOf(Creation)?.Branch is { } made && made.PgVersion != Status.To ? "storage runs a release without major upgrades"
         : Namesake is not null && Kept is null ? $"somebody else has created DatabaseSnapshot {Status.Snapshot}"
         : null;
@@ -227,7 +228,8 @@ internal sealed class UpgradePlan(PlanDraft draft)
                 Abandon(view);
                 break;
             case Step.DropKept:
-                draft.Steps.Add(new PlanStep.Delete(ResourceType.DatabaseSnapshots, ObjectKey.Of(Kept!), Kept.Uid(), null, "its upgrade has ended"));
+                draft.Steps.Add(new PlanStep.Delete(
+                    ResourceType.DatabaseSnapshots, ObjectKey.Of(Kept!), Kept.Uid(), null, "its upgrade has ended"));
                 Doing($"deleting DatabaseSnapshot {Status.Snapshot}");
                 break;
             case Step.End:
@@ -253,14 +255,16 @@ internal sealed class UpgradePlan(PlanDraft draft)
         draft.CheckAgain(TimeSpan.Zero);
     }
 
-    private void Ask(StorageCall call, string doing) => Doing(draft.Ask(call, draft.Cluster)?.Error is { } why ? $"{doing} ({why})" : doing);
+    private void Ask(StorageCall call, string doing) =>
+        Doing(draft.Ask(call, draft.Cluster)?.Error is { } why ? $"{doing} ({why})" : doing);
 
     private bool MayGoOn()
     {
         if (UpgradeChecks.Hindrance(draft) is { } why)
         {
             draft.Problems.Add(new Problem(
-                UpgradeStatus.BlockedReason, $"The upgrade to PostgreSQL {Wanted} is waiting, and the cluster keeps running {Runs}: {why}"));
+                UpgradeStatus.BlockedReason,
+                $"The upgrade to PostgreSQL {Wanted} is waiting, and the cluster keeps running {Runs}: {why}"));
             return false;
         }
 

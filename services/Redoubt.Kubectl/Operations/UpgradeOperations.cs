@@ -55,12 +55,13 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
             ["attempt"] = isNew || hasFailed ? $"kubectl-{Guid.NewGuid():N}" : consent?.Attempt,
         };
         long? generation = (await api.PatchAsync(_name, new JsonObject { ["spec"] = spec })).Generation();
-        Console.WriteLine($"Upgrading {_name} from PostgreSQL {_running.Version} to {version}; it serves until the rehearsal has succeeded");
+        Console.WriteLine($"Upgrading {_name} from PostgreSQL {_running.Version} to {version}; it serves during the rehearsal");
 
         var wait = new Wait(
             deadline, $"{_name} to serve with PostgreSQL {version}",
             $"The operator continues; to cancel before the switch, set spec.postgres.version to {_running.Version}.");
-        var seen = await wait.ForClusterAsync(api, _name, c => IsSwitched(c) ? c.Is(ConditionTypes.Ready) : !IsAsked(c) || Stop(c) is not null);
+        var seen = await wait.ForClusterAsync(
+            api, _name, c => IsSwitched(c) ? c.Is(ConditionTypes.Ready) : !IsAsked(c) || Stop(c) is not null);
         if (IsSwitched(seen))
         {
             Print(seen.Status!.Upgrade?.Findings, seen.Status.Upgrade?.Output);
@@ -102,7 +103,8 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
         });
         var upgrade = (await api.BranchAsync(name)).Status!.Upgrade;
         Print(upgrade?.Findings, upgrade?.Output);
-        Console.WriteLine($"{name} runs PostgreSQL {version}. The upgrade of {_name} would pause it for about {upgrade?.ExpectedPauseSeconds} s");
+        Console.WriteLine(
+            $"{name} runs PostgreSQL {version}. The upgrade of {_name} would pause it for about {upgrade?.ExpectedPauseSeconds} s");
     }
 
     public async Task RollBackAsync(KubectlProgram kubectl, bool force)
@@ -175,7 +177,8 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
         try
         {
             string psql = ChildProcess.Locate("psql", "install it to count them.");
-            using var tunnel = await DatabaseTunnel.OpenAsync(api.Until(limit), kubectl, $"{_name}-superuser", cluster.WriteService(), limit);
+            using var tunnel = await DatabaseTunnel.OpenAsync(
+                api.Until(limit), kubectl, $"{_name}-superuser", cluster.WriteService(), limit);
             var answer = await ChildProcess.CaptureAsync(tunnel.Client(psql, ["-XAtqw", "-c", RollbackCost.Query(nextXid)]), "psql", limit);
             if (answer.ExitCode == 0 && answer.Output.TrimEnd('\r', '\n').Split('|', 3) is [var count, var exact, var subscriptions]
                 && long.TryParse(count, CultureInfo.InvariantCulture, out long commits))

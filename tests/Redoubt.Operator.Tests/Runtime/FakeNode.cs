@@ -83,6 +83,9 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     /// <summary>What the process in a change stream's pod says.</summary>
     public Func<JsonObject, JsonObject> Streams { get; set; } = _ => [];
 
+    /// <summary>Whether storage has a branch's volume. Until then the job of an upgrade waits, and after that it reports what <see cref="More"/> has.</summary>
+    public Func<string, bool> HasBranch { get; set; } = _ => false;
+
     /// <summary>Questions that the gateways hold until a client waits.</summary>
     public int LongPolls => Volatile.Read(ref longPolls);
 
@@ -209,6 +212,11 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
         if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Stream)
         {
             status = Streams(value);
+        }
+        else if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Upgrade)
+        {
+            bool hasBranch = HasBranch(value.Text("metadata", "labels", Names.VolumeLabel)!);
+            status = new JsonObject { ["upgrade"] = hasBranch ? More["*"]["upgrade"]!.DeepClone() : new JsonObject { ["stage"] = "waiting" } };
         }
         else if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Gateway && Gateways is { } gateways)
         {
