@@ -170,8 +170,16 @@ internal sealed class UpgradePlan(PlanDraft draft)
         switch (step)
         {
             case Step.BeginRehearsal when MayGoOn():
-                Status = new UpgradeStatus { From = Runs, To = Wanted, Request = Request, Rollback = Status.Rollback };
-                Status = Status with { BranchVolumeId = NewId(), CharIsSigned = UpgradeChecks.Primary(draft)!.CharIsSigned };
+                Status = new UpgradeStatus
+                {
+                    Phase = UpgradePhases.Rehearsing,
+                    From = Runs,
+                    To = Wanted,
+                    Request = Request,
+                    BranchVolumeId = NewId(),
+                    CharIsSigned = UpgradeChecks.Primary(draft)!.CharIsSigned,
+                    Rollback = Status.Rollback,
+                };
                 Record(UpgradePhases.Rehearsing, "starting the rehearsal");
                 draft.Event("UpgradeRehearsing", $"The upgrade to PostgreSQL {Wanted} is rehearsed on a branch, while the cluster serves");
                 break;

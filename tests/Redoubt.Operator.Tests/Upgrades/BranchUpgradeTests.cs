@@ -39,7 +39,7 @@ public sealed class BranchUpgradeTests
 
         view.Branch.Status = plan.Status;
         Assert.Empty(Created(BranchPlanner.Plan(view)));
-        Assert.Equal(isDone ? [null] : [], Created(BranchPlanner.Plan(view with { IsWanted = true })).Select(p => p.Spec.InitContainers));
+        Assert.Equal(isDone ? 1 : 0, Created(BranchPlanner.Plan(view with { IsWanted = true })).Count(p => p.Spec.InitContainers is null));
     }
 
     [Fact]

@@ -83,6 +83,7 @@ public sealed class UpgradePlanTests
         var whole = Raised();
         while (whole.Status.Upgrade?.Phase != UpgradePhases.Complete)
         {
+            Assert.True(writes.Count < 80, whole.Status.Message);
             writes.Add(whole.Round());
         }
 

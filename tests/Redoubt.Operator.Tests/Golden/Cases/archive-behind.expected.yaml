@@ -84,6 +84,7 @@ status:
     time: 2026-01-02T03:03:05Z
     lagSeconds: 0
     estimatedRestoreSeconds: 7
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

@@ -83,6 +83,7 @@ status:
     fromLsn: 0/1000000
     lsn: 0/1F00000
     lagSeconds: 0
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

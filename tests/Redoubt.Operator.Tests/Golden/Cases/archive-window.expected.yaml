@@ -78,6 +78,7 @@ status:
     lsn: 0/2000000
     time: 2026-01-02T02:04:05Z
     lagSeconds: 0
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

@@ -804,6 +804,7 @@ status:
   computeImage: redoubt-compute:1-pg17
   lastGoodComputeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  postgresVersion: 17
   service: orders-rw
   replicas: 0
   selector: redoubt.dev/cluster=orders,redoubt.dev/role=replica

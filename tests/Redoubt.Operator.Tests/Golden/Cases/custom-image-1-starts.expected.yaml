@@ -772,6 +772,7 @@ status:
   computeImage: registry.example.com/postgres:17-vector
   agentImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

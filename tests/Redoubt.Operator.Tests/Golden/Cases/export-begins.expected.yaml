@@ -88,6 +88,7 @@ status:
     secretName: new
     volumeId: 11111111-2222-3333-4444-555555555555
     since: 2026-01-02T03:04:05Z
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

@@ -78,6 +78,7 @@ status:
     base: 0/1000000
     follows: true
     copied: true
+  postgresVersion: 17
   copyId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

@@ -79,6 +79,7 @@ status:
     follows: true
     until: 0/3000000
     copied: true
+  postgresVersion: 17
   copyId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

@@ -82,6 +82,7 @@ status:
   follow:
     lagSeconds: 0
     message: old was restored in place
+  postgresVersion: 17
   copyId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

@@ -71,6 +71,7 @@ status:
     base: 0/1000000
     follows: false
     copied: true
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

@@ -79,6 +79,7 @@ status:
   storageSize: 10Gi
   archive:
     lagSeconds: 0
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

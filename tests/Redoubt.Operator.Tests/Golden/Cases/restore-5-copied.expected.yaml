@@ -71,6 +71,7 @@ status:
     lsn: 0/2000000
     base: 0/1000000
     copied: true
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

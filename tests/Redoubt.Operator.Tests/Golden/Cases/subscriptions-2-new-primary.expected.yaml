@@ -81,6 +81,7 @@ status:
     lsn: 0/2000000
     base: 0/1000000
     copied: true
+  postgresVersion: 17
   copyId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

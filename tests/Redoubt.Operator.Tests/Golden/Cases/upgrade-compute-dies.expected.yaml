@@ -76,6 +76,7 @@ status:
   computeGeneration: 2
   computeImage: redoubt-compute:1-pg17
   storageSize: 10Gi
+  postgresVersion: 17
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
