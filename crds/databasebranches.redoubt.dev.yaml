@@ -312,7 +312,7 @@ spec:
                     scripts: {description: Number of its scripts., type: integer, format: int32}
                     postgresVersion: {description: "Its PostgreSQL major version, if it is newer than the cluster's.", type: integer, format: int32}
                     postgresImage: {description: The image for that version., type: string}
-                    upgrades: {description: True if that version is newer than its parent's., type: boolean}
+                    upgrades: {description: True if its first pod upgrades it to that version., type: boolean}
                 scripts: {description: Number of the branch's own and inherited scripts., type: integer, format: int32}
                 scriptsDone: {description: True once they have run. They run when the first client connects., type: boolean}
                 scriptError: {description: Why a script has failed., type: string}

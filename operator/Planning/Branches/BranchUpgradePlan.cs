@@ -27,9 +27,15 @@ internal static class BranchUpgradePlan
             {
                 PostgresVersion = version,
                 PostgresImage = draft.Spec.PostgresImage ?? parent?.PostgresImage,
-                Upgrades = parent?.PostgresVersion is null ? true : null,
+
+                // An earlier point of an upgraded parent may precede its upgrade.
+                Upgrades = parent?.PostgresVersion is null || (draft.Spec.Lsn ?? draft.Spec.Time) is not null ? true : null,
             };
     }
+
+    /// <summary>The version to ask storage for; 0: the parent's. A reset that names none would keep a newer one.</summary>
+    public static uint Requested(BranchDraft draft, NextVolumeStatus next) =>
+        (uint)(next.PostgresVersion ?? (draft.View.Stored is [{ PgVersion: > 0 }, ..] ? draft.Cluster.Spec.Postgres.Version : 0));
 
     /// <summary>Why no volume of the spec's version can be made; null: one can.</summary>
     public static string? Against(BranchDraft draft)

@@ -229,7 +229,7 @@ internal static class NextVolumePlan
             ExpiresUnixMs = BranchVolumePlan.UnixMs(draft.View.Now + draft.Spec.Lifetime()),
             MaxBytes = BranchVolumePlan.MaxBytes(draft),
             Owner = BranchNames.Owner(draft.Branch),
-            PgVersion = (uint)(next.Upgrades is null ? 0 : next.PostgresVersion ?? 0),
+            PgVersion = BranchUpgradePlan.Requested(draft, next),
             Replaces = draft.View.Stored is [var current, ..] ? current.Volume : "",
         };
         if (draft.Spec.Backup == true && BranchBackupPlan.LastScript(draft, next.VolumeId, next.Scripts) is { } script)

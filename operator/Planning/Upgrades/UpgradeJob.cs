@@ -29,6 +29,9 @@ internal static class UpgradeJob
     public static UpgradeReport? Report(PlanDraft draft, V1Pod pod)
     {
         var said = draft.ReportOf(pod)?.Compute;
+
+        // A branch inherits the report of the cluster's last upgrade.
+        said = said?.Upgrade is { Stage: UpgradeStages.Done } done && done.To != draft.Upgrade!.To ? null : said;
         string? failure = pod.IsTerminal() ? Endings.OfUpgrade(pod, said)
             : draft.NodeTrouble(pod) is { } trouble && !draft.Answers(pod) ? $"its pod is lost: {trouble}"
             : null;

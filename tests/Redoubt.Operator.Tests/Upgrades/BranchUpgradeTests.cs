@@ -56,8 +56,17 @@ public sealed class BranchUpgradeTests
         parent.Status = parent.Status with { Upgrade = new() { Stage = UpgradeStages.Done } };
         var (view, request) = Create(spec, parent);
         var pod = Created(BranchPlanner.Plan(view with { IsWanted = true })).Single();
-        Assert.Equal((0u, "18", "mine:18"), (request!.PgVersion, UpgradeWorld.Env(pod, Variables.PgVersion), pod.Spec.Containers[0].Image));
+        Assert.Equal((18u, "18", "mine:18"), (request!.PgVersion, UpgradeWorld.Env(pod, Variables.PgVersion), pod.Spec.Containers[0].Image));
         Assert.Equal(Names.Agent, pod.Spec.InitContainers.Single().Name);
+    }
+
+    [Fact]
+    public void A_reset_without_the_field_returns_to_the_clusters_version()
+    {
+        var (view, _) = Create(new DatabaseBranchSpec { Cluster = "demo", PostgresVersion = 18 });
+        view.Branch.Status = BranchPlanner.Plan(view).Status;
+        view.Branch.Spec = new DatabaseBranchSpec { Cluster = "demo", Reset = "1" };
+        Assert.Equal(17u, Ask(view).Request!.PgVersion);
     }
 
     [Theory]
@@ -79,6 +88,11 @@ public sealed class BranchUpgradeTests
     {
         var view = BranchPlannerTests.Idle() with { Stored = [], Parent = parent };
         (view.Branch.Spec, view.Branch.Status, view.Cluster!.Spec.Postgres.Image) = (spec, null, clusterImage);
+        return Ask(view);
+    }
+
+    private static (BranchView View, CreateBranchRequest? Request) Ask(BranchView view)
+    {
         for (int round = 0; round < 4; round++)
         {
             var plan = BranchPlanner.Plan(view);

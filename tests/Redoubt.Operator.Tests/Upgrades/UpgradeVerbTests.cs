@@ -44,7 +44,7 @@ public sealed class UpgradeVerbTests
         await harness.PhaseAsync("trial", BranchPhases.Lost);
         Assert.Equal(["trial"], harness.Branches.Stored.Keys);
         Assert.Equal(gateways, harness.Pods(Names.Gateway).Select(p => p.Uid()));
-        Assert.Contains("kubectl redoubt upgrade demo --rollback", await plugin.RunAsync(0, "status"));
+        Assert.Contains("kubectl redoubt upgrade demo --rollback", await plugin.RunAsync(0, "status", "demo"));
         Assert.Contains("old is ready", await plugin.RunAsync(0, "restore", "demo", "--snapshot", "demo-before-18", "--as", "old"));
         Assert.Equal(17, harness.Cluster("old")!.Spec.Postgres.Version);
 

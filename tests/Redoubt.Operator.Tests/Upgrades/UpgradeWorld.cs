@@ -42,7 +42,7 @@ internal sealed class UpgradeWorld
     public FakeBranchStorage Storage { get; } = new();
 
     /// <summary>What a job says once storage has its branch.</summary>
-    public UpgradeReport Outcome { get; set; } = new() { Stage = UpgradeStages.Done, Superuser = "postgres", NextXid = 800 };
+    public UpgradeReport Outcome { get; set; } = new() { To = 18, Stage = UpgradeStages.Done, Superuser = "postgres", NextXid = 800 };
 
     public List<string> Slots { get; } = [];
 

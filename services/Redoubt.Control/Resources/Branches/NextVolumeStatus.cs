@@ -21,6 +21,6 @@ public sealed record NextVolumeStatus
     /// <inheritdoc cref="DatabaseBranchStatus.PostgresImage"/>
     [JsonPropertyName("postgresImage")] public string? PostgresImage { get; init; }
 
-    /// <summary>True: that version is newer than its parent's.</summary>
+    /// <summary>True: its data may still have the cluster's version.</summary>
     [JsonPropertyName("upgrades")] public bool? Upgrades { get; init; }
 }
