@@ -56,7 +56,9 @@ public sealed class BranchUpgradeTests
         parent.Status = parent.Status with { Upgrade = new() { Stage = UpgradeStages.Done } };
         var (view, request) = Create(spec, parent);
         var pod = Created(BranchPlanner.Plan(view with { IsWanted = true })).Single();
-        Assert.Equal((18u, "18", "mine:18"), (request!.PgVersion, UpgradeWorld.Env(pod, Variables.PgVersion), pod.Spec.Containers[0].Image));
+        Assert.Equal(
+            (18u, "18", "mine:18"),
+            (request!.PgVersion, UpgradeWorld.Env(pod, Variables.PgVersion), pod.Spec.Containers[0].Image));
         Assert.Equal(Names.Agent, pod.Spec.InitContainers.Single().Name);
     }
 
