@@ -9,12 +9,32 @@ public static class RollbackCost
     private const long MostLookedUp = 2_000_000;
 
     /// <summary>
+    /// The agent lists its own transactions in the comment on the tablespace pg_global. All databases share it, it commits together with
+    /// the transaction that it names, and neither pg_dumpall nor pg_upgrade copies it.
+    /// </summary>
+    private const string Comment = "pg_catalog.shobj_description(1664, 'pg_tablespace')";
+    private const string Label = "Transactions of Redoubt since the major upgrade: ";
+    private const string OwnIds = $"coalesce(pg_catalog.substring({Comment}, '^{Label}(.*)'), '{{}}')::pg_catalog.int8multirange";
+
+    /// <summary>
+    /// SQL that gives the statement by which the current transaction is left out of the count. It gives no row if a user has written
+    /// that comment.
+    /// </summary>
+    public const string Exemption = $"""
+        SELECT pg_catalog.format('COMMENT ON TABLESPACE pg_global IS %L',
+                   '{Label}' || ({OwnIds} + pg_catalog.int8multirange(pg_catalog.int8range(id, id + 1)))::text)
+        FROM (SELECT pg_catalog.pg_current_xact_id()::text::bigint AS id) own
+        WHERE coalesce(pg_catalog.starts_with({Comment}, '{Label}'), true)
+        """;
+
+    /// <summary>
     /// SQL for the new primary, which gives one row: <c>commits</c> (bigint), <c>is_exact</c> (false: an upper bound) and
     /// <c>subscriptions</c> (their names, or null). It takes no transaction ID.
     /// </summary>
     /// <param name="nextXid">The <see cref="UpgradeReport.NextXid"/> of the upgrade.</param>
     public static string Query(long nextXid) => string.Create(CultureInfo.InvariantCulture, $"""
-        SELECT seen.commits + greatest(ids.next - {nextXid + MostLookedUp}, 0) AS commits,
+        SELECT seen.commits + greatest(ids.next - {nextXid + MostLookedUp}, 0)
+                   + (SELECT pg_catalog.count(*) FROM pg_catalog.pg_prepared_xacts) AS commits,
                seen.unknown = 0 AND ids.next <= {nextXid + MostLookedUp} AS is_exact,
                (SELECT pg_catalog.string_agg(DISTINCT pg_catalog.quote_ident(subname), ', ') FROM pg_catalog.pg_subscription)
                    AS subscriptions
@@ -22,7 +42,8 @@ public static class RollbackCost
              LATERAL (SELECT pg_catalog.count(*) FILTER (WHERE status IS NULL OR status = 'committed') AS commits,
                              pg_catalog.count(*) FILTER (WHERE status IS NULL) AS unknown
                       FROM pg_catalog.generate_series({nextXid}::bigint, least(ids.next, {nextXid + MostLookedUp}) - 1) id,
-                           pg_catalog.pg_xact_status(id::text::xid8) status) seen
+                           pg_catalog.pg_xact_status(id::text::xid8) status
+                      WHERE NOT id <@ (SELECT {OwnIds})) seen
         """);
 
     /// <summary>The sentences for that row.</summary>
@@ -38,7 +59,8 @@ public static class RollbackCost
             null => "The new version does not answer, so it is unknown how many commits a rollback loses. "
                 + $"{Resend} subscriptions have applied since the upgrade.",
             0 => "A rollback loses no commit.",
-            _ => $"A rollback loses {count} commit{(commits == 1 ? "" : "s")} since the upgrade (subtransactions and ANALYZE count too)."
+            _ => $"A rollback loses {count} commit{(commits == 1 ? "" : "s")} since the upgrade "
+                + "(subtransactions, prepared transactions and autovacuum's ANALYZE count too)."
                 + (subscriptions is null ? "" : $" {Resend} these subscriptions have applied since then: {subscriptions}."),
         };
     }
