@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Npgsql;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
+using Redoubt.Control.Upgrades;
 using Redoubt.Control.Values;
 
 namespace Redoubt.Compute.Upgrades;
@@ -71,7 +72,14 @@ internal sealed class MissingStatistics(UpgradeProgress upgrade, AgentLogin logi
         {
             try
             {
+                await using var transaction = await connection.BeginTransactionAsync(stop);
                 await Sql.TextsAsync(connection, $"ANALYZE (SKIP_LOCKED) ONLY {table}", stop);
+                foreach (string exemption in await Sql.TextsAsync(connection, RollbackCost.Exemption, stop))
+                {
+                    await Sql.TextsAsync(connection, exemption, stop);
+                }
+
+                await transaction.CommitAsync(stop);
             }
             catch (Npgsql.PostgresException e) when (connection.State == System.Data.ConnectionState.Open)
             {
