@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Streams;
 
 namespace Redoubt.Local.Upgrades;
@@ -17,6 +19,11 @@ internal static class RollbackFence
     public static async Task<Task> CloseAsync(IUpgradeHost host, CancellationToken stop)
     {
         long nextXid = host.Spec.Rollback?.NextXid ?? throw new CliException($"{host.Spec.Name} has no upgrade to roll back.");
+
+        // A subscription would go on applying after the count, and its publisher does not resend that.
+        string parameters = Path.Combine(host.Paths.For(host.Spec).VolumeFiles, "closed.conf");
+        string given = await File.ReadAllTextAsync(host.Paths.Parameters, stop);
+        ClusterFiles.Replace(parameters, given + "\n" + ParametersFile.Line("max_logical_replication_workers", "0"));
         await host.Changing.WaitAsync(stop);
         var (primary, open) = (host.Primary, host.Primary.Is);
         var lost = new LostCommits(Commits: null);
@@ -29,6 +36,7 @@ internal static class RollbackFence
                 {
                     [Variables.Port] = $"{FreePorts.Take(1)[0]}",
                     [Variables.GatewayFile] = "",
+                    [Variables.ParametersFile] = parameters,
                 },
             });
             await primary.StartAsync();
