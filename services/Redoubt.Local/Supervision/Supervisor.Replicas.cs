@@ -103,6 +103,11 @@ internal sealed partial class Supervisor
             Change(now => now with { Replicas = [.. now.Replicas.Where(r => r.Name != name)] });
             Folders.Empty(replica.Is.DataDir);
             Directory.Delete(replica.Is.DataDir);
+            if (_paths.Process(name) is var folder && Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
+            {
+                Directory.Delete(folder); // after a major upgrade the data is in a subfolder
+            }
+
             return $"removed {name}";
         }
         finally
