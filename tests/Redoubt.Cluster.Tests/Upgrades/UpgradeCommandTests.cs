@@ -146,13 +146,42 @@ public sealed class UpgradeCommandTests
     }
 
     [Fact]
+    public async Task A_rollback_counts_the_commits_of_clients_and_needs_no_consent_without_one()
+    {
+        await using var cluster = new UpgradingCluster();
+        await cluster.UpAsync(copies: 1, groups: 1, "--gateway");
+        await cluster.SqlAsync("INSERT INTO marks (mark) VALUES ('a'), ('b'); CREATE STATISTICS ON id, mark FROM marks; ANALYZE marks");
+        await UpgradeAndAnalyzeAsync();
+
+        Assert.Contains("loses no commit", await cluster.OnAsync("upgrade", "--rollback"));
+        Assert.Equal("17 a b", await cluster.StateAsync());
+
+        await UpgradeAndAnalyzeAsync();
+        foreach (char mark in "cdefg")
+        {
+            await cluster.MarkAsync($"{mark}");
+        }
+
+        var refused = await cluster.TryAsync("upgrade", "--rollback");
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("loses 5 commits", refused.Output);
+        Assert.Equal("18 a b c d e f g", await cluster.StateAsync());
+
+        async Task UpgradeAndAnalyzeAsync()
+        {
+            _ = await cluster.UpgradeAsync(exitCode: 0);
+            await cluster.Clusters.UntilAsync(UpgradingCluster.Name, "SELECT count(*) FROM pg_statistic_ext_data", "1");
+        }
+    }
+
+    [Fact]
     public async Task Many_large_objects_make_a_pause_that_is_predicted_and_needs_consent()
     {
         await using var cluster = new UpgradingCluster();
         string manifest = cluster.Clusters.Dir("short-hold.yaml");
         await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: source}, "
             + "spec: {settings: {REDOUBT_GATEWAY_WAIT_TIMEOUT_MS: 3500}}}");
-        await cluster.UpAsync(copies: 1, groups: 1, "-f", manifest, "--gateway");
+        await cluster.UpAsync(copies: 1, groups: 1, "-f", manifest, "--copies", "1", "--gateway");
         await cluster.SqlAsync("SELECT count(lo_create(0)) FROM generate_series(1, 10000)");
 
         var result = await cluster.UpgradeAsync(exitCode: 1);
