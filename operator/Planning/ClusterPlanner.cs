@@ -18,7 +18,7 @@ public static class ClusterPlanner
 {
     public static ClusterPlan Plan(ClusterSnapshot snapshot)
     {
-        snapshot = InPlacePlan.View(snapshot);
+        snapshot = VolumeView.Of(snapshot);
         var draft = new PlanDraft(snapshot);
         if (snapshot.Cluster.Metadata.DeletionTimestamp is not null)
         {
@@ -56,7 +56,7 @@ public static class ClusterPlanner
         if (RestorePlan.Plan(draft))
         {
             StoragePlan.Plan(draft);
-            InPlacePlan.KeepEarlier(draft);
+            EarlierVolumesPlan.Plan(draft);
             if (!InPlacePlan.Plan(draft))
             {
                 return InPlacePlan.Finish(draft);

@@ -57,10 +57,10 @@ public sealed record ClusterSnapshot
     /// <summary>The cluster that it is of, with the volume that has it; null: it is not there.</summary>
     public DatabaseCluster? SourceCluster { get; init; }
 
-    /// <summary>Protection groups that the spec asks for, when the volume has another number; filled in by <see cref="InPlacePlan"/>.</summary>
+    /// <summary>Protection groups that the spec asks for, when the volume has another number; filled in by <see cref="VolumeView"/>.</summary>
     public int? WantedGroups { get; init; }
 
-    /// <summary>The spec as it is written, when the volume has another major version; filled in by <see cref="InPlacePlan"/>.</summary>
+    /// <summary>The spec as it is written, when the volume has another major version; filled in by <see cref="VolumeView"/>.</summary>
     public DatabaseClusterSpec? WantedSpec { get; init; }
     public int? WantedVersion => WantedSpec?.Postgres.Version;
 

@@ -1,13 +1,7 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
-using k8s;
-using k8s.Models;
-using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
-using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Processes;
 
@@ -22,51 +16,6 @@ internal static class InPlacePlan
 {
     /// <summary>So long an archive may take without a word about it.</summary>
     private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(20);
-
-    /// <summary>
-    /// The cluster as the builders are to see it: with the groups, the major version and the generation that its volume has. Claims tell which volume is the
-    /// newest when the status was lost with the cluster's object.
-    /// </summary>
-    public static ClusterSnapshot View(ClusterSnapshot snapshot)
-    {
-        var cluster = snapshot.Cluster;
-        int generation = cluster.Status?.StorageGeneration
-            ?? (cluster.Status?.VolumeId is not null ? 1 : snapshot.Claims.Where(c => c.Metadata.Label(Names.ReservedLabel) is null)
-                .Select(c => Names.StorageGeneration(cluster.Metadata.Name, c.Metadata.Name)).Append(1).Max());
-        var claims = snapshot.Claims.Where(c => Names.StorageGeneration(cluster.Metadata.Name, c.Metadata.Name) == generation).ToList();
-        if (VersionView.Of(cluster, claims, snapshot.Options) is var running && running != cluster)
-        {
-            snapshot = snapshot with { Cluster = running, WantedSpec = cluster.Spec };
-            cluster = running;
-        }
-
-        var groups = claims.Select(ClaimBuilder.GroupsOf).FirstOrDefault(g => g is not null);
-        if (groups is { } has && has != cluster.Spec.Storage.Groups)
-        {
-            snapshot = snapshot with { Cluster = With(cluster, has), WantedGroups = cluster.Spec.Storage.Groups };
-        }
-
-        if (generation == 1)
-        {
-            return snapshot;
-        }
-
-        var seen = Copy(snapshot.Cluster);
-        seen.Status ??= new DatabaseClusterStatus();
-        seen.Status.StorageGeneration = generation;
-        if (seen.Status.Restore is not { Id: not null } restore)
-        {
-            return snapshot with { Cluster = seen };
-        }
-
-        return snapshot with { Cluster = seen, SourceCluster = VolumeOrigin.Of(seen) is VolumeOrigin.Snapshot ? Earlier(snapshot, restore.RootVolumeId ?? restore.VolumeId, restore.StorageGeneration) : null };
-    }
-
-    /// <summary>A cluster as it was with a volume that it had before; as it is when it has that one now, or has it no more.</summary>
-    public static DatabaseCluster WithVolume(DatabaseCluster cluster, string? volumeId, IReadOnlyList<V1PersistentVolumeClaim> claims, OperatorOptions options) =>
-        volumeId is null || claims.FirstOrDefault(c => c.Metadata.Label(Names.VolumeLabel) == volumeId) is not { } claim ? VersionView.Of(cluster, [], options)
-        : volumeId != cluster.Status?.VolumeId ? Earlier(cluster, volumeId, Names.StorageGeneration(cluster.Metadata.Name, claim.Metadata.Name), claims, options)
-        : With(VersionView.Of(cluster, [claim], options), ClaimBuilder.GroupsOf(claim));
 
     /// <summary>Whether the spec asks for an in-place restore or for other groups, and that is not done yet.</summary>
     public static bool IsAskedFor(PlanDraft draft) => draft.Snapshot.WantedGroups is not null || (draft.Spec.RestoreTo is { } wanted && wanted.Id != draft.RestoredTo);
@@ -131,7 +80,7 @@ internal static class InPlacePlan
     {
         // The new volume's copies hold all pages, on claims of the present size.
         string? divided = draft.OldStatus.PageLayout is null ? null : "every copy must hold all pages first; see status.pageLayout";
-        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? divided ?? Hindrance(draft) ?? TooFewNodes(draft)) is { } why)
+        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? divided ?? Hindrance(draft) ?? VolumeChange.TooFewNodes(draft)) is { } why)
         {
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"The change to {Plural.Of(groups, "protection group")} is waiting, and the cluster keeps running with {draft.Groups}: {why}"));
             return;
@@ -165,7 +114,7 @@ internal static class InPlacePlan
         var decided = draft.Restoring!;
         draft.ComputeGeneration = ComputePlan.Newest(draft);
         draft.ChosenComputeImages = draft.OldComputeImages;
-        bool isRunning = StopComputes(draft, What(decided));
+        bool isRunning = VolumeChange.StopComputes(draft, What(decided));
         var before = draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Metadata.Name == decided.Before);
         var kept = before?.Status is { Phase: SnapshotPhases.Ready } ready && ready.VolumeId == draft.VolumeId ? ready : null;
         var steps = InPlace.Plan(new(IsRecorded: true, isRunning, kept is not null || decided.Before is null));
@@ -192,86 +141,6 @@ internal static class InPlacePlan
 
         return StatusPlan.Finish(draft);
     }
-
-    /// <summary>Deletes the primary and the replicas before the cluster switches to another volume.</summary>
-    /// <returns>Whether any of them still runs.</returns>
-    public static bool StopComputes(PlanDraft draft, string what)
-    {
-        foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() is Names.Compute or Names.Replica or Names.Restore))
-        {
-            if (pod.Role() == Names.Replica && !pod.IsTerminating())
-            {
-                // Its drain would prolong the outage, and it has nothing to save.
-                draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 1, what));
-                continue;
-            }
-
-            draft.DeletePod(pod, what);
-        }
-
-        var running = draft.ComputePods.Concat(draft.Replicas).Where(p => !p.IsTerminal()).ToList();
-        if (running.Count > 0)
-        {
-            draft.Activities.Insert(0, $"{what}: stopping PostgreSQL");
-        }
-
-        foreach (var pod in running.Where(p => draft.NodeTrouble(p) is not null))
-        {
-            draft.Problems.Add(new Problem("NodeLost", $"{pod.Metadata.Name} must terminate before the cluster switches to another volume, and {draft.NodeTrouble(pod)}: bring the node back, or delete it when it is off", Blocks: true));
-        }
-
-        return running.Count > 0;
-    }
-
-    /// <summary>Looks after volumes that the cluster had before: those that pages are copied from run, the others lie still, and one without any snapshot goes.</summary>
-    public static void KeepEarlier(PlanDraft draft)
-    {
-        var sources = draft.Snapshot.CopiedByOthers.Concat(draft is { Origin: VolumeOrigin.Snapshot { IsInPlace: true }, Restore: { } own }
-                && (!own.Copied || draft.Upgrade?.Phase == UpgradePhases.Switched) ? [own] : [])
-            .Select(r => (Id: r.RootVolumeId ?? r.VolumeId, r.StorageGeneration)).Where(v => v.Id != draft.VolumeId).DistinctBy(v => v.Id)
-            .Select(v => Earlier(draft.Snapshot, v.Id, v.StorageGeneration)).ToList();
-        foreach (var pod in draft.OtherStoragePods.Where(p => sources.All(s => Names.StorageGeneration(s) != Generation(draft, p.Metadata))))
-        {
-            draft.DeletePod(pod, "the cluster has another volume now, and nothing is copied from this one");
-        }
-
-        foreach (var source in sources)
-        {
-            var earlier = new PlanDraft(draft.Snapshot with { Cluster = source });
-            if (earlier.VolumeId != draft.GatewayVolumeId)
-            {
-                TlsPlan.Plan(earlier);
-            }
-
-            StoragePlan.Keep(earlier);
-            draft.Steps.AddRange(earlier.Steps);
-            draft.Problems.AddRange(earlier.Problems);
-        }
-
-        if (draft.Snapshot.Snapshots is not { } snapshots || draft.Restoring is not null || draft.OldStatus.Restoring is not null || draft.Restore is { Copied: false } || !draft.WasOpened)
-        {
-            return;
-        }
-
-        if (draft.Restore is { Groups: not null, Before: { } before } && snapshots.FirstOrDefault(s => s.Metadata.Name == before) is { } needless)
-        {
-            draft.Steps.Add(new PlanStep.Delete(ResourceType.DatabaseSnapshots, ObjectKey.Of(needless), needless.Metadata.Uid, null, "all of it is in the new protection groups"));
-        }
-
-        var unused = draft.Snapshot.Claims.Where(c => Generation(draft, c.Metadata) is > 0 and var g && g < draft.StorageGeneration && c.Metadata.DeletionTimestamp is null)
-            .GroupBy(c => c.Metadata.Label(Names.VolumeLabel))
-            .Where(v => !snapshots.Any(s => s.Status?.VolumeId == v.Key) && !sources.Any(s => s.Status!.VolumeId == v.Key));
-        foreach (var volume in unused)
-        {
-            var told = new PlannedEvent(false, "EarlierVolumeDeleted", $"Volume {volume.Key}, which the cluster had before an in-place restore or an upgrade, is deleted, because no DatabaseSnapshot refers to it any more");
-            foreach (var claim in volume)
-            {
-                draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Metadata.Uid, null, "no snapshot of its volume is left") { Told = claim == volume.First() ? [told] : [] });
-            }
-        }
-    }
-
-    private static int Generation(PlanDraft draft, V1ObjectMeta metadata) => Names.StorageGeneration(draft.Name, metadata.Name);
 
     /// <summary>Why the cluster cannot be put back now; null: nothing is in the way.</summary>
     private static string? Hindrance(PlanDraft draft) =>
@@ -371,7 +240,7 @@ internal static class InPlacePlan
             return null;
         }
 
-        if (TooFewNodes(draft) is { } few)
+        if (VolumeChange.TooFewNodes(draft) is { } few)
         {
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {few}"));
             return null;
@@ -382,45 +251,13 @@ internal static class InPlacePlan
         {
             PostgresVersion = Other(draft, version),
             VolumeId = status.VolumeId!, Lsn = status.Lsn, Time = status.Time, Pin = status.Pin,
-            Cluster = draft.Name, StorageGeneration = Generation(draft, claims[0].Metadata),
+            Cluster = draft.Name, StorageGeneration = Names.StorageGeneration(draft.Name, claims[0].Metadata.Name),
         };
-    }
-
-    public static string? TooFewNodes(PlanDraft draft) =>
-        draft.Spec.Storage.AntiAffinity == "Required" && draft.Snapshot.Nodes.Count(n => Zones.Admits(draft.Spec, n)) is > 0 and var nodes && nodes < 2 * draft.Shape.Copies
-            ? $"the old and the new copies run side by side until all pages are copied, which makes {2 * draft.Shape.Copies} pods on {Plural.Of(nodes, "node")}: set spec.storage.antiAffinity to Preferred"
-            : null;
-
-    /// <summary>Id of the volume that the cluster gets next.</summary>
-    public static string NextVolumeId(PlanDraft draft) =>
-        new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{draft.Cluster.Metadata.Uid} {draft.StorageGeneration + 1}")).AsSpan(0, 16)).ToString("D");
-
-    /// <summary>From the write of this status on the cluster has another volume, which has no pod yet.</summary>
-    public static DatabaseClusterStatus NextStatus(PlanDraft draft, RestoreStatus decided)
-    {
-        var status = Copy(draft.OldStatus);
-        status.StorageGeneration = draft.StorageGeneration + 1;
-        status.VolumeId = NextVolumeId(draft);
-        (status.Restore, status.Restoring) = (decided, null);
-        (status.Epoch, status.Vdl, status.Archive, status.Segments, status.SegmentsReady, status.StorageSize) = (null, null, null, null, null, null);
-
-        // Storage that is new is not storage that was lost.
-        status.Conditions = status.Conditions?.Where(c => c.Type is not (ConditionTypes.WriteQuorum or ConditionTypes.StorageHealthy)).ToList();
-        status.PostgresVersion = decided.PostgresVersion ?? draft.Spec.Postgres.Version;
-        if (decided.PostgresVersion is not null)
-        {
-            // No image of the other version may be fallen back on.
-            var images = ComputeImages.Wanted(draft.Snapshot.WantedSpec!, draft.Snapshot.Options);
-            (status.ComputeImage, status.AgentImage, status.FailedComputeImage) = (images.Postgres, images.Agent, null);
-            (status.LastGoodComputeImage, status.LastGoodAgentImage) = (images.Postgres, images.Agent);
-        }
-
-        return status;
     }
 
     private static ClusterPlan Switch(PlanDraft draft, RestoreStatus decided)
     {
-        var status = NextStatus(draft, decided);
+        var status = VolumeChange.NextStatus(draft, decided);
         (status.RestoredTo, status.GatewayVolume) = (decided.Groups is null ? decided.Id : status.RestoredTo, null);
         status.Upgrade = status.Upgrade?.Rollback is { } point && point.Version < status.PostgresVersion ? new UpgradeStatus { Rollback = point } : null;
 
@@ -441,31 +278,4 @@ internal static class InPlacePlan
         draft.CheckAgain(TimeSpan.Zero);
         return new ClusterPlan(draft.Steps, status, draft.Events, draft.CheckAgainAfter);
     }
-
-    private static DatabaseCluster With(DatabaseCluster cluster, int? groups)
-    {
-        if (groups is not { } has || has == cluster.Spec.Storage.Groups)
-        {
-            return cluster;
-        }
-
-        var seen = Copy(cluster);
-        seen.Spec.Storage.Groups = has;
-        return seen;
-    }
-
-    /// <summary>The cluster with a volume that it had before, and with that volume's groups and version.</summary>
-    public static DatabaseCluster Earlier(ClusterSnapshot snapshot, string volumeId, int? generation) =>
-        Earlier(snapshot.Cluster, volumeId, generation, snapshot.Claims, snapshot.Options);
-
-    private static DatabaseCluster Earlier(DatabaseCluster cluster, string volumeId, int? generation, IEnumerable<V1PersistentVolumeClaim> claims, OperatorOptions options)
-    {
-        var claim = claims.FirstOrDefault(c => c.Metadata.Label(Names.VolumeLabel) == volumeId);
-        var earlier = Copy(claim is null ? cluster : With(VersionView.At(cluster, ClaimBuilder.VersionOf(claim), options), ClaimBuilder.GroupsOf(claim)));
-        earlier.Spec.Bootstrap = new BootstrapSpec();
-        earlier.Status = new DatabaseClusterStatus { VolumeId = volumeId, StorageGeneration = generation, Epoch = 1 };
-        return earlier;
-    }
-
-    private static T Copy<T>(T value) => KubernetesJson.Deserialize<T>(KubernetesJson.Serialize(value));
 }

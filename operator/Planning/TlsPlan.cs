@@ -31,7 +31,7 @@ internal static class TlsPlan
         if (draft.OldStatus.GatewayVolume is { } first)
         {
             // The gateways mount this Secret for good, also when its volume is deleted.
-            var earlier = new PlanDraft(draft.Snapshot with { Cluster = InPlacePlan.Earlier(draft.Snapshot, first.VolumeId, first.StorageGeneration) });
+            var earlier = new PlanDraft(draft.Snapshot with { Cluster = VolumeView.Earlier(draft.Snapshot, first.VolumeId, first.StorageGeneration) });
             Keep(earlier, authority);
             draft.Steps.AddRange(earlier.Steps);
         }

@@ -185,7 +185,7 @@ public sealed class ClusterReconciler(
         }
 
         var key = new ObjectKey(cluster.Metadata.NamespaceProperty, name);
-        return caches.Clusters.Get(key) is { } source ? InPlacePlan.WithVolume(source, cluster.Status?.Restore?.VolumeId ?? snapshot?.Status?.VolumeId, caches.Claims.OwnedBy(key), options) : null;
+        return caches.Clusters.Get(key) is { } source ? VolumeView.WithVolume(source, cluster.Status?.Restore?.VolumeId ?? snapshot?.Status?.VolumeId, caches.Claims.OwnedBy(key), options) : null;
     }
 
     /// <summary>The names of other namespaces' objects are not for this cluster's users.</summary>

@@ -222,7 +222,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
                 draft.Event("UpgradePausing", $"PostgreSQL stops for the upgrade to {Wanted}, for about {Status.ExpectedPauseSeconds} s");
                 break;
             case Step.StopComputes:
-                InPlacePlan.StopComputes(draft, $"Upgrading to PostgreSQL {Status.To}");
+                VolumeChange.StopComputes(draft, $"Upgrading to PostgreSQL {Status.To}");
                 break;
             case Step.KeepPresent:
                 KeepPresent();

@@ -16,7 +16,7 @@ internal static class UpgradeSwitch
     public static ClusterPlan Plan(PlanDraft draft, DatabaseSnapshotStatus kept, Snapshot upgraded, UpgradeReport report)
     {
         var upgrade = draft.Upgrade!;
-        var status = InPlacePlan.NextStatus(draft, new RestoreStatus
+        var status = VolumeChange.NextStatus(draft, new RestoreStatus
         {
             Id = $"upgrade-{upgrade.To}",
             PostgresVersion = upgrade.To,
@@ -69,7 +69,7 @@ internal static class UpgradeSwitch
         if (draft.Restore is { RootVolumeId: { } root } restore
             && draft.Snapshot.Claims.Any(c => c.Metadata.Label(Names.VolumeLabel) == root))
         {
-            var old = new PlanDraft(draft.Snapshot with { Cluster = InPlacePlan.Earlier(draft.Snapshot, root, restore.StorageGeneration) });
+            var old = new PlanDraft(draft.Snapshot with { Cluster = VolumeView.Earlier(draft.Snapshot, root, restore.StorageGeneration) });
             if (draft.Spec.ObjectStore is not null && !IsArchived(old, Lsn.Parse(restore.RootLsn!)))
             {
                 draft.Activities.Add($"{doing}: waiting until the last WAL of {upgrade.From} is archived");

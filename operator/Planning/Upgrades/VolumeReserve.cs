@@ -23,7 +23,7 @@ internal static class VolumeReserve
         cluster.Status = new DatabaseClusterStatus
         {
             StorageGeneration = draft.StorageGeneration + 1,
-            VolumeId = InPlacePlan.NextVolumeId(draft),
+            VolumeId = VolumeChange.NextVolumeId(draft),
         };
         var next = new PlanDraft(draft.Snapshot with { Cluster = cluster });
         int running = 0;

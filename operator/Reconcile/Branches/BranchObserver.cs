@@ -29,7 +29,7 @@ internal sealed class BranchObserver(
 
             // With the protection groups and the version that its volume has, whatever the spec asks for.
             Cluster = cluster is null ? null
-                : InPlacePlan.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host), services.Options),
+                : VolumeView.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host), services.Options),
             Options = services.Options,
             Now = DateTime.UnixEpoch.AddSeconds(now.ToUnixTimeSeconds()),
             NewId = () => Guid.NewGuid().ToString("D"),

@@ -37,7 +37,7 @@ internal sealed class StreamObserver(OperatorOptions options, KubeApi api, Objec
 
             // With the protection groups that its volume has, whatever the spec asks for.
             Cluster = caches.Clusters.Get(host) is { } cluster
-                ? InPlacePlan.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host), options) : null,
+                ? VolumeView.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host), options) : null,
             Options = options,
             Now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds()),
             Neighbours = [.. caches.Streams.All.Where(s => s.Namespace() == key.Namespace).OrderBy(s => s.Name(), StringComparer.Ordinal)],

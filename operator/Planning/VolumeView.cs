@@ -1,0 +1,92 @@
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Origins;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+
+namespace Redoubt.Operator.Planning;
+
+/// <summary>A cluster as the builders are to see it: with the groups, the major version and the generation of one of its volumes.</summary>
+internal static class VolumeView
+{
+    /// <summary>With its current volume. Claims tell which one that is when the status was lost with the cluster's object.</summary>
+    public static ClusterSnapshot Of(ClusterSnapshot snapshot)
+    {
+        var cluster = snapshot.Cluster;
+        int generation = cluster.Status?.StorageGeneration
+            ?? (cluster.Status?.VolumeId is not null ? 1 : snapshot.Claims.Where(c => c.Metadata.Label(Names.ReservedLabel) is null)
+                .Select(c => Generation(cluster, c)).Append(1).Max());
+        var claims = snapshot.Claims.Where(c => Generation(cluster, c) == generation).ToList();
+        if (VersionView.Of(cluster, claims, snapshot.Options) is var running && running != cluster)
+        {
+            snapshot = snapshot with { Cluster = running, WantedSpec = cluster.Spec };
+            cluster = running;
+        }
+
+        var groups = claims.Select(ClaimBuilder.GroupsOf).FirstOrDefault(g => g is not null);
+        if (groups is { } has && has != cluster.Spec.Storage.Groups)
+        {
+            snapshot = snapshot with { Cluster = With(cluster, has), WantedGroups = cluster.Spec.Storage.Groups };
+        }
+
+        if (generation == 1)
+        {
+            return snapshot;
+        }
+
+        var seen = Copy(snapshot.Cluster);
+        seen.Status ??= new DatabaseClusterStatus();
+        seen.Status.StorageGeneration = generation;
+        if (seen.Status.Restore is not { Id: not null } restore)
+        {
+            return snapshot with { Cluster = seen };
+        }
+
+        var source = VolumeOrigin.Of(seen) is VolumeOrigin.Snapshot
+            ? Earlier(snapshot, restore.RootVolumeId ?? restore.VolumeId, restore.StorageGeneration)
+            : null;
+        return snapshot with { Cluster = seen, SourceCluster = source };
+    }
+
+    /// <summary>A cluster as it was with a volume that it had before; as it is when it has that one now, or has it no more.</summary>
+    public static DatabaseCluster WithVolume(
+        DatabaseCluster cluster, string? volumeId, IReadOnlyList<V1PersistentVolumeClaim> claims, OperatorOptions options) =>
+        volumeId is null || ClaimOf(volumeId, claims) is not { } claim ? VersionView.Of(cluster, [], options)
+        : volumeId != cluster.Status?.VolumeId ? Earlier(cluster, volumeId, Generation(cluster, claim), claim, options)
+        : With(VersionView.Of(cluster, [claim], options), ClaimBuilder.GroupsOf(claim));
+
+    /// <summary>The cluster with a volume that it had before.</summary>
+    public static DatabaseCluster Earlier(ClusterSnapshot snapshot, string volumeId, int? generation) =>
+        Earlier(snapshot.Cluster, volumeId, generation, ClaimOf(volumeId, snapshot.Claims), snapshot.Options);
+
+    private static DatabaseCluster Earlier(
+        DatabaseCluster cluster, string volumeId, int? generation, V1PersistentVolumeClaim? claim, OperatorOptions options)
+    {
+        var earlier = Copy(
+            claim is null ? cluster : With(VersionView.At(cluster, ClaimBuilder.VersionOf(claim), options), ClaimBuilder.GroupsOf(claim)));
+        earlier.Spec.Bootstrap = new BootstrapSpec();
+        earlier.Status = new DatabaseClusterStatus { VolumeId = volumeId, StorageGeneration = generation, Epoch = 1 };
+        return earlier;
+    }
+
+    private static DatabaseCluster With(DatabaseCluster cluster, int? groups)
+    {
+        if (groups is not { } has || has == cluster.Spec.Storage.Groups)
+        {
+            return cluster;
+        }
+
+        var seen = Copy(cluster);
+        seen.Spec.Storage.Groups = has;
+        return seen;
+    }
+
+    private static V1PersistentVolumeClaim? ClaimOf(string volumeId, IEnumerable<V1PersistentVolumeClaim> claims) =>
+        claims.FirstOrDefault(c => c.Metadata.Label(Names.VolumeLabel) == volumeId);
+
+    private static int Generation(DatabaseCluster cluster, V1PersistentVolumeClaim claim) =>
+        Names.StorageGeneration(cluster.Metadata.Name, claim.Metadata.Name);
+
+    private static DatabaseCluster Copy(DatabaseCluster value) =>
+        KubernetesJson.Deserialize<DatabaseCluster>(KubernetesJson.Serialize(value));
+}
