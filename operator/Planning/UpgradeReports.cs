@@ -15,4 +15,8 @@ internal static class UpgradeReports
 
     public static IEnumerable<UpgradeFindingStatus> FindingsInStatus(this UpgradeReport report) =>
         (report.Findings ?? []).Select(f => new UpgradeFindingStatus { Kind = f.Kind, Message = f.Message, FromJob = true });
+
+    /// <summary>The operator's own findings, then those of the report that say something else.</summary>
+    public static IEnumerable<UpgradeFindingStatus> FindingsAfter(this UpgradeReport report, IEnumerable<UpgradeFindingStatus> own) =>
+        own.Concat(report.FindingsInStatus()).DistinctBy(f => UpgradeTerms.SubjectOf(f.Kind, f.Message));
 }

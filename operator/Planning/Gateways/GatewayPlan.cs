@@ -15,7 +15,7 @@ internal static class GatewayPlan
     /// <summary>Reason when no gateway is ready.</summary>
     public const string Unavailable = "GatewayUnavailable";
 
-    private static readonly TimeSpan LongStart = TimeSpan.FromMinutes(1), UsualHold = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan LongStart = TimeSpan.FromMinutes(1);
 
     public static void Plan(PlanDraft draft)
     {
@@ -66,10 +66,6 @@ internal static class GatewayPlan
                 new PlannedEvent(false, "GatewayStarted", "A gateway is started"));
         }
     }
-
-    /// <summary>How long a gateway holds a client while there is no primary.</summary>
-    public static TimeSpan HoldTime(DatabaseClusterSpec spec) =>
-        spec.Settings?.TryGetValue("REDOUBT_GATEWAY_WAIT_TIMEOUT_MS", out int ms) == true ? TimeSpan.FromMilliseconds(ms) : UsualHold;
 
     /// <summary>The gateways that Kubernetes takes for ready. One that is withdrawn from the Service may still have clients.</summary>
     public static List<V1Pod> Ready(PlanDraft draft) =>

@@ -1,19 +1,16 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
-using Redoubt.Control.Streams;
 using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Failover;
-using Redoubt.Processes;
+using Redoubt.Orchestration.Upgrades;
 
 namespace Redoubt.Operator.Planning.Upgrades;
 
 /// <summary>What the operator knows against a major upgrade: what holds it back, and what needs consent.</summary>
 internal static class UpgradeChecks
 {
-    private const int MostNamed = 5;
-
     /// <summary>The primary's report, once it has the slots and the signedness; null until then.</summary>
     public static ComputeReport? Primary(PlanDraft draft) =>
         Report(draft) is { State: ProcessStates.Ready or ProcessStates.Sleeping, Slots: not null } report ? report : null;
@@ -49,33 +46,16 @@ internal static class UpgradeChecks
     /// <summary>The operator's own findings as of now. Without a primary, the slots are those that it last had.</summary>
     public static IEnumerable<UpgradeFindingStatus> Findings(PlanDraft draft, UpgradeStatus status)
     {
-        var seen = draft.Snapshot;
-        var slots = Primary(draft)?.Slots!.Where(s => !s.StartsWith(StreamDefinition.SlotPrefix, StringComparison.Ordinal));
-        UpgradeFindingStatus?[] all =
-        [
-            Of(UpgradeFindingKinds.Branches, seen.Branches.Where(b => b.TakesStorage()).Select(b => b.Name()),
-                names => $"Branches lose their data: {names}."),
-            Of(UpgradeFindingKinds.Streams, seen.Streams.Select(s => s.Name()),
-                names => $"Change streams lose their slots and must be created again: {names}."),
-            Of(UpgradeFindingKinds.Standbys, seen.Standbys,
-                names => $"Standby clusters stop advancing and must be created again: {names}."),
-            Of(UpgradeFindingKinds.PointInTimeReplicas, draft.Spec.PointInTimeReplicas?.Select(r => r.Name) ?? [],
-                names => $"Point-in-time replicas end: {names}."),
-            slots is null ? status.Findings?.FirstOrDefault(f => f is { Kind: UpgradeFindingKinds.Slots, FromJob: null })
-                : Of(UpgradeFindingKinds.Slots, slots, names => $"Replication slots are dropped: {names}."),
-        ];
-        return all.OfType<UpgradeFindingStatus>();
+        var (seen, slots) = (draft.Snapshot, Primary(draft)?.Slots);
+        var found = UpgradeTerms.Findings(
+            seen.Branches.Where(b => b.TakesStorage()).Select(b => b.Name()), seen.Streams.Select(s => s.Name()), seen.Standbys,
+            draft.Spec.PointInTimeReplicas?.Select(r => r.Name) ?? [], slots ?? []);
+        var last = status.Findings?.Where(f => slots is null && f is { Kind: UpgradeFindingKinds.Slots, FromJob: null });
+        return found.Select(f => new UpgradeFindingStatus { Kind = f.Kind, Message = f.Message }).Concat(last ?? []);
     }
 
     private static ComputeReport? Report(PlanDraft draft) =>
         draft.ComputePods.LastOrDefault(p => p.IsLiving()) is { } pod && draft.ReportOf(pod) is { IsReachable: true } report
             ? report.Compute
             : null;
-
-    private static UpgradeFindingStatus? Of(string kind, IEnumerable<string> objects, Func<string, string> sentence)
-    {
-        var names = objects.Order(StringComparer.Ordinal).ToList();
-        string more = names.Count > MostNamed ? $" and {Plural.Of(names.Count - MostNamed, "other")}" : "";
-        return names.Count == 0 ? null : new() { Kind = kind, Message = sentence(string.Join(", ", names.Take(MostNamed)) + more) };
-    }
 }

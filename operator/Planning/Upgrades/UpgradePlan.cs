@@ -5,7 +5,6 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Planning.Builders;
-using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Orchestration.Upgrades;
@@ -19,9 +18,6 @@ internal sealed class UpgradePlan(PlanDraft draft)
 {
     /// <summary>On the DatabaseSnapshot of a pause: the attempt's branch. One without it may lack the last commits.</summary>
     private const string AttemptAnnotation = "redoubt.dev/upgrade";
-
-    /// <summary>The size limit of a temporary branch, which rebuilt indexes must not hit.</summary>
-    private const ulong MaxBytes = 1UL << 50;
 
     private UpgradeStatus Status
     {
@@ -48,7 +44,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
         Volume = Branch,
         Name = UpgradeJob.BranchName(Branch),
         Owner = UpgradeCall.Owner,
-        MaxBytes = MaxBytes,
+        MaxBytes = UpgradeTerms.BranchBytes,
         PgVersion = (uint)Status.To!.Value,
     });
 
@@ -148,7 +144,8 @@ internal sealed class UpgradePlan(PlanDraft draft)
 
     private IEnumerable<UpgradeFindingStatus> OwnFindings()
     {
-        var pause = MajorUpgrade.LongPause(TimeSpan.FromSeconds(Status.ExpectedPauseSeconds ?? 0), GatewayPlan.HoldTime(draft.Spec));
+        var expected = TimeSpan.FromSeconds(Status.ExpectedPauseSeconds ?? 0);
+        var pause = MajorUpgrade.LongPause(expected, UpgradeTerms.HoldTime(draft.Spec.Settings));
         var found = UpgradeChecks.Findings(draft, Status);
         return pause is null ? found : found.Append(new UpgradeFindingStatus { Kind = pause.Kind, Message = pause.Message });
     }
@@ -325,7 +322,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
             Superuser = report.Superuser,
             Output = report.Output,
         };
-        Status = Status with { Findings = [.. OwnFindings(), .. report.FindingsInStatus()] };
+        Status = Status with { Findings = [.. report.FindingsAfter(OwnFindings())] };
         Record(UpgradePhases.Rehearsed, "the rehearsal has succeeded");
         draft.Event("UpgradeRehearsed", $"The rehearsal has succeeded, and predicts a pause of about {Status.ExpectedPauseSeconds} s");
     }
@@ -395,9 +392,8 @@ internal sealed class UpgradePlan(PlanDraft draft)
     }
 
     /// <summary>A name that no snapshot has, such as that of an upgrade which was rolled back.</summary>
-    private string SnapshotName() => Enumerable.Range(1, int.MaxValue - 1)
-        .Select(n => string.Create(CultureInfo.InvariantCulture, $"{draft.Name}-before-{Wanted}{(n == 1 ? "" : $"-{n}")}"))
-        .First(name => draft.Snapshot.Snapshots!.All(s => s.Name() != name));
+    private string SnapshotName() =>
+        UpgradeTerms.FreeName($"{draft.Name}-{UpgradeTerms.SnapshotBefore(Wanted)}", draft.Snapshot.Snapshots!.Select(s => s.Name()));
 
     /// <summary>The same for each plan of one observation, and for no two branches.</summary>
     private string NewId()

@@ -37,7 +37,7 @@ internal static class UpgradeSwitch
             Phase = UpgradePhases.Switched,
             Deadline = null,
             Output = report.Output,
-            Findings = [.. upgrade.Findings?.Where(f => f.FromJob is null) ?? [], .. report.FindingsInStatus()],
+            Findings = [.. report.FindingsAfter(upgrade.Findings?.Where(f => f.FromJob is null) ?? [])],
             Rollback = new RollbackStatus
             {
                 Snapshot = upgrade.Snapshot!,

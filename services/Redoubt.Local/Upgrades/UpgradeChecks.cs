@@ -1,6 +1,5 @@
 using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
-using Redoubt.Control.Streams;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
@@ -12,17 +11,14 @@ namespace Redoubt.Local.Upgrades;
 /// <summary>What the supervisor knows without a rehearsal: what forbids an upgrade, and what an upgrade would end.</summary>
 internal sealed class UpgradeChecks(IUpgradeHost host)
 {
-    private const string HoldSetting = "REDOUBT_GATEWAY_WAIT_TIMEOUT_MS";
-    private const int DefaultHoldMs = 120_000, MostNames = 10;
-
     private string Options => host.Paths.Options(host.Spec.Name);
 
     /// <summary>The primary's last report while it served.</summary>
     public ComputeReport? Primary { get; private set; }
 
-    /// <summary>Each once. The supervisor and the agent both know the slots.</summary>
+    /// <summary>Each once.</summary>
     public static List<UpgradeFinding> Merge(IEnumerable<UpgradeFinding> own, IEnumerable<UpgradeFinding> reported) =>
-        [.. own.Concat(reported).DistinctBy(f => f.Kind == UpgradeFindingKinds.Slots ? f.Message.Split(':')[0] : f.Message)];
+        [.. own.Concat(reported).DistinctBy(f => UpgradeTerms.SubjectOf(f.Kind, f.Message))];
 
     /// <summary>Asks the primary.</summary>
     /// <returns>Whether it serves or sleeps.</returns>
@@ -60,31 +56,28 @@ internal sealed class UpgradeChecks(IUpgradeHost host)
         var spec = host.Spec;
         var neighbours = new[] { RepositoryLayout.Home, Path.GetDirectoryName(host.Paths.Folder)! }.Distinct().Where(Directory.Exists)
             .SelectMany(Directory.EnumerateDirectories).Select(folder => new ClusterPaths(folder).TryLoad());
-        UpgradeFinding?[] findings =
+        List<UpgradeFinding> findings =
         [
-            Of(UpgradeFindingKinds.Branches, "These branches end; detach those that you want to keep", host.Branches.Names),
-            Of(UpgradeFindingKinds.Streams, "These change streams stop, and must be created again", new StreamFolder(host.Paths).Names()),
-            Of(UpgradeFindingKinds.Standbys, "These standby clusters stop advancing, and must be created again",
-                neighbours.Where(other => other?.Follows?.Volume == spec.Volume).Select(other => other!.Name)),
-            Of(UpgradeFindingKinds.PointInTimeReplicas, "These point-in-time replicas end",
-                spec.Replicas.Where(replica => replica.AsOf is not null).Select(replica => replica.Name)),
-            Of(UpgradeFindingKinds.Slots, "These replication slots are dropped",
-                Primary?.Slots?.Where(slot => !slot.StartsWith(StreamDefinition.SlotPrefix, StringComparison.Ordinal)) ?? []),
-            spec.Archive is null ? null
-                : new(UpgradeFindingKinds.Notice, "A standby cluster that follows the archive from another machine stops advancing."),
+            .. UpgradeTerms.Findings(
+                host.Branches.Names,
+                new StreamFolder(host.Paths).Names(),
+                neighbours.Where(other => other?.Follows?.Volume == spec.Volume).Select(other => other!.Name),
+                spec.Replicas.Where(replica => replica.AsOf is not null).Select(replica => replica.Name),
+                Primary?.Slots ?? []),
         ];
-        return [.. findings.OfType<UpgradeFinding>()];
+        if (spec.Archive is not null)
+        {
+            findings.Add(new(
+                UpgradeFindingKinds.Notice, "A standby cluster that follows the archive from another machine stops advancing."));
+        }
+
+        return findings;
     }
 
     /// <summary>Those that a rehearsal adds.</summary>
     public List<UpgradeFinding> Findings(UpgradeReport rehearsal)
     {
-        var hold = TimeSpan.FromMilliseconds(host.Spec.Settings?.GetValueOrDefault(HoldSetting, DefaultHoldMs) ?? DefaultHoldMs);
-        var pause = MajorUpgrade.LongPause(MajorUpgrade.ExpectedPause(rehearsal), hold);
+        var pause = MajorUpgrade.LongPause(MajorUpgrade.ExpectedPause(rehearsal), UpgradeTerms.HoldTime(host.Spec.Settings));
         return [.. rehearsal.Findings ?? [], .. pause is null ? [] : (UpgradeFinding[])[pause]];
     }
-
-    private static UpgradeFinding? Of(string kind, string what, IEnumerable<string> names) => names.ToList() is [_, ..] all
-        ? new(kind, $"{what}: {string.Join(", ", all.Take(MostNames))}{(all.Count > MostNames ? ", …" : "")}.")
-        : null;
 }

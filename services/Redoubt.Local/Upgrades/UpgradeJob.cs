@@ -6,6 +6,7 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
+using Redoubt.Orchestration.Upgrades;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Upgrades;
@@ -39,7 +40,7 @@ internal sealed class UpgradeJob(IUpgradeHost host, int postgres, string bin)
             Name = Branch,
             Volume = Volume,
             Owner = BranchRecord.UpgradeOwner,
-            MaxBytes = 1UL << 50,
+            MaxBytes = UpgradeTerms.BranchBytes,
             PgVersion = (uint)postgres,
         };
         if (snapshot is not null)

@@ -8,6 +8,7 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Storage;
+using Redoubt.Orchestration.Upgrades;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 using static Redoubt.Orchestration.Upgrades.MajorUpgrade;
@@ -192,7 +193,8 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
             case Step.KeepPresent:
                 _earlier = await host.Client.ListSnapshotsAsync(Root, cancellation);
                 _view = _view with { IsKept = true };
-                string name = VolumeSwitch.FreeName($"before-{_request.Postgres}", host.Spec, _earlier.Select(s => s.Name));
+                string name = VolumeSwitch.FreeName(
+                    UpgradeTerms.SnapshotBefore(_request.Postgres), host.Spec, _earlier.Select(s => s.Name));
                 _kept = await SnapshotAsync(Root, name, cancellation);
                 progress.Say($"Running pg_upgrade at the snapshot {_kept.Name}");
                 break;

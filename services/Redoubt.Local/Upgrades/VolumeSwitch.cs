@@ -1,6 +1,7 @@
 using Redoubt.Control.Restores;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Orchestration.Upgrades;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -45,11 +46,8 @@ internal static class VolumeSwitch
         snapshots.Where(snapshot => snapshot.NeededBy.Length == 0).Select(KeptSnapshot.Of);
 
     /// <summary>That name, with a number if a snapshot of any volume has it.</summary>
-    public static string FreeName(string wanted, ClusterSpec spec, IEnumerable<string> present)
-    {
-        HashSet<string> taken = [.. present, .. spec.KeptSnapshots.Select(snapshot => snapshot.Name)];
-        return Enumerable.Range(2, taken.Count).Select(number => $"{wanted}-{number}").Prepend(wanted).First(name => !taken.Contains(name));
-    }
+    public static string FreeName(string wanted, ClusterSpec spec, IEnumerable<string> present) =>
+        UpgradeTerms.FreeName(wanted, present.Concat(spec.KeptSnapshots.Select(snapshot => snapshot.Name)));
 
     /// <summary>Makes the folder and the certificates of a spec's volume.</summary>
     public static void Prepare(ClusterPaths paths, ClusterSpec spec)

@@ -127,7 +127,11 @@ public sealed class UpgradePlanTests
         world.Slots.AddRange(["debezium", "redoubt_stream_1"]);
         world.Outcome = world.Outcome with
         {
-            Findings = [new(UpgradeFindingKinds.StoredText, "Text."), new(UpgradeFindingKinds.Notice, "Note.")],
+            Findings =
+            [
+                new(UpgradeFindingKinds.Slots, "These replication slots are dropped: debezium, redoubt_stream_1."),
+                new(UpgradeFindingKinds.StoredText, "Text."), new(UpgradeFindingKinds.Notice, "Note."),
+            ],
             StagesMs = new Dictionary<string, long> { ["upgrading"] = 200_000 },
         };
         var stream = new ChangeStream { Metadata = new() { Name = "orders" } };
@@ -138,9 +142,10 @@ public sealed class UpgradePlanTests
         AssertUntouched(world);
         var asked = world.Condition(ConditionTypes.MajorUpgrade)!;
         Assert.Equal(("Degraded: upgrade", "False", "UpgradeNeedsConsent"), (world.Status.Phase, asked.Status, asked.Reason));
-        Assert.Contains("Replication slots are dropped: debezium.", asked.Message);
+        Assert.Contains("These replication slots are dropped: debezium.", asked.Message);
         Assert.Contains("accept: [Branches, Streams, Standbys, PointInTimeReplicas, Slots, LongPause, StoredText]}", asked.Message);
         Assert.Equal(213, world.Status.Upgrade!.ExpectedPauseSeconds);
+        Assert.Single(world.Status.Upgrade.Findings!, f => f.Kind == UpgradeFindingKinds.Slots);
 
         world.Change(spec => spec.Upgrade = Consent(18, "Branches", "Streams", "Standbys", "PointInTimeReplicas", "Slots", "LongPause"));
         world.Settle(3);
@@ -158,7 +163,7 @@ public sealed class UpgradePlanTests
     [InlineData("deadline", "it has not finished in time")]
     [InlineData("pod", "its agent has ended")]
     [InlineData("storage", "storage refuses its temporary branch: full")]
-    [InlineData("slot", "this has appeared since the rehearsal: Replication slots are dropped: late")]
+    [InlineData("slot", "this has appeared since the rehearsal: These replication slots are dropped: late")]
     [InlineData("namesake", "somebody else has created DatabaseSnapshot demo-before-18")]
     public void After_a_failure_the_old_version_serves_until_another_attempt_is_asked_for(string fault, string failure)
     {

@@ -35,7 +35,7 @@ public sealed class UpgradeVerbTests
         string rehearsed = await plugin.RunAsync(0, "upgrade", "--postgres", "18", "--rehearse", "trial");
         Assert.EndsWith("trial runs PostgreSQL 18. The upgrade of demo would pause it for about 13 s\n", rehearsed);
         string refused = await plugin.RunAsync(1, "upgrade", "--postgres", "18");
-        Assert.Contains("Branches: Branches lose their data: trial.\n", refused);
+        Assert.Contains("Branches: These branches end; detach those that you want to keep: trial.\n", refused);
         Assert.Contains("write --force", refused);
         Assert.Equal((17, null), (harness.Cluster()!.Spec.Postgres.Version, harness.Cluster()!.Spec.Upgrade));
 
