@@ -34,8 +34,9 @@ internal static class EarlierVolumesPlan
             draft.Problems.AddRange(earlier.Problems);
         }
 
+        // Storage is asked too, because the status may have been lost while pages were copied.
         if (draft is { Snapshot.Snapshots: { } snapshots, Restoring: null, OldStatus.Restoring: null, WasOpened: true }
-            && draft.Restore is not { Copied: false })
+            && draft.Restore is not { Copied: false } && !draft.Copies.Any(c => c.View(draft.Groups).IsHydrating))
         {
             DeleteUnused(draft, snapshots, sources);
         }

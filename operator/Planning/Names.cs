@@ -17,6 +17,9 @@ public static class Names
 
     /// <summary>On a claim that is made for the volume of a major upgrade, until the cluster has switched to it.</summary>
     public const string ReservedLabel = "redoubt.dev/reserved";
+
+    /// <summary>On the claims of an upgraded volume that still lacks pages: <c>status.restore</c>, for a status that is lost.</summary>
+    public const string RestoreAnnotation = "redoubt.dev/restore";
     public const string ShapeLabel = "redoubt.dev/shape";
     public const string PodLabel = "redoubt.dev/pod";
     public const string ManagedByLabel = "app.kubernetes.io/managed-by";

@@ -37,6 +37,11 @@ internal static class VolumeView
         var seen = Copy(snapshot.Cluster);
         seen.Status ??= new DatabaseClusterStatus();
         seen.Status.StorageGeneration = generation;
+        if (seen.Status is { VolumeId: null, Restore: null })
+        {
+            ResumeUpgrade(seen.Status, claims, snapshot.Claims);
+        }
+
         if (seen.Status.Restore is not { Id: not null } restore)
         {
             return snapshot with { Cluster = seen };
@@ -67,6 +72,24 @@ internal static class VolumeView
         earlier.Spec.Bootstrap = new BootstrapSpec();
         earlier.Status = new DatabaseClusterStatus { VolumeId = volumeId, StorageGeneration = generation, Epoch = 1 };
         return earlier;
+    }
+
+    /// <summary>Without its record, an upgraded volume would lose the source of the pages that it still lacks.</summary>
+    private static void ResumeUpgrade(
+        DatabaseClusterStatus status, IEnumerable<V1PersistentVolumeClaim> own, IEnumerable<V1PersistentVolumeClaim> all)
+    {
+        if (own.Select(ClaimBuilder.RestoreOf).FirstOrDefault(r => r is not null) is { RootVolumeId: { } root } restore
+            && ClaimOf(root, all) is { } old)
+        {
+            status.Restore = restore;
+            status.Upgrade = new UpgradeStatus
+            {
+                Phase = UpgradePhases.Switched,
+                From = ClaimBuilder.VersionOf(old),
+                To = restore.PostgresVersion,
+                BranchVolumeId = restore.VolumeId,
+            };
+        }
     }
 
     private static DatabaseCluster With(DatabaseCluster cluster, int? groups)

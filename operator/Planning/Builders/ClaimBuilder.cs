@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text.Json;
+using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
 
@@ -18,6 +20,11 @@ public static class ClaimBuilder
         if (zone is not null)
         {
             metadata.Labels[Names.ZoneLabel] = zone;
+        }
+
+        if (cluster.Status?.Restore is { RootVolumeId: not null, Copied: false } restore)
+        {
+            metadata.Annotations[Names.RestoreAnnotation] = KubernetesJson.Serialize(restore);
         }
 
         return new V1PersistentVolumeClaim
@@ -43,6 +50,19 @@ public static class ClaimBuilder
 
     /// <summary>Its major version of PostgreSQL; null: it does not say.</summary>
     public static int? VersionOf(V1PersistentVolumeClaim claim) => Part(claim, "pg-");
+
+    /// <summary>Where its upgraded volume still copies pages from; null: it does not say.</summary>
+    public static RestoreStatus? RestoreOf(V1PersistentVolumeClaim claim)
+    {
+        try
+        {
+            return claim.Metadata.Annotation(Names.RestoreAnnotation) is { } text ? KubernetesJson.Deserialize<RestoreStatus>(text) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
 
     private static int? Part(V1PersistentVolumeClaim claim, string prefix) =>
         claim.Metadata.Label(Names.ShapeLabel)?.Split('.').FirstOrDefault(p => p.StartsWith(prefix, StringComparison.Ordinal)) is { } part

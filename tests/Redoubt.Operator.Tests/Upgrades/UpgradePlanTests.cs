@@ -276,6 +276,26 @@ public sealed class UpgradePlanTests
     }
 
     [Fact]
+    public void A_status_that_is_lost_while_pages_are_copied_keeps_their_source()
+    {
+        var world = Raised();
+        world.IsStuck = pod => pod.Name() == "demo-storage-v2-0";
+        world.Settle();
+        var (volume, source) = (world.Status.VolumeId, world.Status.Restore!.VolumeId);
+        world.Remove(o => o is DatabaseSnapshot);
+        world.Cluster.Status = null;
+        world.Settle(5);
+        Assert.Equal((volume, source, false), (world.Status.VolumeId, world.Status.Restore!.VolumeId, world.Status.Restore.Copied));
+        Assert.Equal(2, world.Pods(Names.Storage).Count(p => p.IsLiving()));
+
+        world.IsStuck = _ => false;
+        world.Settle(20);
+        Assert.Equal(("Ready", 18, "Complete"), (world.Status.Phase, world.Status.PostgresVersion, world.Status.Upgrade!.Phase));
+        Assert.Empty(world.Storage.Stored);
+        Assert.Null(Assert.Single(world.All<V1PersistentVolumeClaim>()).GetAnnotation(Names.RestoreAnnotation));
+    }
+
+    [Fact]
     public void A_cluster_with_its_own_image_keeps_it_until_the_switch_and_for_the_rollback()
     {
         var world = new UpgradeWorld(spec => spec.Images.Compute = "mine:17");
