@@ -4,9 +4,9 @@ using Redoubt.Control.Upgrades;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Orchestration.Upgrades;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
-using Redoubt.Orchestration.Upgrades;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Upgrades;
