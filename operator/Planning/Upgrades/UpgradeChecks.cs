@@ -1,19 +1,16 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
-using Redoubt.Control.Streams;
 using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Failover;
-using Redoubt.Processes;
+using Redoubt.Orchestration.Upgrades;
 
 namespace Redoubt.Operator.Planning.Upgrades;
 
 /// <summary>What the operator knows against a major upgrade: what holds it back, and what needs consent.</summary>
 internal static class UpgradeChecks
 {
-    private const int MostNamed = 5;
-
     /// <summary>The primary's report, once it has the slots and the signedness; null until then.</summary>
     public static ComputeReport? Primary(PlanDraft draft) =>
         Report(draft) is { State: ProcessStates.Ready or ProcessStates.Sleeping, Slots: not null } report ? report : null;
@@ -25,7 +22,7 @@ internal static class UpgradeChecks
         : draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
         : draft.IsFollowing ? "it is a standby cluster; promote it first, or create it again from its source's new volume"
         : draft.Import.IsUnfinished ? "it has an unfinished import or export; finish or cancel that first"
-        : InPlacePlan.TooFewNodes(draft) is { } few ? few
+        : VolumeChange.TooFewNodes(draft) is { } few ? few
 
         // A gateway of an earlier release would refuse the new volume's primary.
         : draft.Gateways.Any(p => p.IsLiving() && p.Spec.Containers.First(c => c.Name == Names.Gateway).Image != draft.StorageImage)
@@ -49,33 +46,16 @@ internal static class UpgradeChecks
     /// <summary>The operator's own findings as of now. Without a primary, the slots are those that it last had.</summary>
     public static IEnumerable<UpgradeFindingStatus> Findings(PlanDraft draft, UpgradeStatus status)
     {
-        var seen = draft.Snapshot;
-        var slots = Primary(draft)?.Slots!.Where(s => !s.StartsWith(StreamDefinition.SlotPrefix, StringComparison.Ordinal));
-        UpgradeFindingStatus?[] all =
-        [
-            Of(UpgradeFindingKinds.Branches, seen.Branches.Where(b => b.TakesStorage()).Select(b => b.Name()),
-                names => $"Branches lose their data: {names}."),
-            Of(UpgradeFindingKinds.Streams, seen.Streams.Select(s => s.Name()),
-                names => $"Change streams lose their slots and must be created again: {names}."),
-            Of(UpgradeFindingKinds.Standbys, seen.Standbys,
-                names => $"Standby clusters stop advancing and must be created again: {names}."),
-            Of(UpgradeFindingKinds.PointInTimeReplicas, draft.Spec.PointInTimeReplicas?.Select(r => r.Name) ?? [],
-                names => $"Point-in-time replicas end: {names}."),
-            slots is null ? status.Findings?.FirstOrDefault(f => f is { Kind: UpgradeFindingKinds.Slots, FromJob: null })
-                : Of(UpgradeFindingKinds.Slots, slots, names => $"Replication slots are dropped: {names}."),
-        ];
-        return all.OfType<UpgradeFindingStatus>();
+        var (seen, slots) = (draft.Snapshot, Primary(draft)?.Slots);
+        var found = UpgradeTerms.Findings(
+            seen.Branches.Where(b => b.TakesStorage()).Select(b => b.Name()), seen.Streams.Select(s => s.Name()), seen.Standbys,
+            draft.Spec.PointInTimeReplicas?.Select(r => r.Name) ?? [], slots ?? []);
+        var last = status.Findings?.Where(f => slots is null && f is { Kind: UpgradeFindingKinds.Slots, FromJob: null });
+        return found.Select(f => new UpgradeFindingStatus { Kind = f.Kind, Message = f.Message }).Concat(last ?? []);
     }
 
     private static ComputeReport? Report(PlanDraft draft) =>
         draft.ComputePods.LastOrDefault(p => p.IsLiving()) is { } pod && draft.ReportOf(pod) is { IsReachable: true } report
             ? report.Compute
             : null;
-
-    private static UpgradeFindingStatus? Of(string kind, IEnumerable<string> objects, Func<string, string> sentence)
-    {
-        var names = objects.Order(StringComparer.Ordinal).ToList();
-        string more = names.Count > MostNamed ? $" and {Plural.Of(names.Count - MostNamed, "other")}" : "";
-        return names.Count == 0 ? null : new() { Kind = kind, Message = sentence(string.Join(", ", names.Take(MostNamed)) + more) };
-    }
 }

@@ -4,6 +4,7 @@ using Redoubt.Control.Upgrades;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Orchestration.Upgrades;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
@@ -39,7 +40,7 @@ internal sealed class UpgradeJob(IUpgradeHost host, int postgres, string bin)
             Name = Branch,
             Volume = Volume,
             Owner = BranchRecord.UpgradeOwner,
-            MaxBytes = 1UL << 50,
+            MaxBytes = UpgradeTerms.BranchBytes,
             PgVersion = (uint)postgres,
         };
         if (snapshot is not null)

@@ -127,7 +127,11 @@ public sealed class UpgradePlanTests
         world.Slots.AddRange(["debezium", "redoubt_stream_1"]);
         world.Outcome = world.Outcome with
         {
-            Findings = [new(UpgradeFindingKinds.StoredText, "Text."), new(UpgradeFindingKinds.Notice, "Note.")],
+            Findings =
+            [
+                new(UpgradeFindingKinds.Slots, "These replication slots are dropped: debezium, redoubt_stream_1."),
+                new(UpgradeFindingKinds.StoredText, "Text."), new(UpgradeFindingKinds.Notice, "Note."),
+            ],
             StagesMs = new Dictionary<string, long> { ["upgrading"] = 200_000 },
         };
         var stream = new ChangeStream { Metadata = new() { Name = "orders" } };
@@ -138,9 +142,10 @@ public sealed class UpgradePlanTests
         AssertUntouched(world);
         var asked = world.Condition(ConditionTypes.MajorUpgrade)!;
         Assert.Equal(("Degraded: upgrade", "False", "UpgradeNeedsConsent"), (world.Status.Phase, asked.Status, asked.Reason));
-        Assert.Contains("Replication slots are dropped: debezium.", asked.Message);
+        Assert.Contains("These replication slots are dropped: debezium.", asked.Message);
         Assert.Contains("accept: [Branches, Streams, Standbys, PointInTimeReplicas, Slots, LongPause, StoredText]}", asked.Message);
         Assert.Equal(213, world.Status.Upgrade!.ExpectedPauseSeconds);
+        Assert.Single(world.Status.Upgrade.Findings!, f => f.Kind == UpgradeFindingKinds.Slots);
 
         world.Change(spec => spec.Upgrade = Consent(18, "Branches", "Streams", "Standbys", "PointInTimeReplicas", "Slots", "LongPause"));
         world.Settle(3);
@@ -158,7 +163,7 @@ public sealed class UpgradePlanTests
     [InlineData("deadline", "it has not finished in time")]
     [InlineData("pod", "its agent has ended")]
     [InlineData("storage", "storage refuses its temporary branch: full")]
-    [InlineData("slot", "this has appeared since the rehearsal: Replication slots are dropped: late")]
+    [InlineData("slot", "this has appeared since the rehearsal: These replication slots are dropped: late")]
     [InlineData("namesake", "somebody else has created DatabaseSnapshot demo-before-18")]
     public void After_a_failure_the_old_version_serves_until_another_attempt_is_asked_for(string fault, string failure)
     {
@@ -268,6 +273,26 @@ public sealed class UpgradePlanTests
         world.Settle(10);
         AssertUntouched(world);
         Assert.Equal(volume, world.Status.VolumeId);
+    }
+
+    [Fact]
+    public void A_status_that_is_lost_while_pages_are_copied_keeps_their_source()
+    {
+        var world = Raised();
+        world.IsStuck = pod => pod.Name() == "demo-storage-v2-0";
+        world.Settle();
+        var (volume, source) = (world.Status.VolumeId, world.Status.Restore!.VolumeId);
+        world.Remove(o => o is DatabaseSnapshot);
+        world.Cluster.Status = null;
+        world.Settle(5);
+        Assert.Equal((volume, source, false), (world.Status.VolumeId, world.Status.Restore!.VolumeId, world.Status.Restore.Copied));
+        Assert.Equal(2, world.Pods(Names.Storage).Count(p => p.IsLiving()));
+
+        world.IsStuck = _ => false;
+        world.Settle(20);
+        Assert.Equal(("Ready", 18, "Complete"), (world.Status.Phase, world.Status.PostgresVersion, world.Status.Upgrade!.Phase));
+        Assert.Empty(world.Storage.Stored);
+        Assert.Null(Assert.Single(world.All<V1PersistentVolumeClaim>()).GetAnnotation(Names.RestoreAnnotation));
     }
 
     [Fact]
