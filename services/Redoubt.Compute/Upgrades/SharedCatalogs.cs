@@ -5,8 +5,8 @@ using Redoubt.Compute.Postgres;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>
-/// The old cluster's shared catalogs. pg_upgrade needs a bootstrap superuser that can log in, databases that allow connections, and
-/// initdb's names for initdb's databases. The scratch copy is changed to fit, and the new cluster is changed back.
+/// The old cluster's shared catalogs. pg_upgrade needs a bootstrap superuser that can log in and whose name initdb takes, databases that
+/// allow connections, and initdb's names for initdb's databases. The scratch copy is changed to fit, and the new one is changed back.
 /// </summary>
 internal sealed class SharedCatalogs
 {
@@ -16,9 +16,12 @@ internal sealed class SharedCatalogs
 
     private const string Template = "template0";
 
+    /// <summary>initdb fails on a superuser's name with a quote, a dollar sign or a backslash.</summary>
+    private const string ScratchName = "CASE WHEN rolname ~ '^[A-Za-z0-9_.@-]+$' THEN rolname::text ELSE 'redoubt_upgrade' END";
+
     /// <summary>The row of a branch's script describes no object, so pg_dumpall leaves it out.</summary>
     private const string Survey = $"""
-        SELECT 'superuser', rolname::text, rolcanlogin::text, '' FROM pg_authid WHERE oid = 10
+        SELECT 'superuser', rolname::text, rolcanlogin::text, {ScratchName} FROM pg_authid WHERE oid = 10
         UNION ALL SELECT 'database', datname::text, datallowconn::text, oid::text FROM pg_database
         UNION ALL SELECT 'subscription', subname::text, CASE WHEN NOT subenabled THEN xmin::text END, subdbid::text FROM pg_subscription
         UNION ALL SELECT 'origin', roname, '', '' FROM ({ForeignOrigins}) o
@@ -30,6 +33,7 @@ internal sealed class SharedCatalogs
     private static readonly string[] Adjustments =
     [
         "UPDATE pg_authid SET rolcanlogin = true WHERE oid = 10 AND NOT rolcanlogin",
+        $"UPDATE pg_authid SET rolname = {ScratchName} WHERE oid = 10 AND rolname <> {ScratchName}",
         $"UPDATE pg_database SET datallowconn = true WHERE NOT datallowconn AND datname <> '{Template}'",
         """
         UPDATE pg_database d SET datname = 'redoubt_upgrade_' || d.oid
@@ -50,7 +54,8 @@ internal sealed class SharedCatalogs
         Databases = rows["database"].ToDictionary(row => Oid(row[3]), row => row[1]);
     }
 
-    public string Superuser => _rows["superuser"].Single()[1];
+    /// <summary>The bootstrap superuser's name in the scratch directories.</summary>
+    public string Superuser => _rows["superuser"].Single()[3];
 
     /// <summary>The names that the user knows, by OID.</summary>
     public IReadOnlyDictionary<uint, string> Databases { get; }
@@ -100,6 +105,8 @@ internal sealed class SharedCatalogs
             .Select(row => Update(Oid(row[3]), "datallowconn = false")));
         commands.AddRange(_rows["superuser"].Where(row => row[2] == "false")
             .Select(_ => "UPDATE pg_authid SET rolcanlogin = false WHERE oid = 10"));
+        commands.AddRange(_rows["superuser"].Where(row => row[1] != row[3])
+            .Select(row => $"UPDATE pg_authid SET rolname = {Literal(row[1])} WHERE oid = 10"));
         commands.AddRange(_rows["script"].Select(row => $"INSERT INTO pg_shseclabel VALUES (0, 0, {Literal(row[1])}, {Literal(row[2])})"));
         var held = _rows["subscription"].Where(row => row[2].Length > 0 && holds.Wrote(Oid(row[2]))).ToList();
         commands.AddRange(held.Select(

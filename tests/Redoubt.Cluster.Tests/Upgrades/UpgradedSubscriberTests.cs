@@ -1,6 +1,5 @@
-using Npgsql;
+using Redoubt.Cluster.Tests.Branches;
 using Redoubt.Control.Upgrades;
-using Redoubt.Local.Branches;
 
 namespace Redoubt.Cluster.Tests.Upgrades;
 
@@ -37,13 +36,7 @@ public sealed class UpgradedSubscriberTests
         await cluster.UntilAsync(Rows, "200 200");
         const string OnBranch =
             "SELECT concat_ws(' ', left(version(), 13), count(*), (SELECT bool_or(subenabled) FROM pg_subscription)) FROM t";
-        await using (var branch = new NpgsqlConnection(BranchUri.ConnectionString(rehearsal.Branch!.Uri)))
-        {
-            await branch.OpenAsync();
-            await using var command = new NpgsqlCommand(OnBranch, branch);
-            Assert.Equal("PostgreSQL 18 100 f", await command.ExecuteScalarAsync());
-        }
-
+        Assert.Equal("PostgreSQL 18 100 f", await BranchCluster.SqlAsync(rehearsal.Branch!.Uri, OnBranch));
         await cluster.CommandAsync("branch", "delete", "trial");
 
         int last = 200;
