@@ -91,20 +91,22 @@ internal static class InPlacePlan
 
     private static void Decide(PlanDraft draft, RestoreStatus moment)
     {
-        moment.Before = $"{draft.Name}-until-{draft.Snapshot.Now.ToString("yyyyMMddHHmmss", CultureInfo.InvariantCulture)}";
-        if (draft.Snapshot.Snapshots!.Any(s => s.Metadata.Name == moment.Before))
-        {
-            moment.Before += $"-{draft.StorageGeneration.ToString(CultureInfo.InvariantCulture)}"; // the second one in a second
-        }
-
-        moment.Before = IsUnused(draft) ? null : moment.Before;
+        moment.Before = IsUnused(draft) ? null : NameOfPresent(draft);
         draft.Restoring = moment;
         draft.CheckAgain(TimeSpan.Zero);
     }
 
+    private static string NameOfPresent(PlanDraft draft)
+    {
+        string name = $"{draft.Name}-until-{draft.Snapshot.Now.ToString("yyyyMMddHHmmss", CultureInfo.InvariantCulture)}";
+        bool isTaken = draft.Snapshot.Snapshots?.Any(s => s.Metadata.Name == name) == true; // the second one in a second
+        return isTaken ? $"{name}-{draft.StorageGeneration.ToString(CultureInfo.InvariantCulture)}" : name;
+    }
+
     /// <summary>The volume of a major upgrade that PostgreSQL has never opened has nothing to keep, and no snapshot can be taken of it.</summary>
     private static bool IsUnused(PlanDraft draft) => draft is { Restore.RootVolumeId: not null, WasOpened: false, Snapshot.WantedGroups: null }
-        && !draft.ComputePods.Any(p => p.IsReady());
+        && !draft.ComputePods.Any(p => p.IsReady())
+        && !draft.Copies.Any(copy => copy.Report?.Storage?.Segments.Any(segment => segment.Epoch > 0) == true);
 
     private static string What(RestoreStatus decided) => decided.Groups is { } groups ? $"Changing to {Plural.Of(groups, "protection group")}" : $"Restoring in place to {decided.Lsn}";
 
@@ -112,6 +114,12 @@ internal static class InPlacePlan
     public static ClusterPlan Finish(PlanDraft draft)
     {
         var decided = draft.Restoring!;
+        if (decided.Before is null && !IsUnused(draft))
+        {
+            // PostgreSQL has opened the volume since, and may have committed.
+            decided = draft.Restoring = decided.With(d => d.Before = NameOfPresent(draft));
+        }
+
         draft.ComputeGeneration = ComputePlan.Newest(draft);
         draft.ChosenComputeImages = draft.OldComputeImages;
         bool isRunning = VolumeChange.StopComputes(draft, What(decided));
