@@ -64,7 +64,7 @@ internal sealed partial class PgUpgradeOutput
         RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Routine();
 
-    [GeneratedRegex(@"^.*(?: ok| fatal)\n", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^.*(?: ok| fatal|checks failed: ?)\n", RegexOptions.Multiline)]
     private static partial Regex LastStep();
 
     /// <summary>They are gone when the user reads of them.</summary>

@@ -23,6 +23,7 @@ internal sealed class SharedCatalogs
     private const string Survey = $"""
         SELECT 'superuser', rolname::text, rolcanlogin::text, {ScratchName} FROM pg_authid WHERE oid = 10
         UNION ALL SELECT 'database', datname::text, datallowconn::text, oid::text FROM pg_database
+        UNION ALL SELECT 'ordinary', '', '', oid::text FROM pg_database WHERE NOT datistemplate AND (oid = 1 OR datname = 'template1')
         UNION ALL SELECT 'subscription', subname::text, CASE WHEN NOT subenabled THEN xmin::text END, subdbid::text FROM pg_subscription
         UNION ALL SELECT 'origin', roname, '', '' FROM ({ForeignOrigins}) o
         UNION ALL SELECT 'script', provider, label, '' FROM pg_shseclabel WHERE objoid = 0 AND classoid = 0
@@ -40,9 +41,9 @@ internal sealed class SharedCatalogs
           FROM (VALUES (1::oid, 'template1'), (5, 'postgres')) usual (id, name)
          WHERE datname = name AND d.oid <> id AND id IN (SELECT oid FROM pg_database)
         """,
-        "UPDATE pg_database SET datname = 'redoubt_upgrade_1' WHERE oid = 1 AND datname <> 'template1'",
         "UPDATE pg_database SET datname = 'postgres' WHERE oid = 5 AND datname <> 'postgres'",
         "UPDATE pg_database SET datname = 'template1' WHERE oid = 1 AND datname <> 'template1'",
+        "UPDATE pg_database SET datistemplate = true WHERE datname = 'template1' AND NOT datistemplate",
     ];
 
     private readonly ScratchFolder _scratch;
@@ -78,7 +79,7 @@ internal sealed class SharedCatalogs
         var catalogs = new SharedCatalogs(scratch, rows.ToLookup(row => row[0]));
         if (!catalogs.Databases.Any(database => database is { Key: 1 } or { Value: "template1" }))
         {
-            await scratch.ExecuteAsync(scratch.Old, Template, [$"CREATE DATABASE template1 TEMPLATE {Template}"], cancellation);
+            await scratch.ExecuteAsync(scratch.Old, Template, [$"CREATE DATABASE template1 TEMPLATE {Template} IS_TEMPLATE true"], cancellation);
         }
 
         return catalogs;
@@ -107,6 +108,7 @@ internal sealed class SharedCatalogs
             .Select(_ => "UPDATE pg_authid SET rolcanlogin = false WHERE oid = 10"));
         commands.AddRange(_rows["superuser"].Where(row => row[1] != row[3])
             .Select(row => $"UPDATE pg_authid SET rolname = {Literal(row[1])} WHERE oid = 10"));
+        commands.AddRange(_rows["ordinary"].Select(row => Update(Oid(row[3]), "datistemplate = false")));
         commands.AddRange(_rows["script"].Select(row => $"INSERT INTO pg_shseclabel VALUES (0, 0, {Literal(row[1])}, {Literal(row[2])})"));
         var held = _rows["subscription"].Where(row => row[2].Length > 0 && holds.Wrote(Oid(row[2]))).ToList();
         commands.AddRange(held.Select(

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
 
 namespace Redoubt.Cluster.Tests.Upgrades;
 
@@ -44,7 +45,7 @@ public sealed class UpgradeHolesTests
         Assert.Contains("1 prepared transaction", (await cluster.TryUpgradeAsync()).Failure, StringComparison.Ordinal);
         await cluster.SqlAsync("postgres", "ROLLBACK PREPARED 'open'", "CREATE TABLE refused (p regproc)");
         var refused = await cluster.TryUpgradeAsync();
-        Assert.Matches(@"pg_upgrade has failed: Your installation contains .*reg\*.*public\.refused\.p", refused.Failure);
+        Assert.True(Regex.IsMatch(refused.Failure!, @"failed: Your installation contains .*reg\*.*public\.refused\.p"), refused.Failure);
         Assert.Contains("tables_using_reg.txt:", refused.Output, StringComparison.Ordinal);
         await cluster.SqlAsync("postgres", "DROP TABLE refused", "ALTER DATABASE closed ALLOW_CONNECTIONS false");
         await cluster.SqlAsync("postgres", "UPDATE pg_database SET datistemplate = false WHERE oid = 1", "DROP DATABASE template1");
