@@ -79,28 +79,31 @@ public sealed partial class ControlState
         return BeginStandbyAt(start, CheckpointShutdown, MakeCheckPoint(start, now, oldestActiveXid: 0));
     }
 
-    /// <summary>A record without blocks that continues the log at <see cref="Lsn"/>.</summary>
+    /// <summary>A record that continues the log at <see cref="Lsn"/>.</summary>
     /// <param name="rmgr">Its resource manager.</param>
     /// <param name="info">Its kind.</param>
     /// <param name="xid">Whose it is; 0: no transaction's.</param>
     /// <param name="data">Main data.</param>
-    public MadeRecord MakeRecord(byte rmgr, byte info, uint xid, ReadOnlySpan<byte> data)
+    /// <param name="references">Block references without data or image, encoded.</param>
+    public MadeRecord MakeRecord(byte rmgr, byte info, uint xid, ReadOnlySpan<byte> data, ReadOnlySpan<byte> references = default)
     {
-        int header = WalRecord.HeaderLength + (data.Length <= byte.MaxValue ? 2 : 5);
+        int at = WalRecord.HeaderLength + references.Length;
+        int header = at + (data.Length <= byte.MaxValue ? 2 : 5);
         byte[] record = new byte[header + data.Length];
         BinaryPrimitives.WriteInt32LittleEndian(record, record.Length);
         BinaryPrimitives.WriteUInt32LittleEndian(record.AsSpan(4), xid);
         record[16] = info;
         record[17] = rmgr;
+        references.CopyTo(record.AsSpan(WalRecord.HeaderLength));
         if (data.Length <= byte.MaxValue)
         {
-            record[24] = 255; // XLR_BLOCK_ID_DATA_SHORT, access/xlogrecord.h
-            record[25] = (byte)data.Length;
+            record[at] = 255; // XLR_BLOCK_ID_DATA_SHORT, access/xlogrecord.h
+            record[at + 1] = (byte)data.Length;
         }
         else
         {
-            record[24] = 254; // XLR_BLOCK_ID_DATA_LONG
-            BinaryPrimitives.WriteInt32LittleEndian(record.AsSpan(25), data.Length);
+            record[at] = 254; // XLR_BLOCK_ID_DATA_LONG
+            BinaryPrimitives.WriteInt32LittleEndian(record.AsSpan(at + 1), data.Length);
         }
 
         data.CopyTo(record.AsSpan(header));

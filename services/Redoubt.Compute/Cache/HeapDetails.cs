@@ -17,7 +17,6 @@ internal static class HeapDetails
     private const int SpecialAt = 16;
     private const ushort AllVisible = 4; // PD_ALL_VISIBLE, storage/bufpage.h
     private const uint FirstLsn = 16 << 20; // below are the counters that stand in for LSNs where nothing is logged
-    private const uint SequenceMagic = 0x1717;
     private const ushort MaxBtreeCycle = 0xFF7F; // access/nbtree.h; other index pages have their kind there
 
     // Tuple headers, access/htup_details.h.
@@ -59,7 +58,7 @@ internal static class HeapDetails
         if (special == PageRedo.PageSize - 8)
         {
             // What a sequence has handed out since its last record is in its page only.
-            return BinaryPrimitives.ReadUInt32LittleEndian(page[special..]) != SequenceMagic;
+            return !SequencePage.Is(page);
         }
 
         return special != PageRedo.PageSize - 16 || BinaryPrimitives.ReadUInt16LittleEndian(page[^2..]) is 0 or > MaxBtreeCycle;

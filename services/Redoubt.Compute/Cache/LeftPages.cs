@@ -141,7 +141,9 @@ internal sealed class LeftPages : IDisposable
     {
         ulong lsn = ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(page) << 32) | BinaryPrimitives.ReadUInt32LittleEndian(page[4..]);
         var (changed, flagged) = _changed.Last(key);
-        if (lsn > folder.End || changed > Math.Max(lsn, folder.Written))
+
+        // A sequence may have handed out more values, without WAL, since its page was written.
+        if (lsn > folder.End || changed > Math.Max(lsn, folder.Written) || SequencePage.Is(page))
         {
             return false;
         }

@@ -5,7 +5,6 @@ namespace Redoubt.Wal.Redo;
 /// <summary>Sequences (<c>seq_redo</c>, commands/sequence.c): every record holds the whole page's one tuple.</summary>
 internal static class SequenceRedo
 {
-    private const uint Magic = 0x1717;
     private const int RelFileLocatorLength = 12;
 
     public static void Apply(in BlockChange change, Span<byte> page)
@@ -16,7 +15,7 @@ internal static class SequenceRedo
         }
 
         BufPage.Init(page, 4);
-        BinaryPrimitives.WriteUInt32LittleEndian(page[BufPage.GetSpecial(page)..], Magic);
+        BinaryPrimitives.WriteUInt32LittleEndian(page[BufPage.GetSpecial(page)..], SequencePage.Magic);
         BufPage.AddItem(change, page, change.MainData[RelFileLocatorLength..], 1);
         BufPage.SetLsn(page, change.Lsn);
     }

@@ -56,5 +56,25 @@ public sealed class LeftPagesTests : IDisposable
         }
     }
 
+    [Fact]
+    public void A_sequence_is_not_taken_because_it_may_have_handed_out_values_since()
+    {
+        byte[] sequence = new byte[Size];
+        sequence[4] = 100; // its LSN
+        BitConverter.GetBytes((ushort)(Size - 8)).CopyTo(sequence, 16);
+        byte[] other = [.. sequence];
+        BitConverter.GetBytes(0x1717).CopyTo(sequence, Size - 8);
+        Directory.CreateDirectory(Path.Combine(_folder, "base/5"));
+        File.WriteAllBytes(Path.Combine(_folder, "base/5/16384"), sequence.Concat(other).ToArray());
+
+        NativeFile.CreateZeroed(Path.Combine(_folder, "changed"), ChangedPages.LengthFor(128 << 20), Me);
+        using var changed = new ChangedPages(Path.Combine(_folder, "changed"), epoch: 1);
+        var facts = new LogFacts(ControlState.Blank(PgVersion.Pg17), [(Key(0).Rel, Fork.Main)]);
+        var crashed = new LeftFolder(_folder, End: 1_000, Written: 50, new InterruptedWrites([]));
+        using var left = new LeftPages([crashed], PgVersion.Pg17, changed, facts);
+        Assert.False(left.TryTake(Key(0), new byte[Size]));
+        Assert.True(left.TryTake(Key(1), new byte[Size]));
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }
