@@ -135,6 +135,34 @@ public class PrimaryTests
         }
     }
 
+    [Theory]
+    [InlineData(1, 17)]
+    [InlineData(3, 18)]
+    public async Task Sequences_are_exact_on_another_disk_after_a_clean_stop_and_repeat_no_value_after_a_crash(int groups, int version)
+    {
+        const string Next = "SELECT concat_ws(' ', nextval('up'), nextval('down'), nextval('rewritten'), nextval('unlogged'))";
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, groups), version);
+        var first = await volume.StartAgentAsync("compute");
+        await first.ExecuteAsync("CREATE SEQUENCE up; CREATE SEQUENCE down INCREMENT -2 CACHE 5; CREATE SEQUENCE rewritten");
+        await first.ExecuteAsync("CREATE SEQUENCE dropped; CREATE UNLOGGED SEQUENCE unlogged");
+        await first.ExecuteAsync("SELECT nextval('dropped'), nextval('rewritten')");
+        await first.ExecuteAsync("DROP SEQUENCE dropped; ALTER SEQUENCE rewritten RESTART 100");
+        Assert.Equal("1 -1 100 1", await first.QueryAsync(Next));
+        Assert.Equal(0, await first.StopAsync());
+
+        var other = await volume.StartAgentAsync("other");
+        Assert.Equal("2 -11 101 1", await other.QueryAsync(Next));
+        Assert.Equal(0, await other.StopAsync());
+
+        // The local page still counts on the values that the stop has given back.
+        var again = await volume.StartAgentAsync("other");
+        await again.WhenLoggedAsync("Reusing the data directory");
+        Assert.Equal("3 -21 102 2", await again.QueryAsync(Next));
+        again.KillAndWipe();
+        var last = await volume.StartAgentAsync("other");
+        Assert.Equal("36", await last.QueryAsync("SELECT nextval('up')"));
+    }
+
     [Fact]
     public async Task A_second_writer_fences_the_first_which_acknowledges_nothing_more_and_ends_with_status_3()
     {

@@ -70,6 +70,11 @@ public sealed class LogFacts
             }
         }
 
+        if (record.Part == RecordPart.Whole && record.Rmgr == RmgrId.Sequence)
+        {
+            NoteSequence(record);
+        }
+
         if (record.Part != RecordPart.Whole || (record.Rmgr is not (RmgrId.Storage or RmgrId.Database or RmgrId.Standby) && !record.IsOfPrepared))
         {
             return;
@@ -100,6 +105,15 @@ public sealed class LogFacts
         lock (_gate)
         {
             return _relations.TryGetValue(rel, out var since) && since.Lsn <= readPoint;
+        }
+    }
+
+    /// <summary>The logged sequences that have a record in this life, each with the end of its last one.</summary>
+    public IReadOnlyList<(RelFileLocator Rel, Lsn End)> Sequences()
+    {
+        lock (_gate)
+        {
+            return [.. _relations.Where(r => r.Value.SequenceEnd != 0).Select(r => (r.Key, new Lsn(r.Value.SequenceEnd)))];
         }
     }
 
@@ -148,6 +162,21 @@ public sealed class LogFacts
                 if (since.Look < _generation && since.Lsn <= readPoint && !seen.Contains(rel))
                 {
                     _relations.Remove(rel);
+                }
+            }
+        }
+    }
+
+    private void NoteSequence(in WalRecord record)
+    {
+        RecordParts.Parse(record, out RecordParts parts);
+        lock (_gate)
+        {
+            foreach (ref readonly var block in parts.Blocks)
+            {
+                if (block.Fork == Fork.Main && _relations.TryGetValue(block.Rel, out var since))
+                {
+                    _relations[block.Rel] = since with { SequenceEnd = record.End.Value };
                 }
             }
         }

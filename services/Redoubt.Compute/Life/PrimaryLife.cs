@@ -75,6 +75,7 @@ internal sealed class PrimaryLife(
     private LocalCache? _cache;
     private Warmer? _warmer;
     private CacheWarming? _warming;
+    private LogFacts? _facts;
     private ChangedPages? _changed;
     private LeftPages? _left;
     private bool _isFollowed;
@@ -373,7 +374,7 @@ internal sealed class PrimaryLife(
         _files.IsolatedCopy = IsolationRecord.IsolatedCopy(options.CopyId, options.Branch is not null, data.Files);
         _unlogged = [.. data.Forks.Where(f => f.Key.Fork == Fork.Init && f.Value == 0).Select(f => f.Key.Rel)];
         var statistics = KeptStatistics.Find(data.Files, control.LastRecordStart);
-        var facts = new LogFacts(control, data.Forks.Keys);
+        var facts = _facts = new LogFacts(control, data.Forks.Keys);
         var router = new RecordRouter(options.PgVersion, _router, control, facts);
         var records = new AgentRecords(options, _writer, router, control, logger);
         LogBegin begin;
@@ -932,7 +933,8 @@ internal sealed class PrimaryLife(
             _follower!.Dispose();
             _follower = null;
             Lsn begins = _cache!.Leave(_logBegins);
-            await new StatisticsAtStop(options, _writer!, _directory, logger).KeepAsync(PatienceWithoutQuorum).ConfigureAwait(false);
+            await new StatisticsAtStop(options, _writer!, _directory, logger)
+                .KeepAsync(_facts!, PatienceWithoutQuorum).ConfigureAwait(false);
             _cleanStop.Leave(begins);
             await Task.WhenAny(savingWorkingSet, Task.Delay(WorkingSetWait, CancellationToken.None)).ConfigureAwait(false); // a successor would fence it
             if ((end = clean) == LifeEnd.Stopped)

@@ -10,13 +10,14 @@ namespace Redoubt.Compute.Life;
 
 /// <summary>
 /// Continues the log after PostgreSQL has ended cleanly, in storage and then here, with what it has written beside it last (<see cref="KeptStatistics"/>), and ends it with a checkpoint
-/// again: this directory and storage still say the same.
+/// again: this directory and storage still say the same. The <see cref="ExactSequences"/> come first.
 /// </summary>
 internal sealed class StatisticsAtStop(ComputeOptions options, VolumeWriter writer, DataDirectory directory, ILogger logger)
 {
     /// <summary>Does it. When it fails, the directory is as PostgreSQL left it, and the next life sees whether the log has gone on.</summary>
+    /// <param name="facts">Of the life that has ended.</param>
     /// <param name="patience">For a write quorum.</param>
-    public async Task KeepAsync(TimeSpan patience)
+    public async Task KeepAsync(LogFacts facts, TimeSpan patience)
     {
         try
         {
@@ -27,8 +28,9 @@ internal sealed class StatisticsAtStop(ComputeOptions options, VolumeWriter writ
             }
 
             var router = new RecordRouter(options.PgVersion, new GroupRouter(options.Shape.Groups), control, new LogFacts(control, []));
+            var records = ExactSequences.Records(control, facts, options.PgData).Concat(KeptStatistics.Records(control, options.PgData));
             await new AgentRecords(options, writer, router, control, logger)
-                .AppendAsync(directory, KeptStatistics.Records(control, options.PgData), patience, CancellationToken.None).ConfigureAwait(false);
+                .AppendAsync(directory, records, patience, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException or FencedException or WalFormatException)
         {

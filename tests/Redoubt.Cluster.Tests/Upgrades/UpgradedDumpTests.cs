@@ -35,7 +35,7 @@ public sealed class UpgradedDumpTests
         SAVEPOINT t; UPDATE kinds SET n = -1 WHERE i BETWEEN 201 AND 300; ROLLBACK TO t; COMMIT
         """;
 
-    /// <summary>Otherwise WAL has sequences up to 32 values ahead of a base backup's files.</summary>
+    /// <summary>Otherwise sequences skip up to 32 values when the primary is killed.</summary>
     private const string LogSequences =
         "SELECT count(setval(format('%I.%I', schemaname, sequencename), last_value)) FROM pg_sequences WHERE last_value IS NOT NULL";
 
@@ -47,7 +47,7 @@ public sealed class UpgradedDumpTests
         await using var cluster = await ClusterToUpgrade.StartAsync("autovacuum: 'off'");
         await cluster.SqlAsync("postgres", $"CREATE ROLE {SourceServer.Admin} LOGIN");
         await Everything.CreateAsync((sql, database, user) => cluster.SqlAsync(database, $"{RoleOf(user)}{sql}"), spatial: false);
-        await cluster.SqlAsync(Database, IndexKinds, "VACUUM ANALYZE", Everything.Write, MultiXacts, LogSequences);
+        await cluster.SqlAsync(Database, IndexKinds, "VACUUM ANALYZE", Everything.Write, MultiXacts);
         Assert.NotEqual("1", await cluster.SqlAsync(Database, "CHECKPOINT", "SELECT next_multixact_id::text FROM pg_control_checkpoint()"));
         string? found = await cluster.SqlAsync(Database, IndexScans);
 
@@ -55,6 +55,7 @@ public sealed class UpgradedDumpTests
         await backup.TakeAsync(new Uri(await cluster.UriAsync()).Port, stock.Postgres.DataFolder);
         var expected = await DumpAfterStockUpgradeAsync(stock.Postgres, bin);
         Assert.Contains(expected, line => line.Contains("USING bloom", StringComparison.Ordinal));
+        Assert.Contains(expected, line => line.Contains("setval('public.tickets'", StringComparison.Ordinal));
 
         var result = await cluster.UpgradeAsync();
         ClusterToUpgrade.AssertNeedsNoConsentOrRebuild(result);

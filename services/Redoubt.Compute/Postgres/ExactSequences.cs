@@ -1,0 +1,43 @@
+using Redoubt.Compute.Cache;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Postgres;
+
+/// <summary>
+/// Logs the exact values of the sequences that a server has advanced, after it has stopped cleanly. Storage has only what their records
+/// reserved, so another compute would skip up to 32 values.
+/// </summary>
+/// <remarks>
+/// The local pages stay as they are. Their LSNs are below the checkpoint that follows, so the next <c>nextval</c> writes a record.
+/// </remarks>
+internal static class ExactSequences
+{
+    /// <summary>Each costs the stop one read.</summary>
+    private const int Most = 10_000;
+
+    /// <summary>Reads the pages at once. Each record is made when the one before has been applied.</summary>
+    /// <param name="control">State at the end of the WAL, from a control file that says "shut down".</param>
+    /// <param name="facts">They have followed all of the server's WAL.</param>
+    /// <param name="root">The data directory.</param>
+    public static IEnumerable<MadeRecord> Records(ControlState control, LogFacts facts, string root)
+    {
+        var tuples = new List<(RelFileLocator Rel, byte[] Tuple)>();
+        byte[] page = new byte[PageRedo.PageSize];
+        foreach (var (rel, end) in facts.Sequences().OrderByDescending(sequence => sequence.End.Value).Take(Most))
+        {
+            string path = Path.Combine(root, RelPath.RelationFile(control.Version, rel, Fork.Main));
+            if (!File.Exists(path))
+            {
+                continue;
+            }
+
+            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            if (RandomAccess.Read(file, page, 0) == page.Length && SequencePage.ExactTuple(page, end) is { } tuple)
+            {
+                tuples.Add((rel, tuple));
+            }
+        }
+
+        return tuples.Select(one => SequencePage.Record(control, one.Rel, one.Tuple));
+    }
+}
