@@ -11,7 +11,7 @@ namespace Redoubt.Compute.Upgrades;
 /// <summary>Reads the upgraded catalogs for what pg_upgrade leaves to the user, such as indexes to rebuild.</summary>
 internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared, PgVersion from)
 {
-    private const int DatabasesAtOnce = 4, MostNames = 10;
+    private const int DatabasesAtOnce = 4;
 
     /// <summary>pg_upgrade carries over the collation versions of all but initdb's collations.</summary>
     private const string UsedSystemCollations = """
@@ -49,16 +49,6 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
     /// <inheritdoc cref="UpgradeRecord.Unanalyzed"/>
     public List<uint> Unanalyzed { get; } = [];
 
-    /// <summary>Some names and the number of the others; null when there is none.</summary>
-    public static string? Enumerate(IEnumerable<string> names)
-    {
-        var all = names.Distinct().Order(StringComparer.Ordinal).ToList();
-        string some = string.Concat(string.Join(", ", all.Take(MostNames)).Select(c => char.IsControl(c) ? '?' : c));
-        return all.Count == 0 ? null
-            : all.Count <= MostNames ? some
-            : string.Create(CultureInfo.InvariantCulture, $"{some} and {all.Count - MostNames} more");
-    }
-
     public Task RunAsync(CancellationToken cancellation) => _server.RunAsync(
         async () =>
         {
@@ -77,11 +67,11 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
 
     /// <summary>What the user should know of it.</summary>
     /// <param name="slots">The replication slots that the volume had.</param>
-    public IEnumerable<UpgradeFinding> Findings(IEnumerable<string> slots)
+    /// <param name="extensions">Those that have a newer version.</param>
+    public IEnumerable<UpgradeFinding> Findings(IEnumerable<string> slots, IEnumerable<string> extensions)
     {
         (string Kind, string Sentence, IEnumerable<string> Names)[] all =
         [
-            (UpgradeFindingKinds.Slots, "These replication slots are dropped", slots),
             (UpgradeFindingKinds.Slots, "These replication origins belong to no subscription, and are dropped",
                 _lostOrigins.Select(UserText.Quote)),
             (UpgradeFindingKinds.StoredText,
@@ -89,8 +79,10 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
             (UpgradeFindingKinds.Reindex, "These indexes are rebuilt, because the new version folds or sorts text differently", _indexes),
             (UpgradeFindingKinds.Notice, "These unlogged tables and sequences are reset, as after a crash", _unlogged),
             (UpgradeFindingKinds.Notice, "template0 is replaced by the new version's, without these", shared.InTemplate),
+            (UpgradeFindingKinds.Notice, "These extensions keep their versions until you run ALTER EXTENSION … UPDATE", extensions),
         ];
-        return all.Where(one => one.Names.Any()).Select(one => new UpgradeFinding(one.Kind, $"{one.Sentence}: {Enumerate(one.Names)}."));
+        return all.Select(one => UpgradeFinding.Of(one.Kind, one.Sentence, one.Names))
+            .Prepend(UpgradeFinding.OfSlots(slots)).OfType<UpgradeFinding>();
     }
 
     private static uint Oid(string text) => uint.Parse(text, CultureInfo.InvariantCulture);

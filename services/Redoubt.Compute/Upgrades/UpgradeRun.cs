@@ -207,13 +207,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
             ? new HoldRecord([new HoldRecord.Hold(Guid.Empty, first, NewCounters().NextFullXid), .. holds.Holds])
             : null;
 
-        List<UpgradeFinding> findings = [.. review.Findings(data.Files.Select(file => KeptFile.SlotOf(file.Path)).OfType<string>())];
-        if (CatalogReview.Enumerate(output.Extensions) is { } extensions)
-        {
-            string sentence = $"These extensions keep their versions until you run ALTER EXTENSION … UPDATE: {extensions}.";
-            findings.Add(new(UpgradeFindingKinds.Notice, sentence));
-        }
-
+        var slots = data.Files.Select(file => KeptFile.SlotOf(file.Path)).OfType<string>();
+        List<UpgradeFinding> findings = [.. review.Findings(slots, output.Extensions)];
         if (before.TrackCommitTimestamp)
         {
             findings.Add(new(UpgradeFindingKinds.Notice, "The commit timestamps of transactions before the upgrade are dropped."));

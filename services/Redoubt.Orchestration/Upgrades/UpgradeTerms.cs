@@ -1,5 +1,4 @@
 using System.Globalization;
-using Redoubt.Control.Streams;
 using Redoubt.Control.Upgrades;
 
 namespace Redoubt.Orchestration.Upgrades;
@@ -11,7 +10,7 @@ internal static class UpgradeTerms
     public const ulong BranchBytes = 1UL << 50;
 
     private const string HoldSetting = "REDOUBT_GATEWAY_WAIT_TIMEOUT_MS";
-    private const int DefaultHoldMs = 120_000, MostNames = 10;
+    private const int DefaultHoldMs = 120_000;
 
     /// <summary>How long a gateway holds a client while there is no primary.</summary>
     /// <param name="settings">The cluster's tuning variables.</param>
@@ -36,23 +35,15 @@ internal static class UpgradeTerms
     {
         UpgradeFinding?[] all =
         [
-            Of(UpgradeFindingKinds.Branches, "These branches end; detach those that you want to keep", branches),
-            Of(UpgradeFindingKinds.Streams, "These change streams stop, and must be created again", streams),
-            Of(UpgradeFindingKinds.Standbys, "These standby clusters stop advancing, and must be created again", standbys),
-            Of(UpgradeFindingKinds.PointInTimeReplicas, "These point-in-time replicas end", pointInTimeReplicas),
-            Of(UpgradeFindingKinds.Slots, "These replication slots are dropped",
-                slots.Where(slot => !slot.StartsWith(StreamDefinition.SlotPrefix, StringComparison.Ordinal))),
+            UpgradeFinding.Of(UpgradeFindingKinds.Branches, "These branches end; detach those that you want to keep", branches),
+            UpgradeFinding.Of(UpgradeFindingKinds.Streams, "These change streams stop, and must be created again", streams),
+            UpgradeFinding.Of(UpgradeFindingKinds.Standbys, "These standby clusters stop advancing, and must be created again", standbys),
+            UpgradeFinding.Of(UpgradeFindingKinds.PointInTimeReplicas, "These point-in-time replicas end", pointInTimeReplicas),
+            UpgradeFinding.OfSlots(slots),
         ];
         return all.OfType<UpgradeFinding>();
     }
 
     /// <summary>Equal for two findings that say the same. A platform and the agent both know the slots.</summary>
     public static string SubjectOf(string kind, string message) => kind == UpgradeFindingKinds.Slots ? message.Split(':')[0] : message;
-
-    private static UpgradeFinding? Of(string kind, string what, IEnumerable<string> names)
-    {
-        var all = names.Order(StringComparer.Ordinal).ToList();
-        string more = all.Count > MostNames ? string.Create(CultureInfo.InvariantCulture, $" and {all.Count - MostNames} more") : "";
-        return all.Count == 0 ? null : new(kind, $"{what}: {string.Join(", ", all.Take(MostNames))}{more}.");
-    }
 }
