@@ -6,7 +6,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>
-/// Finds what the new version would misread in one database, because it folds case or classifies characters differently.
+/// Finds what the new version would misread in one database, because it folds case, classifies characters or stems differently.
 /// docs/internals/major-upgrade.md lists the changes.
 /// </summary>
 internal sealed partial class TextChanges
@@ -85,8 +85,12 @@ internal sealed partial class TextChanges
                 .ToLookup(row => row[1], row => row[2], StringComparer.OrdinalIgnoreCase);
         }
 
-        return [.. candidates.Where(row => changes.AffectsClasses(row[3]) || changes.AffectsCalls(row[2])).Select(row => (row[0], row[1]))];
+        return [.. candidates.Where(row => MayHoldStems(row) || changes.AffectsClasses(row[3]) || changes.AffectsCalls(row[2]))
+            .Select(row => (row[0], row[1]))];
     }
+
+    /// <summary>Nothing says which configuration has filled a column that is not generated.</summary>
+    private static bool MayHoldStems(string[] candidate) => candidate is ["", _, "", "tsvector"];
 
     private bool AffectsClasses(string names) => (_search && SearchClass().IsMatch(names))
         || (_ltree && names.Contains("ltree", StringComparison.Ordinal))
@@ -94,16 +98,18 @@ internal sealed partial class TextChanges
 
     private bool AffectsCalls(string expression) => Call().Matches(expression).Any(call =>
         _functions.TryGetValue(call.Groups[1].Value, out string[]? function)
-        && Affects(function[1], function[2], _builtinCollations.Contains(call.Groups[2].Value)));
+        && Affects(function[1], function[2], _builtinCollations.Contains(call.Groups[2].Value), call.Groups[3].Success));
 
     /// <param name="name">A function's.</param>
     /// <param name="source">Empty for one in C. It may use other collations than those of the arguments.</param>
     /// <param name="isBuiltin">Whether the arguments have a collation of the builtin provider.</param>
-    private bool Affects(string name, string source, bool isBuiltin)
+    /// <param name="isSimple">Whether the first argument is the text search configuration <c>simple</c>, which has no stemmer.</param>
+    private bool Affects(string name, string source, bool isBuiltin, bool isSimple)
     {
         string text = source.Length > 0 ? Reachable(source) : name;
         isBuiltin |= source.Length > 0 && (ChangesDefault || BuiltinCollation().IsMatch(text));
-        return (_search && SearchFunction().IsMatch(text))
+        return (source.Length > 0 ? StemmingCall().IsMatch(text) : !isSimple && StemmingCall().IsMatch(name + "("))
+            || (_search && SearchFunction().IsMatch(text))
             || (_unicode && UnicodeFunction().IsMatch(text))
             || (_unicode && isBuiltin && CaseFunction().IsMatch(text));
     }
@@ -122,12 +128,19 @@ internal sealed partial class TextChanges
         return string.Join('\n', sources);
     }
 
-    /// <summary>A function or operator in a <c>pg_node_tree</c>, and the collation of its arguments.</summary>
-    [GeneratedRegex(@":(?:op)?funcid (\d+)(?: :\w+ \w+)*? :inputcollid (\d+)")]
+    /// <summary>A function or operator in a <c>pg_node_tree</c>, the collation of its arguments, and <c>simple</c> (OID 3748).</summary>
+    [GeneratedRegex(@":(?:op)?funcid (\d+)(?: :\w+ \w+)*? :inputcollid (\d+)"
+        + @"( :args \(\{CONST :consttype 3734 [^{}]* :constvalue \d+ \[ (?:-92|164) 14 0 0 )?")]
     private static partial Regex Call();
 
     [GeneratedRegex(@"\b(\w+)""?\s*\(")]
     private static partial Regex CalledName();
+
+    /// <summary>Each major version has new Snowball stemmers. 18 and 19 both change English and German words.</summary>
+    [GeneratedRegex(
+        @"(?:(?<!array_)to_tsvector|to_tsquery|\bts_(?:match_t[tq]|lexize|headline))""?\s*\((?!\s*'(?:pg_catalog\.)?simple')",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex StemmingCall();
 
     [GeneratedRegex("trgm|tsvector")]
     private static partial Regex SearchClass();

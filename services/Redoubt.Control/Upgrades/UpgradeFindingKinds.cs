@@ -18,7 +18,7 @@ public static class UpgradeFindingKinds
     /// <summary>Replication slots are dropped, and replication origins that no subscription owns.</summary>
     public const string Slots = "Slots";
 
-    /// <summary>Stored values or rules may depend on case mappings that have changed: tsvector columns, checks, partition keys.</summary>
+    /// <summary>Stored values or rules may depend on changed case mappings or stemmers: tsvector columns, checks, partition keys.</summary>
     public const string StoredText = "StoredText";
 
     /// <summary>The expected pause is longer than the gateways hold their clients.</summary>

@@ -4,7 +4,7 @@ using static Redoubt.Cluster.Tests.Upgrades.ClusterToUpgrade;
 
 namespace Redoubt.Cluster.Tests.Upgrades;
 
-/// <summary>PostgreSQL 18 folds some letters differently. After a stock upgrade, these indexes would miss rows.</summary>
+/// <summary>PostgreSQL 18 folds some letters and stems some words differently. After a stock upgrade, these indexes would miss rows.</summary>
 public sealed class UpgradedTextTests
 {
     private const string Places = """
@@ -30,6 +30,14 @@ public sealed class UpgradedTextTests
         UPDATE pg_collation SET collversion = '1.0' WHERE collname = 'en-US-x-icu';
         """;
 
+    /// <summary>The stem of "added" is "ad" in 17 and "add" in 18, in every locale.</summary>
+    private const string Notes = """
+        CREATE TABLE notes (note text, stems tsvector GENERATED ALWAYS AS (to_tsvector('english', note)) STORED,
+          plain tsvector GENERATED ALWAYS AS (to_tsvector('simple', note)) STORED);
+        INSERT INTO notes VALUES ('added');
+        CREATE INDEX by_stem ON notes USING gin (to_tsvector('english', note));
+        """;
+
     private static readonly string[] Searches =
     [
         "SELECT count(*) FROM places a, LATERAL (SELECT FROM places WHERE name LIKE '%' || a.name || '%' OFFSET 0) b",
@@ -50,7 +58,7 @@ public sealed class UpgradedTextTests
             await cluster.SqlAsync(name, Places);
         }
 
-        await cluster.SqlAsync("postgres", Places, Letters);
+        await cluster.SqlAsync("postgres", Places, Letters, Notes);
         var refused = await cluster.TryUpgradeAsync("--force");
         Assert.Contains("one_each", refused.Failure, StringComparison.Ordinal);
         Assert.Contains("unicode_dependent_rels.txt", refused.Output, StringComparison.Ordinal);
@@ -68,7 +76,11 @@ public sealed class UpgradedTextTests
         Assert.All(["one_each", "by_library", "by_path"], index => Assert.Contains(index, rebuilt, StringComparison.Ordinal));
         Assert.DoesNotContain("untouched", rebuilt, StringComparison.Ordinal);
         Assert.Contains("column public.places.words in database 'tr'", stored, StringComparison.Ordinal);
-        Assert.DoesNotContain("'postgres'", stored, StringComparison.Ordinal);
+        var inLibc = stored.Split(": ")[1].TrimEnd('.').Split(", ").Where(name => name.EndsWith("'postgres'", StringComparison.Ordinal));
+        Assert.Equal(["column public.notes.stems in database 'postgres'", "column public.places.words in database 'postgres'"], inLibc);
+        const string Stems =
+            "SET enable_seqscan = off; SELECT count(*) FROM notes WHERE to_tsvector('english', note) @@ to_tsquery('english', 'added')";
+        Assert.Equal("1", await cluster.SqlAsync("postgres", Stems));
 
         await cluster.SqlAsync("postgres", "ALTER DATABASE en ALLOW_CONNECTIONS true");
         foreach (var (database, search) in Databases.Append("postgres").SelectMany(name => Searches.Select(search => (name, search))))
