@@ -79,7 +79,8 @@ internal sealed class SharedCatalogs
         var catalogs = new SharedCatalogs(scratch, rows.ToLookup(row => row[0]));
         if (!catalogs.Databases.Any(database => database is { Key: 1 } or { Value: "template1" }))
         {
-            await scratch.ExecuteAsync(scratch.Old, Template, [$"CREATE DATABASE template1 TEMPLATE {Template} IS_TEMPLATE true"], cancellation);
+            const string Create = $"CREATE DATABASE template1 TEMPLATE {Template} IS_TEMPLATE true";
+            await scratch.ExecuteAsync(scratch.Old, Template, [Create], cancellation);
         }
 
         return catalogs;

@@ -4,7 +4,7 @@ using static Redoubt.Cluster.Tests.Upgrades.ClusterToUpgrade;
 
 namespace Redoubt.Cluster.Tests.Upgrades;
 
-/// <summary>PostgreSQL 18 folds some letters and stems some words differently. After a stock upgrade, these indexes would miss rows.</summary>
+/// <summary>PostgreSQL 18 folds and stems some words differently. After a stock upgrade, these indexes would miss rows.</summary>
 public sealed class UpgradedTextTests
 {
     private const string Places = """
