@@ -24,7 +24,8 @@ fi
 out=$root$place
 mkdir -p "$out"/{bin,"$modules"}
 mkdir -p "$out/$share"
-for program in postgres initdb pg_ctl pg_controldata pg_isready psql pg_dump pg_restore pgbench pg_upgrade pg_dumpall pg_resetwal vacuumdb; do
+for program in postgres initdb pg_ctl pg_controldata pg_isready psql pg_dump pg_restore pgbench \
+  pg_upgrade pg_dumpall pg_resetwal vacuumdb; do
   [ ! -e "$bin/$program" ] || cp -L "$bin/$program" "$out/bin/"
 done
 for entry in "$prefix/$share"/{*.bki,*.sql,*.txt,*.sample,extension,timezone,timezonesets,tsearch_data}; do

@@ -105,7 +105,8 @@ public sealed class Postgres19Tests
         var branch = JsonElement.Parse(await clusters.OnAsync("source", "branch", "create", "b", "-o", "json"));
         string uri = branch.GetProperty("uri").GetString()!;
         Assert.Equal("True", await BranchCluster.SqlAsync(uri, "SELECT subserver = 0 AND subslotname IS NULL FROM pg_subscription"));
-        Assert.Equal("True", await BranchCluster.SqlAsync(uri, "SELECT subretaindeadtuples AND NOT subretentionactive FROM pg_subscription"));
+        Assert.Equal(
+            "True", await BranchCluster.SqlAsync(uri, "SELECT subretaindeadtuples AND NOT subretentionactive FROM pg_subscription"));
         await BranchCluster.SqlAsync(uri, "UPDATE t SET v = 2");
         Assert.Equal("2000", await BranchCluster.SqlAsync(uri, "SELECT sum(v) FROM t"));
         Assert.Equal("1000", await clusters.SqlAsync("source", "SELECT sum(v) FROM t"));

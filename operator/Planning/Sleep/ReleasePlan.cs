@@ -49,7 +49,8 @@ internal static class ReleasePlan
             return status with { PodKeptBy = "the cluster has replicas" };
         }
 
-        if (draft.UpgradeNeedsPrimary || draft.Upgrade?.Phase is UpgradePhases.Rehearsing or UpgradePhases.Preparing or UpgradePhases.Pausing)
+        if (draft.UpgradeNeedsPrimary
+            || draft.Upgrade?.Phase is UpgradePhases.Rehearsing or UpgradePhases.Preparing or UpgradePhases.Pausing)
         {
             return status with { PodKeptBy = "a major upgrade is under way" };
         }

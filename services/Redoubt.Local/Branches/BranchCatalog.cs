@@ -150,7 +150,8 @@ internal sealed class BranchCatalog(BranchHost host)
         var recorded = host.Folder.Volumes.ToHashSet();
         var unlisted = recorded.Except((_all ?? []).Select(branch => branch.Volume));
         var reply = await host.AskAsync(host.Client.ListBranchesAsync(host.Root, unlisted, host.Stopping));
-        List<Branch> all = [.. reply.Branches.Where(branch => !branch.Hidden && !HasExpired(branch) && branch.Owner != BranchRecord.UpgradeOwner)];
+        List<Branch> all =
+            [.. reply.Branches.Where(branch => !branch.Hidden && !HasExpired(branch) && branch.Owner != BranchRecord.UpgradeOwner)];
         foreach (var branch in all.Where(b => b.Owner == BranchRecord.PlainOwner && !recorded.Contains(b.Volume)))
         {
             host.Folder.Write(branch.Volume, BranchRecord.New(branch.Name, branch.Volume) with { ExpiresUnixMs = branch.ExpiresUnixMs });

@@ -132,7 +132,8 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
         {
             case BranchDemand.Step.Start:
                 int version = host.VersionOf(branch);
-                string? newer = version == host.Spec.Postgres ? null : await PostgresBinaries.EnsureAsync(version, _log!.Note, cancellation);
+                string? newer = version == host.Spec.Postgres ? null
+                    : await PostgresBinaries.EnsureAsync(version, _log!.Note, cancellation);
                 lock (_writing)
                 {
                     var record = host.Folder.Require(branch);

@@ -51,7 +51,8 @@ internal static class SnapshotRestore
     {
         RequireNew(name, paths);
         _ = await ControlClient.StatusAsync(source, cancellation);
-        return await PrepareAsync(source, snapshot, Like(ClusterSpec.Load(source.Spec)!.HolderOf(snapshot), name, port, groups), paths, cancellation);
+        var holder = ClusterSpec.Load(source.Spec)!.HolderOf(snapshot);
+        return await PrepareAsync(source, snapshot, Like(holder, name, port, groups), paths, cancellation);
     }
 
     /// <summary>A new cluster with another one's settings.</summary>

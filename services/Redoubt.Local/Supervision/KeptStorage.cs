@@ -11,6 +11,7 @@ namespace Redoubt.Local.Supervision;
 /// <param name="processes">In index order.</param>
 /// <param name="membership">Gets each configuration.</param>
 internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess> processes, LogFile membership)
+    : IAsyncDisposable
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
@@ -50,4 +51,6 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
 
         await Task.WhenAll(processes.Select(process => process.StopAsync(StopTimeout)));
     }
+
+    public ValueTask DisposeAsync() => new(StopAsync());
 }

@@ -41,7 +41,8 @@ internal static class DesiredSpec
         {
             string advice = $"{existing.Name} has PostgreSQL {existing.Postgres}, which up cannot change to {major}; "
                 + $"run ./redoubt upgrade --postgres {major} {paths?.Options(existing.Name) ?? $"--name {existing.Name}"} first";
-            throw request.Postgres is null ? manifest!.Refusal("spec.postgres.version", advice) : new CliException(advice, CliException.WrongUsage);
+            throw request.Postgres is null ? manifest!.Refusal("spec.postgres.version", advice)
+                : new CliException(advice, CliException.WrongUsage);
         }
 
         var spec = existing ?? new ClusterSpec { Name = request.Name, Volume = Guid.NewGuid() };

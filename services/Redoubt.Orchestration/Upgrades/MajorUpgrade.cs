@@ -137,8 +137,8 @@ internal static class MajorUpgrade
     /// <param name="hold">How long a gateway holds a client, also for a cluster that has none.</param>
     public static UpgradeFinding? LongPause(TimeSpan expected, TimeSpan hold) => expected <= hold ? null : new(
         UpgradeFindingKinds.LongPause,
-        FormattableString.Invariant(
-            $"The pause will take about {expected.TotalSeconds:0} s, and a client that waits for more than {hold.TotalSeconds:0} s gets an error."));
+        FormattableString.Invariant($"The pause will take about {expected.TotalSeconds:0} s, ")
+            + FormattableString.Invariant($"and a client that waits for more than {hold.TotalSeconds:0} s gets an error."));
 
     public sealed record View
     {
