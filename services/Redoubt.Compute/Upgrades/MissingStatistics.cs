@@ -74,11 +74,7 @@ internal sealed class MissingStatistics(UpgradeProgress upgrade, AgentLogin logi
             {
                 await using var transaction = await connection.BeginTransactionAsync(stop);
                 await Sql.TextsAsync(connection, $"ANALYZE (SKIP_LOCKED) ONLY {table}", stop);
-                foreach (string exemption in await Sql.TextsAsync(connection, RollbackCost.Exemption, stop))
-                {
-                    await Sql.TextsAsync(connection, exemption, stop);
-                }
-
+                await Sql.TextsAsync(connection, RollbackCost.Exemption, stop);
                 await transaction.CommitAsync(stop);
             }
             catch (Npgsql.PostgresException e) when (connection.State == System.Data.ConnectionState.Open)

@@ -19,7 +19,7 @@ internal sealed class SharedCatalogs
     /// <summary>initdb fails on a superuser's name with a quote, a dollar sign or a backslash.</summary>
     private const string ScratchName = "CASE WHEN rolname ~ '^[A-Za-z0-9_.@-]+$' THEN rolname::text ELSE 'redoubt_upgrade' END";
 
-    /// <summary>The row of a branch's script describes no object, so pg_dumpall leaves it out.</summary>
+    /// <summary>pg_dumpall leaves out the row of a branch's script, and the comments that record an import (decision 0191).</summary>
     private const string Survey = $"""
         SELECT 'superuser', rolname::text, rolcanlogin::text, {ScratchName} FROM pg_authid WHERE oid = 10
         UNION ALL SELECT 'database', datname::text, datallowconn::text, oid::text FROM pg_database
@@ -27,6 +27,8 @@ internal sealed class SharedCatalogs
         UNION ALL SELECT 'subscription', subname::text, CASE WHEN NOT subenabled THEN xmin::text END, subdbid::text FROM pg_subscription
         UNION ALL SELECT 'origin', roname, '', '' FROM ({ForeignOrigins}) o
         UNION ALL SELECT 'script', provider, label, '' FROM pg_shseclabel WHERE objoid = 0 AND classoid = 0
+        UNION ALL SELECT 'comment', spcname::text, shobj_description(oid, 'pg_tablespace'), '' FROM pg_tablespace
+            WHERE oid < 16384 AND shobj_description(oid, 'pg_tablespace') LIKE 'redoubt %'
         UNION ALL SELECT 'template', oid::regclass::text, '', '' FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'm', 'v', 'S')
         UNION ALL SELECT 'unicode', unicode_version(), '', ''
         """;
@@ -111,6 +113,7 @@ internal sealed class SharedCatalogs
             .Select(row => $"UPDATE pg_authid SET rolname = {Literal(row[1])} WHERE oid = 10"));
         commands.AddRange(_rows["ordinary"].Select(row => Update(Oid(row[3]), "datistemplate = false")));
         commands.AddRange(_rows["script"].Select(row => $"INSERT INTO pg_shseclabel VALUES (0, 0, {Literal(row[1])}, {Literal(row[2])})"));
+        commands.AddRange(_rows["comment"].Select(row => $"COMMENT ON TABLESPACE {row[1]} IS {Literal(row[2])}"));
         var held = _rows["subscription"].Where(row => row[2].Length > 0 && holds.Wrote(Oid(row[2]))).ToList();
         commands.AddRange(held.Select(
             row => $"UPDATE pg_subscription SET subenabled = false WHERE subdbid = {row[3]} AND subname = {Literal(row[1])}"));

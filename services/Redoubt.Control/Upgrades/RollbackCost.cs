@@ -9,22 +9,19 @@ public static class RollbackCost
     private const long MostLookedUp = 2_000_000;
 
     /// <summary>
-    /// The agent lists its own transactions in the comment on the tablespace pg_global. All databases share it, it commits together with
-    /// the transaction that it names, and neither pg_dumpall nor pg_upgrade copies it.
+    /// The agent lists its own transactions in a row of pg_shseclabel that describes no object. All databases share it, it commits together
+    /// with the transaction that it names, and neither pg_dumpall nor pg_upgrade copies it.
     /// </summary>
-    private const string Comment = "pg_catalog.shobj_description(1664, 'pg_tablespace')";
-    private const string Label = "Transactions of Redoubt since the major upgrade: ";
-    private const string OwnIds = $"coalesce(pg_catalog.substring({Comment}, '^{Label}(.*)'), '{{}}')::pg_catalog.int8multirange";
+    private const string OwnRow = "pg_catalog.pg_shseclabel WHERE objoid = 1 AND classoid = 0 AND provider = 'redoubt upgrade'";
+    private const string OwnIds = $"coalesce((SELECT label FROM {OwnRow}), '{{}}')::pg_catalog.int8multirange";
 
-    /// <summary>
-    /// SQL that gives the statement by which the current transaction is left out of the count. It gives no row if a user has written
-    /// that comment.
-    /// </summary>
+    /// <summary>SQL by which a superuser's current transaction is left out of the count.</summary>
     public const string Exemption = $"""
-        SELECT pg_catalog.format('COMMENT ON TABLESPACE pg_global IS %L',
-                   '{Label}' || ({OwnIds} + pg_catalog.int8multirange(pg_catalog.int8range(id, id + 1)))::text)
+        WITH earlier AS (DELETE FROM {OwnRow} RETURNING label)
+        INSERT INTO pg_catalog.pg_shseclabel
+        SELECT 1, 0, 'redoubt upgrade', (coalesce((SELECT label FROM earlier), '{"{}"}')::pg_catalog.int8multirange
+                   + pg_catalog.int8multirange(pg_catalog.int8range(id, id + 1)))::text
         FROM (SELECT pg_catalog.pg_current_xact_id()::text::bigint AS id) own
-        WHERE coalesce(pg_catalog.starts_with({Comment}, '{Label}'), true)
         """;
 
     /// <summary>

@@ -60,7 +60,7 @@ public sealed class ImportCommandTests
     }
 
     [Fact]
-    public async Task Sleep_branches_and_restores_neither_stop_an_import_nor_touch_its_source()
+    public async Task Sleep_branches_restores_and_upgrades_neither_stop_an_import_nor_touch_its_source()
     {
         await using var source = await SourceAsync();
         await using var clusters = await UpAsync("--gateway");
@@ -69,6 +69,7 @@ public sealed class ImportCommandTests
         Assert.NotEqual(0, (await RunAsync("sleep", "--dir", clusters.Dir(Name))).ExitCode);
         await clusters.OnAsync(Name, "snapshot", "create", "during");
         Assert.Contains("unfinished import", await ErrorAsync(clusters, "restore", "--in-place", "--from", clusters.Archive));
+        Assert.Contains("unfinished import", await ErrorAsync(clusters, "upgrade", "--postgres", "18", "--force"));
 
         // Both begin with the import's subscription and its record.
         await clusters.OnAsync(Name, ["snapshot", "restore", "during", .. clusters.As("clone")]);
@@ -83,6 +84,13 @@ public sealed class ImportCommandTests
         await client.CutOverAsync(ImportClient.NewOrder(ImportGoal.Cutover), default);
         Assert.Equal("101", await clusters.SqlAsync(Name, Count, Name));
         Assert.Equal(0, await source.QueryAsync<long>(Traces, Name));
+
+        // Without its record, the new version's agent would take the order for a new import.
+        const string Record = "SELECT shobj_description(1664, 'pg_tablespace')";
+        string? record = await clusters.SqlAsync(Name, Record);
+        await clusters.OnAsync(Name, "upgrade", "--postgres", "18", "--force");
+        Assert.Equal((record, "101"), (await clusters.SqlAsync(Name, Record), await clusters.SqlAsync(Name, Count, Name)));
+        Assert.Equal(ImportPhases.Complete, (await clusters.StatusAsync(Name)).Import!.Phase);
     }
 
     [Theory]
