@@ -38,9 +38,17 @@ public sealed record RestoreDocument
     /// <summary>The new volume's ancestry; null unless it takes the place of another volume of the same cluster.</summary>
     public VolumeFork? Fork { get; init; }
 
+    /// <summary>
+    /// The source is the branch of a major upgrade, and clients wait for the volume. Storage may start before the file has a
+    /// <see cref="Pin"/>, and leaves the CPU to the first primary before it copies pages.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Upgrade { get; init; }
+
     /// <summary>Whether it names a source or says that none is needed.</summary>
     [JsonIgnore]
-    public bool IsUsable => this is { Done: true } or { Archive: not null } or { Pin: not null, Segments.Count: > 0 };
+    public bool IsUsable => this is { Done: true } or { Archive: not null } or { Pin: not null, Segments.Count: > 0 }
+        or { Upgrade: true, Segments.Count: > 0 };
 
     /// <summary>A restore from an archive.</summary>
     public static RestoreDocument FromArchive(string volume, ArchivePoint point) => new() { Volume = volume, Archive = point };

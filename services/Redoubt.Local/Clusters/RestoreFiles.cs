@@ -72,7 +72,11 @@ internal static class RestoreFiles
 
     /// <summary>Writes where the source's storage processes are, whole or not at all, when that has changed.</summary>
     public static void Write(ClusterPaths restored, RestoredFrom from, bool withoutTls, IEnumerable<string> endpoints) =>
-        Write(restored, RestoreDocument.FromSnapshot(from.Volume.ToString("D"), from.Pin, from.Snapshot, endpoints, withoutTls ? null : restored.TlsOf(ClusterPaths.SourceRole), from.Groups));
+        Write(restored, Document(restored, from, withoutTls, endpoints));
+
+    /// <summary>What storage reads of a source with those processes.</summary>
+    public static RestoreDocument Document(ClusterPaths restored, RestoredFrom from, bool withoutTls, IEnumerable<string> endpoints) =>
+        RestoreDocument.FromSnapshot(from.Volume.ToString("D"), from.Pin, from.Snapshot, endpoints, withoutTls ? null : restored.TlsOf(ClusterPaths.SourceRole), from.Groups);
 
     /// <summary>Writes of what the cluster is made, whole or not at all, when that has changed.</summary>
     public static void Write(ClusterPaths restored, RestoreDocument document)

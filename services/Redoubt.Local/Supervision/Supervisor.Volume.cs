@@ -53,21 +53,30 @@ internal sealed partial class Supervisor : IUpgradeHost
         }
     }
 
-    async Task<Func<Task>> IUpgradeHost.SwitchAsync(Func<ClusterSpec, ClusterSpec> change, string bin)
+    async Task<NextVolume> IUpgradeHost.StartVolumeAsync(ClusterSpec next, string bin)
+    {
+        var definitions = ClusterDefinition.Define(next, _paths, bin, _processes[^1].Is.Environment[Variables.Shim], _port);
+        VolumeSwitch.Point(_paths, next, StorageProcesses().Copies);
+        var started = new NextVolume([.. definitions.SkipLast(1).Select(NewStorage)], definitions[^1]);
+        await Task.WhenAll(started.Copies.Select(copy => copy.StartAsync()));
+        return started;
+    }
+
+    async Task<Func<Task>> IUpgradeHost.SwitchAsync(Func<ClusterSpec, ClusterSpec> change, NextVolume started)
     {
         var (old, volume, storage, primary, replicas) = (_spec, _volume, StorageProcesses().Copies, _processes[^1], _replicas);
         var next = change(old);
-        var definitions = ClusterDefinition.Define(next, _paths, bin, primary.Is.Environment[Variables.Shim], _port);
-        VolumeSwitch.Point(_paths, next, storage);
         ChangeVolumes(change);
 
+        // Only now: its storage writes to the archive that it has replaced the old volume.
+        VolumeSwitch.Point(_paths, next, storage);
         await volume.StopIssuingAsync();
         _kept.Adopt(old, storage);
-        List<ManagedProcess> copies = [.. definitions.SkipLast(1).Select(NewStorage)];
-        primary.Become(definitions[^1]);
+        started.Copies.ForEach(copy => copy.MoveLog(_paths.LogOf(copy.Is.Name)));
+        primary.Become(started.Primary);
         lock (_places)
         {
-            _processes = [.. copies, primary];
+            _processes = [.. started.Copies, primary];
             _replicas = [.. replicas.Where(Follows)];
         }
 
@@ -97,10 +106,10 @@ internal sealed partial class Supervisor : IUpgradeHost
     private LocalBranches NewBranches() => new(new BranchHost(
         _spec, _paths, _spawner, _status, _volume.Client, () => _processes, () => _gateway.Process, SetGatewayAsync, _stop.Token));
 
-    /// <summary>Its log is a new file: the one that had its name has gone with the old volume.</summary>
+    /// <summary>Its log gets the name of the process at the switch.</summary>
     private ManagedProcess NewStorage(ManagedProcess.Definition definition)
     {
-        var log = new LogFile(_paths.LogOf(definition.Name));
+        var log = new LogFile(_paths.LogOf($"{definition.Name}.next"));
         lock (_laterLogs)
         {
             _logs.Add(log);

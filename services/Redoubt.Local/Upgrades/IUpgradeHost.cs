@@ -49,9 +49,14 @@ internal interface IUpgradeHost
     /// <summary>Changes the cluster's volumes in <c>cluster.json</c>, by one durable write.</summary>
     void ChangeVolumes(Func<ClusterSpec, ClusterSpec> change);
 
-    /// <summary>Records a new volume, and starts its storage and the primary. The computes have stopped; the old storage goes on.</summary>
-    /// <param name="change">Gives the cluster that volume.</param>
+    /// <summary>Starts the storage of a new volume ahead of the pause. It waits for its source, and writes nothing meanwhile.</summary>
+    /// <param name="next">The cluster with that volume.</param>
     /// <param name="bin">The programs of its version.</param>
+    Task<NextVolume> StartVolumeAsync(ClusterSpec next, string bin);
+
+    /// <summary>Records that volume, and starts its primary. The computes have stopped; the old storage goes on.</summary>
+    /// <param name="change">Gives the cluster that volume.</param>
+    /// <param name="started">Its processes.</param>
     /// <returns>The rest of the work, for which no client waits.</returns>
-    Task<Func<Task>> SwitchAsync(Func<ClusterSpec, ClusterSpec> change, string bin);
+    Task<Func<Task>> SwitchAsync(Func<ClusterSpec, ClusterSpec> change, NextVolume started);
 }

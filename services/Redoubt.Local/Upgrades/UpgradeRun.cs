@@ -36,6 +36,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
     private UpgradeReport? _rehearsal;
     private Snapshot? _kept, _pin;
     private IReadOnlyList<Snapshot> _earlier = [];
+    private NextVolume? _next;
     private Func<Task>? _rest;
     private long _stepEnded;
 
@@ -76,6 +77,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
         finally
         {
             await (Job?.StopAsync() ?? Task.CompletedTask);
+            await (_next is not null && _rest is null ? _next.AbandonAsync() : Task.CompletedTask);
             await _pause.EndAsync(resumes: !stop.IsCancellationRequested);
             await (_rest is not null && !stop.IsCancellationRequested ? _rest() : Task.CompletedTask);
             _isSwitching = false;
@@ -178,6 +180,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
                 await _pause.PrepareAsync(cancellation);
                 VolumeSwitch.Prepare(host.Paths, Upgraded(_old));
                 VolumeSwitch.Certify(host.Paths, Upgraded(_old), _old);
+                _next = await host.StartVolumeAsync(Upgraded(_old), _request.Bin!);
                 break;
             case Step.BeginPause:
                 await LookAsync();
@@ -264,6 +267,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
         {
             Root = _old.Volume,
         },
+        Fork = null,
     };
 
     private async Task SwitchAsync(UpgradeReport report)
@@ -288,7 +292,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
                 Kept = [.. spec.Kept ?? [], KeptVolume.Of(spec, snapshots, branches)],
                 Rollback = point,
             },
-            _request.Bin!);
+            _next!);
         (_result, _view) = (_result with { Upgraded = true, Rollback = point }, new View { Phase = Phase.Idle, IsWanted = false });
     }
 

@@ -64,6 +64,10 @@ internal static class VolumeSwitch
         paths, source, paths.For(spec), spec.RestoredFrom is { Root: not null } from ? from.Volume.ToString("D") : null);
 
     /// <summary>Tells a volume's storage where its source is.</summary>
-    public static void Point(ClusterPaths paths, ClusterSpec spec, IEnumerable<ManagedProcess> source) =>
-        RestoreFiles.Write(paths.For(spec), spec.RestoredFrom!, spec.WithoutTls, source.Select(process => process.Is.Endpoint!));
+    public static void Point(ClusterPaths paths, ClusterSpec spec, IEnumerable<ManagedProcess> source)
+    {
+        var (from, restored) = (spec.RestoredFrom!, paths.For(spec));
+        var document = RestoreFiles.Document(restored, from, spec.WithoutTls, source.Select(process => process.Is.Endpoint!));
+        RestoreFiles.Write(restored, document with { Upgrade = from.Root is not null, Fork = spec.Fork });
+    }
 }

@@ -27,6 +27,7 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
     /// <summary>In the store's folder, until the store takes them over.</summary>
     private static readonly string[] FileNames = ["hydrating-0.part", "hydrating-1.part"];
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LongestYield = TimeSpan.FromSeconds(10), FirstQueries = TimeSpan.FromSeconds(2);
     private readonly ConcurrentDictionary<PageKey, bool> _absent = [];
     private readonly ManualResetEventSlim _over = new();
 
@@ -117,6 +118,11 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
     {
         NativeIo.SetThreadNice(nice);
         using var stop = cancellation.UnsafeRegister(static o => ((ManualResetEventSlim)o!).Set(), _over);
+        if (source.IsUpgrade && ledger.Epoch == 0)
+        {
+            AwaitFirstPrimary(cancellation);
+        }
+
         while (!_isDone && !cancellation.IsCancellationRequested)
         {
             try
@@ -136,6 +142,17 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
                 cancellation.WaitHandle.WaitOne(RetryAfter);
             }
         }
+    }
+
+    /// <summary>Copying would take half of the CPU time of a start that all clients wait for.</summary>
+    private void AwaitFirstPrimary(CancellationToken cancellation)
+    {
+        for (var waited = TimeSpan.Zero; ledger.Epoch == 0 && waited < LongestYield; waited += RetryAfter)
+        {
+            cancellation.WaitHandle.WaitOne(RetryAfter);
+        }
+
+        cancellation.WaitHandle.WaitOne(FirstQueries);
     }
 
     private bool Copy(IVolumePages pages, CancellationToken cancellation)

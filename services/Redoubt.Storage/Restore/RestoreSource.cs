@@ -10,6 +10,9 @@ internal abstract class RestoreSource : IDisposable
     /// <summary>For people.</summary>
     public abstract string Name { get; }
 
+    /// <inheritdoc cref="Control.Restores.RestoreDocument.Upgrade"/>
+    public virtual bool IsUpgrade => false;
+
     /// <param name="path">The restore file.</param>
     /// <param name="options">Of this copy of the new volume.</param>
     /// <param name="drills">What is wrong with an archive.</param>
@@ -23,6 +26,9 @@ internal abstract class RestoreSource : IDisposable
 
     /// <summary>Rate at which all pages are copied from it (bytes per second); 0: as fast as it goes.</summary>
     public abstract long Rate(StorageOptions options);
+
+    /// <summary>Completes when it can be asked.</summary>
+    public virtual Task WhenKnownAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     /// <summary>Asks who has it.</summary>
     /// <exception cref="RpcException">Nobody answers.</exception>

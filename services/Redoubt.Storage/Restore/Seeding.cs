@@ -34,6 +34,7 @@ internal static class Seeding
     public static async Task PrepareAsync(
         StorageOptions options, RestoreSource source, RocksCache cache, SeedingProgress progress, ILogger logger, CancellationToken cancellation)
     {
+        await source.WhenKnownAsync(cancellation).ConfigureAwait(false);
         using var peers = new PeerSet(options, new DrillState());
         for (int group = 0; group < options.Shape.Groups; group++)
         {

@@ -11,6 +11,7 @@ namespace Redoubt.Storage.Restore;
 /// <summary>A snapshot, as the storage processes of its volume have it.</summary>
 internal sealed class SnapshotSource : RestoreSource
 {
+    private static readonly TimeSpan PinPollInterval = TimeSpan.FromMilliseconds(25);
     private readonly Lock _gate = new();
     private readonly string _path;
     private RestoreDocument _file;
@@ -28,11 +29,28 @@ internal sealed class SnapshotSource : RestoreSource
         _groups = groups;
         _first = index;
         _file = file;
-        Name = $"snapshot '{_file.Snapshot}' of volume {_file.Volume}";
     }
 
     /// <inheritdoc/>
-    public override string Name { get; }
+    public override string Name => $"snapshot '{_file.Snapshot}' of volume {_file.Volume}";
+
+    /// <inheritdoc/>
+    public override bool IsUpgrade => _file.Upgrade;
+
+    /// <summary>Waits until the file names a pin.</summary>
+    public override async Task WhenKnownAsync(CancellationToken cancellation)
+    {
+        if (_file.Pin is null)
+        {
+            _ = await WorkingSetAsync(cancellation).ConfigureAwait(false); // makes the connection
+        }
+
+        while (_file.Pin is null)
+        {
+            await Task.Delay(PinPollInterval, cancellation).ConfigureAwait(false);
+            LookAgain(_copies);
+        }
+    }
 
     /// <summary>Its copies have clients of their own.</summary>
     public override long Rate(StorageOptions options) => options.RebuildBytesPerSecond;
@@ -124,6 +142,10 @@ internal sealed class SnapshotSource : RestoreSource
                 {
                     Array.ForEach(_copies, c => c.Dispose());
                     (_file, _copies) = (file, []);
+                }
+                else if (_file.Pin is null && file.Pin is not null)
+                {
+                    _file = file;
                 }
             }
             catch (ConfigurationException)
