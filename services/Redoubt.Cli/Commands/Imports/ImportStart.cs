@@ -58,9 +58,7 @@ internal static class ImportStart
             var spec = await SpecAsync(existing, request, uri, cancel);
             parsed.WarnNoEffect("on a cluster that exists", existing is null || existing.Port == spec.Port ? [] : [port]);
             var status = existing is null ? await CreateAsync(spec, paths, order, uri, cancel)
-                : await PhysicalStart.IsDueAsync(order, paths, cancel) ? await PhysicalStart.RunAsync(paths, order, uri, cancel)
-                : await RefusalAsync(paths, order, uri, cancel)
-                    ?? await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(order, uri, cancel));
+                : await StartInExistingAsync(paths, order, uri, cancel);
             return Started(status, spec.Name, paths);
         });
     }
@@ -91,17 +89,26 @@ internal static class ImportStart
         return existing is null && request.Postgres is null ? spec with { Postgres = major } : spec;
     }
 
-    /// <summary>A start restarts PostgreSQL, so a cluster that may be in use is checked first. Null: the start may go on.</summary>
-    private static async Task<ImportStatus?> RefusalAsync(ClusterPaths paths, ImportOrder order, string uri, CancellationToken cancellation)
+    /// <summary>A start restarts PostgreSQL, so a cluster that may be in use is checked first.</summary>
+    private static async Task<ImportStatus> StartInExistingAsync(
+        ClusterPaths paths, ImportOrder order, string uri, CancellationToken cancellation)
     {
-        if (await ImportClient.ReadAsync(paths, cancellation) is { IsSettled: false })
+        if (await ImportClient.ReadAsync(paths, cancellation) is not { IsSettled: false })
         {
-            return null;
+            var check = order with { Id = ImportClient.NewId(), Goal = ImportGoal.Check };
+            var status = await ImportProgress.ShowAsync(paths, isJson: false, client => client.CheckAsync(check, uri, cancellation));
+            if (status.HasReached(ImportGoal.Check) != true)
+            {
+                return status;
+            }
+
+            if (order.Method == ImportMethod.Physical)
+            {
+                return await PhysicalStart.RunAsync(paths, order, uri, status, cancellation);
+            }
         }
 
-        var check = order with { Id = ImportClient.NewId(), Goal = ImportGoal.Check };
-        var status = await ImportProgress.ShowAsync(paths, isJson: false, client => client.CheckAsync(check, uri, cancellation));
-        return status.HasReached(ImportGoal.Check) == true ? null : status;
+        return await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(order, uri, cancellation));
     }
 
     /// <summary>The order is there before the first start, so PostgreSQL needs no restart. A refusal leaves no cluster.</summary>

@@ -12,23 +12,13 @@ namespace Redoubt.Cli.Commands.Imports;
 /// <summary>A physical import fills a new volume. So an existing cluster gets one before it, and another after a cancel.</summary>
 internal static class PhysicalStart
 {
-    /// <summary>False for a logical import, and while any import is unfinished: the supervisor answers those.</summary>
-    public static async Task<bool> IsDueAsync(ImportOrder order, ClusterPaths paths, CancellationToken cancellation) =>
-        order.Method == ImportMethod.Physical && await ImportClient.ReadAsync(paths, cancellation) is not { IsSettled: false };
-
-    /// <summary>Checks the source and that the cluster is empty, replaces the volume, and returns when the copy is under way.</summary>
-    public static async Task<ImportStatus> RunAsync(ClusterPaths paths, ImportOrder order, string uri, CancellationToken cancellation)
+    /// <summary>After a check that has passed, replaces the volume, and returns when the copy is under way.</summary>
+    public static async Task<ImportStatus> RunAsync(
+        ClusterPaths paths, ImportOrder order, string uri, ImportStatus check, CancellationToken cancellation)
     {
-        var check = order with { Id = ImportClient.NewId(), Goal = ImportGoal.Check };
-        var status = await ImportProgress.ShowAsync(paths, isJson: false, client => client.CheckAsync(check, uri, cancellation));
-        if (status.HasReached(ImportGoal.Check) != true)
-        {
-            return status;
-        }
-
         await RequireUnusedAsync(paths, cancellation);
         await ReplaceVolumeAsync(
-            paths, folder => folder.Save(order, uri, ImportStatus.Of(order) with { Server = status.Server }), cancellation);
+            paths, folder => folder.Save(order, uri, ImportStatus.Of(order) with { Server = check.Server }), cancellation);
         return await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(null, uri, cancellation));
     }
 
