@@ -244,17 +244,20 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
     private async Task<string> WithdrawAsync(ImportSpec before)
     {
         using var limit = new Deadline(CleanupLimit, CancellationToken.None);
+        var fields = new JsonObject { ["goal"] = null };
+
+        // Taking "reverse" back would make spec.promote ask for a new cutover, one without the way back.
+        bool isPromoted = cluster.Spec.Promote is not null && !isExport;
+        if (!isPromoted)
+        {
+            fields["reverse"] = before.Reverse;
+        }
+
         try
         {
-            // Taking "reverse" back would make spec.promote ask for a new cutover, one without the way back.
-            if (cluster.Spec.Promote is not null && !isExport)
-            {
-                _ = await PatchAsync(api.Until(limit), new JsonObject { ["goal"] = null });
-                return $"spec.promote still asks for the cutover; {SeeStatus}";
-            }
-
-            _ = await PatchAsync(api.Until(limit), new JsonObject { ["goal"] = null, ["reverse"] = before.Reverse });
-            return $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}";
+            _ = await PatchAsync(api.Until(limit), fields);
+            return isPromoted ? $"spec.promote still asks for the cutover; {SeeStatus}"
+                : $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}";
         }
         catch (PluginException)
         {

@@ -29,7 +29,7 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
     /// <exception cref="ImportFailedException">That WAL is not in the source's history.</exception>
     public static (uint Timeline, Lsn? End) Continuation(string history, uint present, uint timeline, Lsn at, Lsn backupEnd = default)
     {
-        var held = at > backupEnd ? at : backupEnd;
+        var held = Held(at, backupEnd);
         var ancestors = history.Split('\n').Select(line => line.Split('\t')).Where(fields => fields is [[>= '0' and <= '9', ..], _, ..])
             .Select(fields => (Timeline: uint.Parse(fields[0], CultureInfo.InvariantCulture), End: Lsn.Parse(fields[1]))).ToList();
         if (timeline != present && !ancestors.Exists(ancestor => ancestor.Timeline == timeline && ancestor.End >= held))
@@ -66,6 +66,9 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
         }
     }
 
+    /// <summary>The volume can show any change before this position.</summary>
+    private static Lsn Held(Lsn read, Lsn backupEnd) => read > backupEnd ? read : backupEnd;
+
     /// <returns>True when the timeline has ended.</returns>
     private async Task<bool> ReadTimelineAsync(ControlState control, RecordTaker take, Action flush, CancellationToken cancellation)
     {
@@ -79,10 +82,10 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
         uint mine = control.ForeignTimeline!.Value;
         string history = system.Timeline == mine ? "" : await HistoryAsync(system.Timeline, cancellation);
         var (timeline, end) = Continuation(history, system.Timeline, mine, control.Lsn, backupEnd);
-        ulong held = Math.Max(control.Lsn.Value, backupEnd.Value);
-        if ((ulong)system.XLogPos < held)
+        var held = Held(control.Lsn, backupEnd);
+        if ((ulong)system.XLogPos < held.Value)
         {
-            throw new ImportFailedException($"The source has lost WAL before {new Lsn(held)} that is imported already");
+            throw new ImportFailedException($"The source has lost WAL before {held} that is imported already");
         }
 
         using var reader = new WalStreamReader(version, control.Lsn);
