@@ -12,10 +12,10 @@ public static class BranchHostPlan
 {
     private const int MostNamed = 5;
 
-    /// <summary>What the gateways get: each branch that has a volume, in the order of the names.</summary>
+    /// <summary>What the gateways get: each branch that has a volume.</summary>
     public static RouteList Routes(IEnumerable<DatabaseBranch> branches) => new(
     [
-        .. branches.Where(b => b.Status?.VolumeId is not null).OrderBy(b => b.Name(), StringComparer.Ordinal)
+        .. branches.Where(b => b.Status?.VolumeId is not null)
             .Select(b => new BranchRoute(b.Name(), b.Status!.VolumeId!) { Refusal = b.Status.Refusal }),
     ]);
 
