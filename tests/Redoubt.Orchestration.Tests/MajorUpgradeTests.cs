@@ -6,7 +6,7 @@ namespace Redoubt.Orchestration.Tests;
 
 public sealed class MajorUpgradeTests
 {
-    public enum Trouble { None, RehearsalFails, UpgradeFails, JobEnds, Overdue, Cancelled, FindingAppears }
+    public enum Trouble { None, RehearsalFails, RehearsalHangs, UpgradeFails, JobEnds, Overdue, Cancelled, FindingAppears }
 
     public static MatrixTheoryData<Trouble, bool> Kinds { get; } = new(Enum.GetValues<Trouble>(), [true, false]);
 
@@ -15,10 +15,12 @@ public sealed class MajorUpgradeTests
     public Task One_version_serves_in_the_end_with_all_commits(Trouble trouble, bool jobDies) =>
         Cluster.KillEverywhereAsync(() => new Cluster(trouble, jobDies), Plan);
 
-    [Fact]
-    public async Task A_failed_rehearsal_stops_no_compute()
+    [Theory]
+    [InlineData(Trouble.RehearsalFails)]
+    [InlineData(Trouble.RehearsalHangs)]
+    public async Task A_failed_rehearsal_stops_no_compute(Trouble trouble)
     {
-        var world = new Cluster(Trouble.RehearsalFails, jobDies: false);
+        var world = new Cluster(trouble, jobDies: false);
 
         _ = await world.RunAsync(Plan);
 
@@ -89,7 +91,8 @@ public sealed class MajorUpgradeTests
                 HasComputes = _serves,
                 IsKept = _kept is not null,
                 HasBranchSnapshot = _hasBranchSnapshot,
-                IsOverdue = trouble == Trouble.Overdue && IsLate,
+                IsOverdue = trouble == Trouble.Overdue ? IsLate
+                    : trouble == Trouble.RehearsalHangs && _phase == Phase.Rehearsing && _branch is not null,
             };
         }
 

@@ -138,7 +138,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
             IsKept = phase == MajorUpgrade.Phase.Abandoning ? Kept is { Metadata.DeletionTimestamp: null }
                 : Kept?.Status is { Phase: SnapshotPhases.Ready } ready && ready.VolumeId == draft.VolumeId,
             HasBranchSnapshot = Status.BranchVolumeId is not null && Succeeded(Pinning),
-            IsOverdue = phase == MajorUpgrade.Phase.Pausing && draft.Snapshot.Now >= Status.Deadline,
+            IsOverdue = phase is MajorUpgrade.Phase.Rehearsing or MajorUpgrade.Phase.Pausing && draft.Snapshot.Now >= Status.Deadline,
         };
     }
 
@@ -174,6 +174,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
                     To = Wanted,
                     Request = Request,
                     BranchVolumeId = NewId(),
+                    Deadline = draft.Snapshot.Now + MajorUpgrade.RehearsalDeadline,
                     CharIsSigned = UpgradeChecks.Primary(draft)!.CharIsSigned,
                     Rollback = Status.Rollback,
                 };
@@ -311,6 +312,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
             VolumeReserve.Make(draft);
         }
 
+        draft.Waits(Status.Deadline - draft.Snapshot.Now);
         Doing($"{Status.Phase!.ToLowerInvariant()} ({view.Report?.Stage ?? "its pod starts"})");
     }
 
@@ -321,6 +323,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
             ExpectedPauseSeconds = report.ExpectedPauseSeconds(),
             Superuser = report.Superuser,
             Output = report.Output,
+            Deadline = null,
         };
         Status = Status with { Findings = [.. report.FindingsAfter(OwnFindings())] };
         Record(UpgradePhases.Rehearsed, "the rehearsal has succeeded");

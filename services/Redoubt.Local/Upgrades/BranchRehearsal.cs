@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Requests;
@@ -24,7 +25,8 @@ internal static class BranchRehearsal
 
         progress.Say($"Upgrading the branch {name} to PostgreSQL {result.To}, while {host.Spec.Name} serves");
         var starting = host.Branches.HandleAsync(new BranchRequest(BranchVerb.Start, name));
-        while (!starting.IsCompleted && !progress.IsCancelled)
+        var clock = Stopwatch.StartNew();
+        while (!starting.IsCompleted && !progress.IsCancelled && clock.Elapsed < MajorUpgrade.RehearsalDeadline)
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -32,7 +34,9 @@ internal static class BranchRehearsal
         var compute = host.Branches.Computes.Of(made.Branches[0].Volume);
         try
         {
-            var branch = progress.IsCancelled ? throw new CliException("it was cancelled") : (await starting).Branches[0];
+            var branch = progress.IsCancelled ? throw new CliException("it was cancelled")
+                : !starting.IsCompleted ? throw new CliException(MajorUpgrade.RehearsalOverdue)
+                : (await starting).Branches[0];
             var report = compute?.Process is { } process ? (await host.Status.AskComputeAsync(process))?.Upgrade : null;
             if (report is not { Stage: UpgradeStages.Done })
             {

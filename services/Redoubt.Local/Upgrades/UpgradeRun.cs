@@ -94,7 +94,12 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
     public async Task<View> ObserveAsync(CancellationToken cancellation)
     {
         var view = _view;
-        bool isTimed = view.Phase is Phase.Preparing or Phase.Pausing;
+        TimeSpan? limit = view.Phase switch
+        {
+            Phase.Rehearsing => RehearsalDeadline,
+            Phase.Preparing or Phase.Pausing => Deadline(ExpectedPause(_rehearsal!)),
+            _ => null,
+        };
         view = view with
         {
             IsWanted = view.IsWanted && !progress.IsCancelled,
@@ -102,7 +107,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
             Accepted = _request.Force ? [.. UpgradeFindingKinds.NeedingConsent] : [],
             HasJob = Job?.Process is not null,
             Report = Job is null || view.Phase == Phase.Idle ? null : await Job.ReportAsync(),
-            IsOverdue = isTimed && _inPhase.Elapsed > Deadline(ExpectedPause(_rehearsal!)),
+            IsOverdue = _inPhase.Elapsed > limit,
         };
         return _view = view;
     }

@@ -9,6 +9,13 @@ namespace Redoubt.Orchestration.Upgrades;
 /// </summary>
 internal static class MajorUpgrade
 {
+    /// <summary>How long a rehearsal may take, because pg_upgrade can hang. It must leave time to rebuild large indexes.</summary>
+    public static readonly TimeSpan RehearsalDeadline = TimeSpan.FromHours(12);
+
+    /// <summary>Why a rehearsal ends at <see cref="RehearsalDeadline"/>.</summary>
+    public static readonly string RehearsalOverdue =
+        FormattableString.Invariant($"pg_upgrade has not finished its rehearsal within {RehearsalDeadline.TotalHours:0} hours");
+
     /// <summary>What a pause takes beside the agent's stages: the drain, two snapshots, and the starts of storage and PostgreSQL.</summary>
     private static readonly TimeSpan Overhead = TimeSpan.FromSeconds(3), ShortestDeadline = TimeSpan.FromMinutes(2);
 
@@ -112,6 +119,7 @@ internal static class MajorUpgrade
         { Obstacle: { } obstacle } => obstacle,
         { Report: { Stage: UpgradeStages.Failed } report } => report.Failure ?? "its agent has failed",
         { Phase: Phase.Pausing, HasJob: false } => "its agent has ended",
+        { Phase: Phase.Rehearsing, IsOverdue: true } => RehearsalOverdue,
         { IsOverdue: true } => "it has not finished in time",
         { Phase: Phase.Preparing or Phase.Pausing } when Unaccepted(view) is [var first, ..] =>
             $"this has appeared since the rehearsal: {first.Message.TrimEnd('.')}",
@@ -172,6 +180,7 @@ internal static class MajorUpgrade
 
         public bool HasBranchSnapshot { get; init; }
 
+        /// <summary>The phase has outlasted <see cref="RehearsalDeadline"/> or <see cref="Deadline"/>.</summary>
         public bool IsOverdue { get; init; }
     }
 }

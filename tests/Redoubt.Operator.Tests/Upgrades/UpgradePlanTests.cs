@@ -159,6 +159,7 @@ public sealed class UpgradePlanTests
 
     [Theory]
     [InlineData("rehearsal", "it is broken")]
+    [InlineData("hang", "pg_upgrade has not finished its rehearsal within 12 hours")]
     [InlineData("job", "it is broken")]
     [InlineData("deadline", "it has not finished in time")]
     [InlineData("pod", "its agent has ended")]
@@ -169,9 +170,14 @@ public sealed class UpgradePlanTests
     {
         var world = Raised();
         var done = world.Outcome;
-        world.RunTo(fault switch { "rehearsal" => "Rehearsing", "slot" or "namesake" => "Preparing", _ => "Pausing" });
+        world.RunTo(fault switch { "rehearsal" or "hang" => "Rehearsing", "slot" or "namesake" => "Preparing", _ => "Pausing" });
         switch (fault)
         {
+            case "hang":
+                world.Outcome = new UpgradeReport { Stage = UpgradeStages.Upgrading };
+                world.Settle(20);
+                world.Now = world.Status.Upgrade!.Deadline!.Value;
+                break;
             case "deadline":
                 world.Outcome = new UpgradeReport { Stage = UpgradeStages.Upgrading };
                 world.Settle(20);

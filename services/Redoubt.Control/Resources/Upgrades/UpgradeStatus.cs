@@ -37,7 +37,7 @@ public sealed record UpgradeStatus
     /// <summary>Name of the DatabaseSnapshot that is taken in the pause.</summary>
     [JsonPropertyName("snapshot")] public string? Snapshot { get; init; }
 
-    /// <summary>When the pause ends with the old version, unless the cluster has switched.</summary>
+    /// <summary>When a rehearsal or a pause that has not finished is abandoned, and the old version stays.</summary>
     [JsonPropertyName("deadline")] public DateTime? Deadline { get; init; }
 
     /// <summary>Why the attempt has ended, in one sentence.</summary>
