@@ -18,6 +18,7 @@ public sealed class ScriptTextTests
     [InlineData("prepare transaction (int) as select $1")]
     [InlineData("copy (select * from stdin) to stdout")]
     [InlineData("refresh materialized view concurrently v")]
+    [InlineData("repack (concurrently false) t")]
     public void Statement_ends_at_its_own_semicolon(string sql) =>
         Assert.Equal([sql, "select 2"], ScriptText.Parse($"{sql};; select 2").Select(statement => statement.Sql));
 
@@ -41,6 +42,7 @@ public sealed class ScriptTextTests
     [InlineData("prepare transaction 'x'", "line 1: PREPARE TRANSACTION is not allowed")]
     [InlineData("\nVACUUM (full) t", "line 2: VACUUM cannot run in a transaction")]
     [InlineData("drop database x", "line 1: DROP DATABASE cannot run in a transaction")]
+    [InlineData("REPACK (verbose, CONCURRENTLY) t", "line 1: REPACK (CONCURRENTLY) cannot run in a transaction")]
     [InlineData("create unique index concurrently on t (a)", "line 1: CONCURRENTLY cannot run")]
     [InlineData("select 1;\n\\connect other", "line 2: '\\connect' is a command of psql")]
     [InlineData("select 1\n\\gexec", "line 2: '\\gexec' is a command of psql")]

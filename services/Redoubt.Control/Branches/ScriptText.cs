@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace Redoubt.Control.Branches;
 
 /// <summary>What a branch's script may contain. It runs as one transaction, so that a crash leaves all of it or nothing.</summary>
-public static class ScriptText
+public static partial class ScriptText
 {
     /// <summary>Why a script is refused, beginning with <c>line N:</c>; null when it is not.</summary>
     public static string? Problem(string sql)
@@ -30,7 +32,7 @@ public static class ScriptText
 
         foreach (var (statement, words) in all)
         {
-            if (ReasonAgainst(words) is { } reason)
+            if (ReasonAgainst(statement.Sql, words) is { } reason)
             {
                 throw new FormatException($"line {statement.Line}: {reason}");
             }
@@ -45,7 +47,7 @@ public static class ScriptText
         new ScriptLexer(sql, skipsCommands: true).ReadAll().Select(each => each.Statement.Sql);
 
     // PostgreSQL refuses whatever else cannot run in a transaction block, when the script runs.
-    private static string? ReasonAgainst(List<string> words) => words switch
+    private static string? ReasonAgainst(string sql, List<string> words) => words switch
     {
         ["rollback", "to", ..] or ["rollback", "work" or "transaction", "to", ..] => null,
         ["begin" or "start" or "commit" or "end" or "rollback" or "abort", ..] or ["prepare", "transaction"] =>
@@ -56,8 +58,15 @@ public static class ScriptText
         ["create" or "drop", "index", "concurrently", ..] or ["create", "unique", "index", "concurrently", ..]
             or ["reindex", _, "concurrently", ..] =>
             "CONCURRENTLY cannot run in a transaction, and the script is one; remove the word, as nobody else is connected",
+        ["repack", ..] when ConcurrentRepack().IsMatch(sql) =>
+            "REPACK (CONCURRENTLY) cannot run in a transaction, and the script is one; remove the option, as nobody else is connected",
         _ => null,
     };
+
+    // The lexer gives no words in parentheses.
+    [GeneratedRegex(
+        @"^repack\s*\((?:[\w\s]+,)*\s*concurrently(?:\s+(?:true|on|1))?\s*[,)]", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex ConcurrentRepack();
 
     private static string Outside(List<string> words, int count) =>
         $"{Named(words, count)} cannot run in a transaction, and the script is one; run it after connecting to the branch";
