@@ -24,6 +24,9 @@ public sealed record KeptVolume(
     /// <summary>Its snapshots are all taken, and the archive has its last record. Its storage runs until then.</summary>
     public bool IsSettled { get; init; }
 
+    /// <summary>The highest LSN of its deleted snapshots, one of which may have been its last state; null: none was deleted.</summary>
+    public ulong? DeletedLsn { get; init; }
+
     /// <summary>The present volume of a cluster.</summary>
     public static KeptVolume Of(ClusterSpec spec, IReadOnlyList<KeptSnapshot> snapshots, IReadOnlyList<string> branches) =>
         new(spec.Volume, spec.Postgres, spec.VolumeFolder, spec.Folders, spec.PageCopies, spec.PageShards, spec.Fork, snapshots)

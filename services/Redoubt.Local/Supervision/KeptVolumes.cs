@@ -140,6 +140,20 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
             && Lsn.Parse(copy.Archive.End) >= ends[spec.WriteQuorum - 1]);
     });
 
+    /// <summary>
+    /// Whether the archive has the volume's last state. A primary that was killed can leave WAL on a write quorum that never becomes
+    /// durable, so that <see cref="IsArchived"/> stays false.
+    /// </summary>
+    private async Task<bool> IsLastStateArchivedAsync(KeptVolume kept)
+    {
+        ulong end = Math.Max(kept.Snapshots.Max(snapshot => snapshot.Lsn), kept.DeletedLsn ?? 0);
+        var reports = await Task.WhenAll(_storage[kept.Volume].Processes.Select(host.Status.AskStorageAsync));
+        var segments = reports.OfType<StorageReport>().SelectMany(report => report.Segments).ToList();
+        return Enumerable.Range(0, host.Spec.Groups).All(group => segments.Exists(segment => segment.Group == group
+            && segment.Archive is { IsWriter: true, LagMs: 0, Window.To: not null } archive
+            && Lsn.TryParse(archive.At, out var at) && at.Value >= end));
+    }
+
     private KeptVolume Find(Guid volume) => All.FirstOrDefault(kept => kept.Volume == volume)
         ?? throw new CliException($"That snapshot is gone; ./redoubt snapshot list {Options} lists the others.");
 
@@ -305,7 +319,7 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
             Change(kept.Volume, now => now with { Snapshots = [.. all] });
         }
 
-        if (host.Spec.Archive is null || IsArchived(host.Spec, members))
+        if (host.Spec.Archive is null || IsArchived(host.Spec, members) || await IsLastStateArchivedAsync(Find(kept.Volume)))
         {
             Change(kept.Volume, now => now with { IsSettled = true, Branches = null });
         }
@@ -325,7 +339,8 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
         if (others.Count > 0)
         {
             _ = await AskAsync((await StartAsync(kept)).Client.CallAsync(id, new StorageCall.DropSnapshot(id, name), _stop.Token));
-            Change(kept.Volume, now => now with { Snapshots = others });
+            ulong deleted = kept.Snapshots.Except(others).Select(snapshot => snapshot.Lsn).Append(kept.DeletedLsn ?? 0).Max();
+            Change(kept.Volume, now => now with { Snapshots = others, DeletedLsn = deleted });
             Notify();
             return $"{volume} stays on disk for these snapshots: {string.Join(", ", others.Select(snapshot => snapshot.Name))}.";
         }
