@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;

@@ -2,7 +2,6 @@ using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
-using Redoubt.Control.Upgrades;
 
 namespace Redoubt.Operator.Planning.Builders;
 

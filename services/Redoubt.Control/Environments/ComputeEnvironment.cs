@@ -111,7 +111,7 @@ public sealed record ComputeEnvironment
     public string? ImportUriFile { get; init; }
 
     /// <summary>For a branch of a newer major version than its parent.</summary>
-    public Upgrades.UpgradeEnvironment? Upgrade { get; init; }
+    public UpgradeEnvironment? Upgrade { get; init; }
 
     /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>
     public IEnumerable<KeyValuePair<string, string>>? InitDb { get; init; }

@@ -3,7 +3,6 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
-using Redoubt.Control.Upgrades;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;

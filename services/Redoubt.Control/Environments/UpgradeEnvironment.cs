@@ -1,6 +1,4 @@
-using Redoubt.Control.Environments;
-
-namespace Redoubt.Control.Upgrades;
+namespace Redoubt.Control.Environments;
 
 /// <summary>What the agent of a branch needs to upgrade its parent's data. A null member leaves its variable unset.</summary>
 public sealed record UpgradeEnvironment
@@ -14,7 +12,7 @@ public sealed record UpgradeEnvironment
     /// <summary>The new version is also started when no index needs a rebuild, to prove that it can be.</summary>
     public bool Rehearses { get; init; }
 
-    /// <summary>The <see cref="UpgradeReport.Superuser"/> of the rehearsal.</summary>
+    /// <summary>The bootstrap superuser, as the rehearsal has reported it.</summary>
     public string? Superuser { get; init; }
 
     /// <summary>Whether <c>char</c> is signed where the primary runs; null: as where the agent runs.</summary>
