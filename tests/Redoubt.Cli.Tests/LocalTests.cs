@@ -33,6 +33,17 @@ public sealed class LocalTests : IDisposable
     }
 
     [Fact]
+    public async Task The_read_port_is_kept_unless_another_program_has_been_given_it()
+    {
+        int own = FreePorts.Take(1)[0];
+        using var foreign = PortClaim.TryTake(14_999); // below those that are drawn
+        await using var kept = new Local.Supervision.ReadPort(own, () => throw new InvalidOperationException("no client comes"));
+        await using var moved = new Local.Supervision.ReadPort(14_999, () => throw new InvalidOperationException("no client comes"));
+        Assert.Equal(own, kept.Port);
+        Assert.NotEqual(14_999, moved.Port);
+    }
+
+    [Fact]
     public async Task Kill_takes_the_whole_tree_even_children_in_sessions_of_their_own()
     {
         string pids = Path.Combine(_folder, "pids");

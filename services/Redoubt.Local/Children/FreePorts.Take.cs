@@ -12,7 +12,7 @@ internal static partial class FreePorts
     private const int MostClaims = 2_000;
 
     /// <summary>The claims of this process, oldest first: who got a port may not listen on it yet.</summary>
-    private static readonly Queue<IDisposable> Given = [];
+    private static readonly Queue<(int Port, IDisposable Claim)> Given = [];
 
     /// <summary>
     /// Ports that nobody listens on and that no Redoubt program on this machine has been given, below those that the kernel gives outgoing
@@ -25,7 +25,7 @@ internal static partial class FreePorts
             int highest = FirstOutgoing();
             while (Given.Count > MostClaims)
             {
-                Given.Dequeue().Dispose();
+                Given.Dequeue().Claim.Dispose();
             }
 
             return [.. Enumerable.Range(0, count).Select(_ => TakeOne(highest))];
@@ -49,8 +49,17 @@ internal static partial class FreePorts
                 return false;
             }
 
-            Given.Enqueue(claim);
+            Given.Enqueue((port, claim));
             return true;
+        }
+    }
+
+    /// <summary>As <see cref="TryTake"/>, for a port that a cluster had before: this process may still have its claim.</summary>
+    public static bool TryKeep(int port)
+    {
+        lock (Given)
+        {
+            return Given.Any(given => given.Port == port) || TryTake(port);
         }
     }
 

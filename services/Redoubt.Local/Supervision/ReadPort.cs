@@ -60,7 +60,7 @@ internal sealed class ReadPort : IAsyncDisposable
     {
         while (true)
         {
-            var listener = new TcpListener(IPAddress.Loopback, wanted == 0 ? FreePorts.Take(1)[0] : wanted);
+            var listener = new TcpListener(IPAddress.Loopback, FreePorts.TryKeep(wanted) ? wanted : FreePorts.Take(1)[0]);
             try
             {
                 listener.Start();

@@ -121,8 +121,10 @@ internal sealed partial class Supervisor : IAsyncDisposable
             throw new CliException($"Another supervisor is running the cluster in {paths.Folder}; stop it with ./redoubt down {paths.Options(spec.Name)}");
         }
 
-        var supervisor = new Supervisor(spec, paths, ClusterDefinition.Build(spec, paths, pgBin, shim, port), port, held);
+        // The ports that the cluster keeps are claimed first, or one of them could be drawn for another of its processes.
         var replicas = spec.Replicas.Select(replica => replica.WithFreePort()).ToList();
+        Array.ForEach([port, spec.ReadPort, spec.Gateway?.Port ?? 0], kept => FreePorts.TryKeep(kept));
+        var supervisor = new Supervisor(spec, paths, ClusterDefinition.Build(spec, paths, pgBin, shim, port), port, held);
         supervisor._replicas = [.. replicas.Select(supervisor.MakeReplica)];
         if (supervisor._reads.Port != spec.ReadPort || !replicas.SequenceEqual(spec.Replicas))
         {
