@@ -2,6 +2,7 @@
 # build.sh [PREFIX] [TAG]: builds the three images with docker, podman or buildah: the first that is installed, or what DOCKER names. PREFIX: registry.example.com/redoubt/
 # PLATFORMS=linux/amd64,linux/arm64 build.sh PREFIX: for both processors, each with a list of its contents (SBOM), and straight into the registry. Compilers run on the
 # builder's own processor; only Debian's packages of the other one are installed under emulation (QEMU's binfmt handlers, which Docker Desktop has).
+# MAJORS="17 18 19" build.sh: also the image of PostgreSQL 19, which is a preview.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 prefix=${1:-}
@@ -32,7 +33,9 @@ build() { # build DOCKERFILE OPTIONS
 }
 
 build images/Dockerfile -t "${prefix}redoubt:$tag"
-for major in 17 18 19; do
+images=("${prefix}redoubt:$tag")
+for major in ${MAJORS:-17 18}; do
   build images/Dockerfile.compute --build-arg "PG_MAJOR=$major" -t "${prefix}redoubt-compute:$tag-pg$major"
+  images+=("${prefix}redoubt-compute:$tag-pg$major")
 done
-printf '%s\n' "${prefix}redoubt:$tag" "${prefix}redoubt-compute:$tag-pg"{17,18,19}
+printf '%s\n' "${images[@]}"

@@ -4,7 +4,8 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 tag=${1:-$(sed -n 's/^appVersion: *"\?\([^"]*\)"\?$/\1/p' charts/redoubt/Chart.yaml)}
 docker=${DOCKER:-$(command -v docker || command -v podman || command -v buildah || echo docker)}
-images=("redoubt:$tag" "redoubt-compute:$tag-pg"{17,18,19})
+images=("redoubt:$tag")
+for major in ${MAJORS:-17 18}; do images+=("redoubt-compute:$tag-pg$major"); done
 [ "${docker##*/}" != docker ] || exec kind load docker-image --name "${2:-redoubt}" "${images[@]}"
 
 # kind reads images only from docker; podman and buildah write an archive.
