@@ -37,8 +37,8 @@ public sealed class LocalTests : IDisposable
     {
         int own = FreePorts.Take(1)[0];
         using var foreign = PortClaim.TryTake(14_999); // below those that are drawn
-        await using var kept = new Local.Supervision.ReadPort(own, () => throw new InvalidOperationException("no client comes"));
-        await using var moved = new Local.Supervision.ReadPort(14_999, () => throw new InvalidOperationException("no client comes"));
+        await using var kept = new Local.Supervision.ReadPort(own, () => Task.FromResult<int[]>([]));
+        await using var moved = new Local.Supervision.ReadPort(14_999, () => Task.FromResult<int[]>([]));
         Assert.Equal(own, kept.Port);
         Assert.NotEqual(14_999, moved.Port);
     }

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Redoubt.Control.Environments;
 
 namespace Redoubt.Control.Resources;
 
