@@ -82,6 +82,8 @@ public sealed class ManifestSecretTests : IAsyncDisposable
         Assert.True(await LogsInAsync($"Password={BranchUri.PasswordOf(new Uri(branch))};{inBranch}", branch));
         Assert.False(await LogsInAsync($"Username=app;Password=hunter2-app;{inBranch}", branch));
 
+        await Wait.UntilAsync("the table to be restorable", async () => (await ClusterStatusAsync(Shop)).Processes
+            .Any(process => process.Segments is [{ Archive: { Window.From: not null, LagMs: 0 } }]));
         _ = _said.Append(JsonSerializer.Serialize(await ClusterStatusAsync(Shop), ClusterSpec.Json));
         await StopAsync(Shop);
         string[] values = ["hunter1", "hunter2", ArchiveKey, S3Server.Key, server.Key.Split('\n')[1]];
