@@ -28,7 +28,7 @@ public sealed record UpgradeStatus
 
     [JsonPropertyName("expectedPauseSeconds")] public int? ExpectedPauseSeconds { get; init; }
 
-    /// <inheritdoc cref="Upgrades.UpgradeEnvironment.Superuser"/>
+    /// <summary>The bootstrap superuser, as the rehearsal has reported it.</summary>
     [JsonPropertyName("superuser")] public string? Superuser { get; init; }
 
     /// <inheritdoc cref="Status.ComputeReport.CharIsSigned"/>
