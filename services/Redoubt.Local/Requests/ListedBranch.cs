@@ -17,9 +17,6 @@ internal sealed record ListedBranch
     /// <summary>It has everything of its parent up to here.</summary>
     public required string Lsn { get; init; }
 
-    /// <summary>Its major version of PostgreSQL; null from release 0.2.0.</summary>
-    public int? Postgres { get; init; }
-
     public required string State { get; init; }
 
     public required string Uri { get; init; }
@@ -40,6 +37,9 @@ internal sealed record ListedBranch
     public required int Copies { get; init; }
 
     public required string Volume { get; init; }
+
+    /// <summary>Its major version of PostgreSQL; null from release 0.2.0.</summary>
+    public int? Postgres { get; init; }
 
     /// <summary>Null: it is not backed up.</summary>
     public BranchBackupStatus? Backup { get; init; }
