@@ -233,8 +233,10 @@ internal static class RestorePlan
         {
             { Store: { } store } => RestoreDocument.FromArchive(status.VolumeId, ObjectStoreParts.Point(store, Lsn.Parse(status.Base!), Lsn.Parse(status.Lsn))),
             VolumeOrigin.Snapshot snapshot when draft.Snapshot.SourceCluster is { } source && (snapshot.IsOfBranch || source.Status?.VolumeId == (status.RootVolumeId ?? status.VolumeId)) => RestoreDocument.FromSnapshot(
-                status.VolumeId, status.Pin, snapshot.Name, PodParts.Endpoints(source), ObjectStoreParts.SourceFolder, source.Spec.Storage.Groups)
-                with { Upgrade = status.RootVolumeId is not null },
+                status.VolumeId, status.Pin, snapshot.Name, PodParts.Endpoints(source), ObjectStoreParts.SourceFolder, source.Spec.Storage.Groups) with
+            {
+                Upgrade = status.RootVolumeId is not null,
+            },
             _ => null,
         };
     }
