@@ -1,0 +1,78 @@
+using System.Diagnostics;
+using System.Globalization;
+using Npgsql;
+using Redoubt.Control.Postgres;
+
+namespace Redoubt.History.Servers;
+
+/// <summary>One database of the live cluster or of a past state, as a superuser reaches it.</summary>
+/// <param name="ConnectionString">Npgsql's, for the server.</param>
+/// <param name="Bin">Folder with PostgreSQL's programs of that major version.</param>
+/// <param name="Name">The database.</param>
+internal sealed record Database(string ConnectionString, string Bin, string Name)
+{
+    /// <summary>Of all sessions.</summary>
+    public const string ApplicationName = "redoubt history";
+
+    /// <summary>With these a value has one text, which gives the same value back, and no policy hides a row.</summary>
+    public static IReadOnlyList<(string Name, string Value)> ExactText { get; } =
+    [
+        ("search_path", "pg_catalog,pg_temp"), ("row_security", "off"), ("standard_conforming_strings", "on"),
+        ("quote_all_identifiers", "off"), ("DateStyle", "ISO,MDY"), ("IntervalStyle", "postgres"), ("TimeZone", "UTC"),
+        ("extra_float_digits", "3"), ("bytea_output", "hex"), ("lc_monetary", "C"), ("xmloption", "content"), ("array_nulls", "on"),
+        ("transform_null_equals", "off"),
+    ];
+
+    /// <summary>Opens a session without timeouts and with <see cref="ExactText"/>.</summary>
+    /// <exception cref="NpgsqlException">The server cannot be reached, or refuses.</exception>
+    public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(ConnectionString)
+        {
+            Database = Name,
+            ApplicationName = ApplicationName,
+            Pooling = false,
+            CommandTimeout = 0,
+            IncludeErrorDetail = true,
+            ["Server Compatibility Mode"] = "NoTypeLoading",
+        };
+        settings.Options = Options(settings);
+        var connection = new NpgsqlConnection(settings.ConnectionString);
+        try
+        {
+            await connection.OpenAsync(cancellation);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>A program such as <c>pg_dump</c> that connects to it. Only for a server on a socket or on loopback.</summary>
+    public ProcessStartInfo Client(string program, IEnumerable<string> arguments)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(ConnectionString);
+        var start = new ProcessStartInfo(Path.Combine(Bin, program), arguments);
+        foreach (string inherited in start.Environment.Keys.Where(key => key.StartsWith("PG", StringComparison.Ordinal)).ToArray())
+        {
+            start.Environment.Remove(inherited);
+        }
+
+        start.Environment["PGHOST"] = settings.Host;
+        start.Environment["PGPORT"] = settings.Port.ToString(CultureInfo.InvariantCulture);
+        start.Environment["PGUSER"] = settings.Username;
+        start.Environment["PGPASSWORD"] = settings.Password;
+        start.Environment["PGDATABASE"] = Name;
+        start.Environment["PGOPTIONS"] = Options(settings);
+        start.Environment["PGAPPNAME"] = ApplicationName;
+        return start;
+    }
+
+    /// <summary>Its name, and never the password.</summary>
+    public override string ToString() => Name;
+
+    private static string Options(NpgsqlConnectionStringBuilder settings) =>
+        NeutralSession.Options([.. NeutralSession.Settings, .. ExactText, ("jit", "off")], settings.Username!);
+}
