@@ -80,6 +80,14 @@ public static class Variables
     public const string UpgradeSuperuser = "REDOUBT_UPGRADE_SUPERUSER";
     public const string UpgradeChar = "REDOUBT_UPGRADE_CHAR";
 
+    // Redoubt.Compute history
+    public const string HistoryLiveHost = "REDOUBT_HISTORY_LIVE_HOST";
+    public const string HistoryLivePort = "REDOUBT_HISTORY_LIVE_PORT";
+    public const string HistoryLiveUser = "REDOUBT_HISTORY_LIVE_USER";
+    public const string HistoryLivePasswordFile = "REDOUBT_HISTORY_LIVE_PASSWORD_FILE";
+    public const string HistoryLiveCaFile = "REDOUBT_HISTORY_LIVE_CA_FILE";
+    public const string HistoryDatabase = "REDOUBT_HISTORY_DATABASE";
+
     // Gateway
     public const string LinkListen = "REDOUBT_LINK_LISTEN";
     public const string GatewayPeers = "REDOUBT_GATEWAY_PEERS";

@@ -1,0 +1,198 @@
+using System.Globalization;
+using Redoubt.Control.Values;
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Control.History;
+
+/// <summary>The options of a history command as the user wrote them, for both command lines. A null member is not given.</summary>
+/// <param name="Verb">The command. A command line offers only the options of its verb.</param>
+public sealed record HistoryArguments(HistoryVerb Verb)
+{
+    /// <summary><c>FirstNormalTransactionId</c>, access/transam.h.</summary>
+    private const ulong FirstXid = 3;
+
+    /// <summary><c>-o</c>: table, json or sql.</summary>
+    public string? Output { get; init; }
+
+    /// <summary><c>--database</c>.</summary>
+    public string? Database { get; init; }
+
+    /// <summary><c>--table</c>, or the argument of <c>recover table</c>.</summary>
+    public string? Table { get; init; }
+
+    /// <summary>The argument of <c>undo</c>, or <c>--before</c>.</summary>
+    public string? Xid { get; init; }
+
+    /// <summary><c>--since</c>.</summary>
+    public string? Since { get; init; }
+
+    /// <summary><c>--until</c>.</summary>
+    public string? Until { get; init; }
+
+    /// <summary><c>--min-rows</c>.</summary>
+    public string? MinRows { get; init; }
+
+    /// <summary><c>--limit</c>.</summary>
+    public string? Limit { get; init; }
+
+    /// <summary><c>--at</c>.</summary>
+    public string? At { get; init; }
+
+    /// <summary><c>--from</c>.</summary>
+    public string? From { get; init; }
+
+    /// <summary><c>--to</c>.</summary>
+    public string? To { get; init; }
+
+    /// <summary><c>--branch</c>.</summary>
+    public string? Branch { get; init; }
+
+    /// <summary><c>--as</c>.</summary>
+    public string? As { get; init; }
+
+    /// <summary><c>--replace</c>.</summary>
+    public bool Replace { get; init; }
+
+    /// <summary><c>--apply</c>.</summary>
+    public bool Apply { get; init; }
+
+    /// <summary><c>--skip-conflicts</c>.</summary>
+    public bool SkipConflicts { get; init; }
+
+    /// <summary>Checks them.</summary>
+    /// <param name="now">What relative times refer to.</param>
+    /// <exception cref="FormatException">Wrong usage; the message is one sentence for the user.</exception>
+    public HistoryRequest ToRequest(DateTimeOffset now)
+    {
+        now = now.AddTicks(-(now.UtcTicks % TimeSpan.TicksPerMicrosecond));
+        var request = new HistoryRequest(Verb)
+        {
+            Output = ReadOutput(),
+            Database = Database,
+            Table = Table,
+            Xid = ReadXid(),
+            Since = ReadBound("--since", Since, now),
+            Until = ReadBound("--until", Until, now),
+            MinRows = ReadCount("--min-rows", MinRows, long.MaxValue),
+            Limit = (int?)ReadCount("--limit", Limit, int.MaxValue),
+            From = ReadPoint("--at", At, now) ?? ReadPoint("--from", From, now),
+            To = ReadPoint("--to", To, now),
+            Branch = Branch,
+            As = As,
+            Replace = Replace,
+            Apply = Apply,
+            SkipConflicts = SkipConflicts,
+        };
+        return Contradiction(request, now) is { } sentence ? throw new FormatException(sentence) : request;
+    }
+
+    private static long? ReadCount(string option, string? text, long most) => text is null ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count <= most ? count
+        : throw new FormatException($"{option} {UserText.Quote(text)} is not a count; write a whole number such as 100.");
+
+    /// <summary>A bound of the list is a time, or a duration before now such as <c>2h</c>.</summary>
+    private static DateTimeOffset? ReadBound(string option, string? text, DateTimeOffset now)
+    {
+        try
+        {
+            return text is null ? null : ReadTime(option, text, now);
+        }
+        catch (FormatException) when (Ago(text!, now) is { } time)
+        {
+            return time;
+        }
+    }
+
+    private static DateTimeOffset? Ago(string text, DateTimeOffset now)
+    {
+        try
+        {
+            return text.Any(char.IsAsciiLetter) ? PointInTime.Parse($"{text} ago", now) : null;
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+
+    private static DateTimeOffset ReadTime(string option, string text, DateTimeOffset now)
+    {
+        try
+        {
+            return PointInTime.Parse(text, now);
+        }
+        catch (FormatException e)
+        {
+            throw new FormatException($"{option} {e.Message}", e);
+        }
+    }
+
+    private static HistoryPoint? ReadPoint(string option, string? text, DateTimeOffset now)
+    {
+        if (text is null)
+        {
+            return null;
+        }
+
+        if (Lsn.TryParse(text, out var lsn))
+        {
+            return new HistoryPoint { Lsn = lsn.Value };
+        }
+
+        string? snapshot = text.All(c => c == '-' || char.IsAsciiDigit(c) || char.IsAsciiLetterLower(c)) ? text : null;
+        try
+        {
+            var time = ReadTime(option, text, now);
+            return time == now ? new HistoryPoint()
+                : time < now ? new HistoryPoint { Snapshot = snapshot, Time = time }
+                : throw new FormatException(Future(option, text, time, now));
+        }
+        catch (FormatException) when (snapshot is not null)
+        {
+            return new HistoryPoint { Snapshot = snapshot };
+        }
+    }
+
+    private static string Future(string option, string text, DateTimeOffset time, DateTimeOffset now) =>
+        $"{option} {UserText.Quote(text)} is {PointInTime.Format(time)}, which is in the future: it is {PointInTime.Format(now)}; "
+        + "append your time zone, such as +01.";
+
+    private static bool IsReversed(HistoryPoint? from, HistoryPoint? to) =>
+        from?.Lsn > to?.Lsn || (from is { Snapshot: null } && to is { Snapshot: null } && from.Time > to.Time);
+
+    private HistoryOutput ReadOutput() => (Output, Verb) switch
+    {
+        (null or "table", _) => HistoryOutput.Table,
+        ("json", _) => HistoryOutput.Json,
+        ("sql", HistoryVerb.Diff or HistoryVerb.Undo) => HistoryOutput.Sql,
+        _ => throw new FormatException($"-o {UserText.Quote(Output)} is not a format of this command; write table"
+            + (Verb is HistoryVerb.Diff or HistoryVerb.Undo ? ", json or sql." : " or json.")),
+    };
+
+    private ulong? ReadXid() => Xid is null ? null
+        : ulong.TryParse(Xid.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out ulong xid) && xid >= FirstXid ? xid
+        : throw new FormatException(
+            $"{UserText.Quote(Xid)} is not a transaction ID; write the number that the history command or txid_current() prints.");
+
+    private string? Contradiction(HistoryRequest request, DateTimeOffset now) => Verb switch
+    {
+        _ when new[] { Database, Table, As }.Any(name => name is not null && name.Trim().Length == 0) =>
+            "A name is empty; give it a value.",
+        HistoryVerb.List when request.Since > now => Future("--since", Since!, request.Since.Value, now),
+        HistoryVerb.List when request.Since > request.Until => "--since is later than --until; swap them.",
+        HistoryVerb.Recover when Table is null => "Name the table to recover.",
+        HistoryVerb.Recover when (Xid is null) == (At is null) => "Give either --before XID or --at TIME|LSN|SNAPSHOT.",
+        HistoryVerb.Recover when As is not null && Replace => "--as makes a new table and --replace refills the present one; give one.",
+        HistoryVerb.Diff when (From is null) == (Branch is null) => "Give either --from TIME|LSN|SNAPSHOT or --branch NAME.",
+        HistoryVerb.Diff when Branch is not null && To is not null => "--branch compares a branch as it is now; leave out --to.",
+        HistoryVerb.Diff when Branch is not null && !BranchName.IsValid(Branch) =>
+            $"{UserText.Quote(Branch)} is not a valid branch name; {BranchName.Rule}.",
+        HistoryVerb.Diff when IsReversed(request.From, request.To) => "--from is later than --to; swap them.",
+        HistoryVerb.Diff when Limit is not null && request.Output != HistoryOutput.Table =>
+            "--limit shortens only the table, and JSON and SQL have all rows; leave it out.",
+        HistoryVerb.Undo when Xid is null => "Name the transaction to undo.",
+        HistoryVerb.Undo when Apply && request.Output == HistoryOutput.Sql => "-o sql prints the script and --apply runs it; give one.",
+        _ => null,
+    };
+}

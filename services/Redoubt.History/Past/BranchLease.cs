@@ -1,0 +1,121 @@
+using Grpc.Core;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.History.Past;
+
+/// <summary>A temporary branch. Its expiry is renewed until it is disposed, so storage deletes the branch of a killed command.</summary>
+internal sealed class BranchLease : IAsyncDisposable
+{
+    private const int MostVolumes = 3;
+    private static readonly TimeSpan Term = TimeSpan.FromMinutes(2), RenewalPeriod = TimeSpan.FromSeconds(20);
+
+    /// <summary>For a point before the horizon storage applies WAL first, and nothing can be renewed meanwhile.</summary>
+    private static readonly TimeSpan ReplayTerm = TimeSpan.FromMinutes(30);
+
+    private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly StorageClient _storage;
+    private readonly string _root;
+    private readonly CancellationTokenSource _end = new();
+    private readonly Task _renewing;
+
+    private BranchLease(StorageClient storage, string root, Branch branch)
+    {
+        (_storage, _root, Branch) = (storage, root, branch);
+        _renewing = RenewAsync(_end.Token);
+    }
+
+    public Branch Branch { get; }
+
+    /// <param name="storage">The cluster's.</param>
+    /// <param name="request">With the root, the parent and the point.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <exception cref="RpcException">Storage refuses, or does not answer.</exception>
+    public static async Task<BranchLease> TakeAsync(StorageClient storage, CreateBranchRequest request, CancellationToken cancellation)
+    {
+        var term = Term;
+        for (int volumes = 1; ; volumes++)
+        {
+            var id = Guid.NewGuid();
+            (request.Volume, request.Name, request.Owner) = (id.ToString("D"), $"history-{id:N}", TemporaryBranch.Owner);
+            request.ExpiresUnixMs = After(term);
+            try
+            {
+                return new BranchLease(storage, request.Root, await CreateAsync(storage, request, term == ReplayTerm, cancellation));
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.Aborted && volumes < MostVolumes)
+            {
+                // Storage has given this volume id up.
+            }
+            catch (Exception e) when (e is OperationCanceledException || (e is RpcException failed && !StorageClient.IsRefusal(failed)))
+            {
+                await DeleteAsync(storage, request.Root, request.Volume);
+                if (e is not RpcException { StatusCode: StatusCode.DeadlineExceeded } || term == ReplayTerm
+                    || (request.Lsn, request.UnixUs) == (0, 0))
+                {
+                    throw;
+                }
+
+                term = ReplayTerm;
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _end.Dispose();
+        await DeleteAsync(_storage, _root, Branch.Volume);
+    }
+
+    private static long After(TimeSpan term) => (DateTimeOffset.UtcNow + term).ToUnixTimeMilliseconds();
+
+    private static async Task<Branch> CreateAsync(
+        StorageClient storage, CreateBranchRequest request, bool repeats, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return (await storage.CallAsync(request.Root, new StorageCall.Create(request), cancellation)).Branch!;
+            }
+            catch (RpcException e) when (repeats && e.StatusCode == StatusCode.DeadlineExceeded && After(Term) < request.ExpiresUnixMs)
+            {
+                // The same request continues the work.
+            }
+        }
+    }
+
+    private static async Task DeleteAsync(StorageClient storage, string root, string volume)
+    {
+        using var timeout = new CancellationTokenSource(DeleteTimeout);
+        try
+        {
+            await storage.CallAsync(root, new StorageCall.Delete(volume), timeout.Token);
+        }
+        catch (Exception e) when (e is RpcException or OperationCanceledException)
+        {
+            // It expires.
+        }
+    }
+
+    private async Task RenewAsync(CancellationToken end)
+    {
+        using var timer = new PeriodicTimer(RenewalPeriod);
+        while (await timer.WaitForNextTickAsync(end))
+        {
+            try
+            {
+                var request = new UpdateBranchRequest { Root = _root, Volume = Branch.Volume, ExpiresUnixMs = After(Term) };
+                await _storage.CallAsync(_root, new StorageCall.Update(request), end);
+            }
+            catch (RpcException)
+            {
+                // The next may succeed. If the branch expires, its server ends and the command fails.
+            }
+        }
+    }
+}

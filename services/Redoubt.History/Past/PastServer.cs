@@ -1,0 +1,82 @@
+using Npgsql;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Past;
+
+/// <summary>One state of the cluster or of a branch: a temporary branch with a PostgreSQL of its own. It is writable.</summary>
+internal sealed class PastServer(BranchLease branch, IBranchServer server, string bin) : IAsyncDisposable
+{
+    /// <summary>Not template0 (<c>Template0DbOid</c>), and not what an interrupted DROP DATABASE has left.</summary>
+    private const string OfUsers = "oid <> 4 AND datconnlimit <> -2";
+
+    private IReadOnlyList<(uint Oid, string Name)> _databases = [];
+    private Task? _disposed;
+
+    /// <summary>It has every record that ends at or below.</summary>
+    public ulong Lsn => branch.Branch.Lsn;
+
+    /// <summary>The volume whose state it is: the cluster's or a branch's.</summary>
+    public string SourceVolume => branch.Branch.ParentVolume;
+
+    /// <summary>Whether transactions were prepared in that state. They are rolled back here.</summary>
+    public bool HadPreparedTransactions { get; private set; }
+
+    /// <summary>The superuser's name in that state.</summary>
+    public string Superuser => new NpgsqlConnectionStringBuilder(server.ConnectionString).Username!;
+
+    public Database Database(string name) => new(server.ConnectionString, bin, name);
+
+    /// <summary>All but template0, by name. Each takes connections here, also one with <c>ALLOW_CONNECTIONS false</c>.</summary>
+    public Task<IReadOnlyList<(uint Oid, string Name)>> DatabasesAsync(CancellationToken cancellation = default) =>
+        cancellation.IsCancellationRequested
+            ? Task.FromCanceled<IReadOnlyList<(uint Oid, string Name)>>(cancellation)
+            : Task.FromResult(_databases);
+
+    /// <summary>Opens all databases, and rolls back prepared transactions, whose locks nobody would release.</summary>
+    public async Task PrepareAsync(CancellationToken cancellation)
+    {
+        await using var session = await Database(new NpgsqlConnectionStringBuilder(server.ConnectionString).Database!)
+            .OpenAsync(cancellation);
+        var databases = await session.RowsAsync(
+            $"SELECT oid::int8, datname::text, datallowconn FROM pg_database WHERE {OfUsers} ORDER BY datname",
+            row => (Oid: (uint)row.GetInt64(0), Name: row.GetString(1), IsOpen: row.GetBoolean(2)),
+            cancellation);
+        _databases = [.. databases.Select(database => (database.Oid, database.Name))];
+        var prepared = await session.RowsAsync(
+            "SELECT dbid::int8, gid FROM pg_prepared_xact()", row => (Oid: (uint)row.GetInt64(0), Gid: row.GetString(1)), cancellation);
+        HadPreparedTransactions = prepared.Count > 0;
+
+        // One of them may have locked the row of a closed database, so those in open databases end first.
+        await RollBackAsync(isOpen: true);
+        if (databases.Exists(database => !database.IsOpen))
+        {
+            await session.ExecuteAsync(
+                $"SET lock_timeout = '1s'; UPDATE pg_database SET datallowconn = true WHERE NOT datallowconn AND {OfUsers}", cancellation);
+            await RollBackAsync(isOpen: false);
+        }
+
+        async Task RollBackAsync(bool isOpen)
+        {
+            foreach (var database in databases.Where(d => d.IsOpen == isOpen && prepared.Exists(p => p.Oid == d.Oid)))
+            {
+                await using var there = await Database(database.Name).OpenAsync(cancellation);
+                foreach (var (_, gid) in prepared.Where(p => p.Oid == database.Oid))
+                {
+                    await there.ExecuteAsync($"ROLLBACK PREPARED {Sql.Literal(gid)}", cancellation);
+                }
+            }
+        }
+    }
+
+    /// <summary>Ends the server and deletes the branch. It may be repeated.</summary>
+    public ValueTask DisposeAsync() => new(_disposed ??= EndAsync());
+
+    private async Task EndAsync()
+    {
+        await using (branch)
+        {
+            await server.DisposeAsync();
+        }
+    }
+}

@@ -1,0 +1,186 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using Redoubt.Control.History;
+using Redoubt.Control.Values;
+using Redoubt.History.Servers;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.History.Past;
+
+/// <summary>Opens states of the cluster and of its branches. Disposing ends those that are still open.</summary>
+/// <param name="storage">The cluster's.</param>
+/// <param name="root">Its volume.</param>
+/// <param name="bin">Folder with PostgreSQL's programs.</param>
+/// <param name="start">Starts PostgreSQL on a temporary branch.</param>
+/// <param name="request">For advice in messages.</param>
+internal sealed class PastServers(
+    StorageClient storage, string root, string bin, Func<Branch, CancellationToken, Task<IBranchServer>> start, HistoryRequest request)
+    : IAsyncDisposable
+{
+    private readonly ConcurrentQueue<PastServer> _opened = [];
+
+    /// <summary>All that were opened, also those that have ended.</summary>
+    public IEnumerable<PastServer> Opened => _opened;
+
+    /// <exception cref="HistoryException">There is no such point, storage does not keep it, or PostgreSQL does not start on it.</exception>
+    public async Task<PastServer> OpenAsync(HistoryPoint point, CancellationToken cancellation)
+    {
+        BranchLease branch;
+        try
+        {
+            branch = await LeaseAsync(point, cancellation);
+        }
+        catch (RpcException e)
+        {
+            throw e.StatusCode == StatusCode.NotFound && point.Snapshot is { } name
+                ? new HistoryException(
+                    $"{UserText.Quote(name)} is no snapshot, time or LSN; write a time such as '10 minutes ago', or a name that "
+                    + $"{request.Advice("snapshot list")} shows.", e)
+                : Failure(e);
+        }
+
+        return await StartAsync(branch, cancellation);
+    }
+
+    /// <summary>Opens two at once.</summary>
+    public Task<(PastServer, PastServer)> OpenBothAsync(HistoryPoint a, HistoryPoint b, CancellationToken cancellation) =>
+        BothAsync(token => OpenAsync(a, token), token => OpenAsync(b, token), cancellation);
+
+    /// <summary>A branch as it began, and as it is. Its own compute is not touched.</summary>
+    public async Task<(PastServer Origin, PastServer Now)> OpenBranchAsync(string name, CancellationToken cancellation)
+    {
+        try
+        {
+            var branch = (await storage.ListBranchesAsync(root, [], cancellation)).Branches.FirstOrDefault(b => b.Name == name)
+                ?? throw new HistoryException($"There is no branch {UserText.Quote(name)}; {request.Advice("branch list")} lists them.");
+            if (branch.PgVersion != 0)
+            {
+                throw new HistoryException($"Branch '{name}' runs PostgreSQL {branch.PgVersion}, and diff compares only states of the "
+                    + "cluster's own major version; compare dumps of pg_dump instead.");
+            }
+
+            return await BothAsync(
+                async token => await StartAsync(await LeaseOriginAsync(branch, token), token),
+                async token => await StartAsync(await TakeAsync(new() { ParentVolume = branch.Volume }, token), token),
+                cancellation);
+        }
+        catch (RpcException e)
+        {
+            throw Failure(e);
+        }
+    }
+
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_opened.Select(server => server.DisposeAsync().AsTask()));
+
+    /// <summary>The first failure ends the other, and is the one that is thrown.</summary>
+    private static async Task<(PastServer, PastServer)> BothAsync(
+        Func<CancellationToken, Task<PastServer>> a, Func<CancellationToken, Task<PastServer>> b, CancellationToken cancellation)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task<PastServer>[] both = [Task.Run(() => a(ending.Token), cancellation), Task.Run(() => b(ending.Token), cancellation)];
+        var first = await Task.WhenAny(both);
+        if (!first.IsCompletedSuccessfully)
+        {
+            await ending.CancelAsync();
+        }
+
+        await ((Task)Task.WhenAll(both)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
+        return (await both[0], await both[1]);
+    }
+
+    private HistoryException Failure(RpcException e)
+    {
+        if (!StorageClient.IsRefusal(e))
+        {
+            return new HistoryException($"Storage does not answer ({e.Reason()}); see {request.Advice("status")}.", e);
+        }
+
+        string words = e.Status.Detail.TrimEnd('.');
+        return new HistoryException(
+            $"{char.ToUpperInvariant(words[0])}{words[1..]}"
+            + (e.StatusCode == StatusCode.OutOfRange && !words.Contains("--history", StringComparison.Ordinal)
+                ? ", and keep more from now on with a history window (up --history, spec.history.window)."
+                : "."),
+            e);
+    }
+
+    private async Task<BranchLease> LeaseAsync(HistoryPoint point, CancellationToken cancellation)
+    {
+        if (point.Snapshot is { } snapshot)
+        {
+            try
+            {
+                return await TakeAsync(new() { ParentVolume = root, Snapshot = snapshot }, cancellation);
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.NotFound && point.Time is not null)
+            {
+                // Then the text is a time.
+            }
+        }
+
+        var wanted = new CreateBranchRequest { ParentVolume = root };
+        if (point.Lsn is { } lsn)
+        {
+            wanted.Lsn = lsn;
+        }
+        else if (point.Time is { } time)
+        {
+            wanted.UnixUs = Math.Max(0, (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+        }
+
+        return await TakeAsync(wanted, cancellation);
+    }
+
+    /// <summary>A sibling at the same LSN. The branch's own pin keeps that state of the parent, also of one that is deleted.</summary>
+    private async Task<BranchLease> LeaseOriginAsync(Branch branch, CancellationToken cancellation)
+    {
+        BranchLease origin;
+        try
+        {
+            origin = await TakeAsync(new() { ParentVolume = branch.ParentVolume, Lsn = branch.Lsn }, cancellation);
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.OutOfRange)
+        {
+            throw Gone(e);
+        }
+
+        if (origin.Branch.Lsn == branch.Lsn)
+        {
+            return origin;
+        }
+
+        await origin.DisposeAsync();
+        throw Gone(null);
+
+        HistoryException Gone(Exception? cause) => new(
+            $"Branch '{branch.Name}' began at a point that was replayed from WAL which storage no longer has; compare dumps of "
+            + "pg_dump instead.", cause);
+    }
+
+    private Task<BranchLease> TakeAsync(CreateBranchRequest wanted, CancellationToken cancellation)
+    {
+        wanted.Root = root;
+        return BranchLease.TakeAsync(storage, wanted, cancellation);
+    }
+
+    private async Task<PastServer> StartAsync(BranchLease branch, CancellationToken cancellation)
+    {
+        PastServer server;
+        try
+        {
+            server = new PastServer(branch, await start(branch.Branch, cancellation), bin);
+        }
+        catch
+        {
+            await branch.DisposeAsync();
+            throw;
+        }
+
+        _opened.Enqueue(server);
+        await server.PrepareAsync(cancellation);
+        return server;
+    }
+}
