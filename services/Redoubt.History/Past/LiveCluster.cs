@@ -1,0 +1,137 @@
+using System.Globalization;
+using Npgsql;
+using Redoubt.Control.Environments;
+using Redoubt.Control.History;
+using Redoubt.Control.Values;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Past;
+
+/// <summary>Finds a database of the live cluster. Superusers and databases can be renamed, so it also tries the past's names.</summary>
+/// <param name="live">Where the cluster is.</param>
+/// <param name="bin">Folder with PostgreSQL's programs.</param>
+/// <param name="past">The states that the command has opened.</param>
+/// <param name="request">The command.</param>
+internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServers past, HistoryRequest request)
+{
+    /// <summary>A sleeping primary has to start first.</summary>
+    private const int ConnectTimeoutSeconds = 60;
+
+    /// <exception cref="HistoryException">It is gone or closed, or the cluster cannot be reached or takes no writes.</exception>
+    public async Task<Database> FindAsync(uint oid, CancellationToken cancellation)
+    {
+        try
+        {
+            var known = new List<(uint Oid, string Name)>();
+            foreach (var server in past.Opened)
+            {
+                known.AddRange(await server.DatabasesAsync(cancellation));
+            }
+
+            string[] names =
+                [.. known.Where(d => d.Oid == oid).Select(d => d.Name), "postgres", live.Database ?? "postgres", "template1"];
+            var (entered, session) = await EnterAsync([.. names.Union(known.Select(d => d.Name))], cancellation);
+            await using (session)
+            {
+                var database = entered with { Name = await NameAsync(session, oid, known.Find(d => d.Oid == oid).Name, cancellation) };
+                await RequireWritableAsync(database, cancellation);
+                return database;
+            }
+        }
+        catch (NpgsqlException e)
+        {
+            string reason = e is PostgresException refused ? refused.MessageText : e.Message;
+            throw new HistoryException(
+                $"The cluster does not take a superuser's connection at {live.LiveHost}:{live.LivePort} ({reason.TrimEnd('.')}); "
+                + $"see {request.Advice("status")}.", e);
+        }
+    }
+
+    private async Task<(Database, NpgsqlConnection)> EnterAsync(string[] databases, CancellationToken cancellation)
+    {
+        string[] users = [.. past.Opened.Select(server => server.Superuser).Prepend(live.LiveUser ?? "postgres").Distinct()];
+        for (int u = 0, d = 0; ;)
+        {
+            var database = new Database(ConnectionString(users[u]), bin, databases[d]);
+            try
+            {
+                return (database, await database.OpenAsync(cancellation));
+            }
+            catch (PostgresException e) when (e.SqlState is "28000" or "28P01" or "42501" && u + 1 < users.Length)
+            {
+                u++;
+            }
+            catch (PostgresException e) when (e.SqlState is "3D000" or "55000" && d + 1 < databases.Length)
+            {
+                d++;
+            }
+        }
+    }
+
+    private async Task<string> NameAsync(NpgsqlConnection session, uint oid, string? earlier, CancellationToken cancellation)
+    {
+        if (await session.ScalarAsync<bool>("SELECT pg_is_in_recovery()", cancellation))
+        {
+            throw new HistoryException("This is a standby cluster, which takes no writes; run the command on the cluster that it follows.");
+        }
+
+        string number = oid.ToString(CultureInfo.InvariantCulture);
+        var rows = await session.RowsAsync(
+            $"SELECT datname::text, datallowconn FROM pg_database WHERE oid = '{number}' AND datconnlimit <> -2",
+            row => (Name: row.GetString(0), IsOpen: row.GetBoolean(1)),
+            cancellation);
+        return rows switch
+        {
+            [{ IsOpen: true } open] => open.Name,
+            [var closed] => throw new HistoryException(
+                $"Database {UserText.Quote(closed.Name)} takes no connections; allow them with ALTER DATABASE … ALLOW_CONNECTIONS true."),
+            _ => throw new HistoryException(
+                $"Database {(earlier is null ? $"with OID {number}" : UserText.Quote(earlier))} has been dropped since; "
+                + "create a branch at an earlier point, and copy the database from there with pg_dump."),
+        };
+    }
+
+    /// <summary>An import and a cutover lock a database with a default that our own sessions override.</summary>
+    private async Task RequireWritableAsync(Database database, CancellationToken cancellation)
+    {
+        if (request is { Verb: not HistoryVerb.Recover, Apply: false })
+        {
+            return;
+        }
+
+        var settings = new NpgsqlConnectionStringBuilder(database.ConnectionString)
+        {
+            Database = database.Name,
+            ApplicationName = Database.ApplicationName,
+            Options = "-c event_triggers=off -c statement_timeout=0 -c search_path=pg_catalog,pg_temp",
+        };
+        await using var session = new NpgsqlConnection(settings.ConnectionString);
+        await session.OpenAsync(cancellation);
+        const string IsLocked =
+            "SELECT setting = 'on' AND source NOT IN ('user', 'database user') FROM pg_settings WHERE name = 'default_transaction_read_only'";
+        if (await session.ScalarAsync<bool>(IsLocked, cancellation))
+        {
+            throw new HistoryException($"Database {UserText.Quote(database.Name)} is read-only, as during an import or after an export; "
+                + "finish that, or turn default_transaction_read_only off.");
+        }
+    }
+
+    private string ConnectionString(string user)
+    {
+        string password = live.LivePasswordFile is { } file && File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : "";
+        return new NpgsqlConnectionStringBuilder
+        {
+            Host = live.LiveHost,
+            Port = live.LivePort,
+            Username = user,
+            Password = password.Length == 0 ? null : password,
+            SslMode = live.LiveCaFile is not null ? SslMode.VerifyCA : password.Length == 0 ? SslMode.Allow : SslMode.Prefer,
+            RootCertificate = live.LiveCaFile,
+            GssEncryptionMode = GssEncryptionMode.Disable,
+            Timeout = ConnectTimeoutSeconds,
+            Pooling = false,
+            ["Server Compatibility Mode"] = "NoTypeLoading",
+        }.ConnectionString;
+    }
+}
