@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
+using Redoubt.Cli.Commands.History;
 using Redoubt.Cli.Commands.Imports;
 using Redoubt.Cli.Commands.Streams;
 using Redoubt.Cli.Commands.Upgrades;
@@ -56,6 +57,10 @@ internal static class CommandTree
             FailoverCommand.Create("failover", "Kill the primary and promote a replica on the same port."),
             FailoverCommand.Create("switchover", "Shut the primary down cleanly and promote a replica on the same port."),
             BranchCommand.Create(),
+            HistoryCommands.List(),
+            HistoryCommands.Diff(),
+            HistoryCommands.Undo(),
+            HistoryCommands.Recover(),
             StreamCommand.Create(),
             ImportCommand.Create(),
             ImportStart.Export(),

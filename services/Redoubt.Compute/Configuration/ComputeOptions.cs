@@ -43,6 +43,9 @@ public sealed record ComputeOptions
     /// <summary>Name of the branch that the volume is; null: it is a cluster's own.</summary>
     public string? Branch { get; init; }
 
+    /// <summary>Whether the branch is a history command's temporary one: only that command connects, and nothing is kept.</summary>
+    public bool Inspects { get; init; }
+
     /// <summary>File with the scripts that run before a branch admits anybody; null: there are none.</summary>
     public string? BranchScriptsFile { get; init; }
 

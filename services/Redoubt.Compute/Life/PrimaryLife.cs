@@ -145,10 +145,15 @@ internal sealed class PrimaryLife(
 
             if (await BootstrapAsync(bootstrap.Token).ConfigureAwait(false) is not var (router, control, begin))
             {
-                return LifeEnd.Held;
+                return options.Inspects ? throw new InvalidOperationException("the cluster was being imported then") : LifeEnd.Held;
             }
 
             PrepareServer(router, control, begin);
+            if (options.Inspects)
+            {
+                return await InspectAsync(begin, stop).ConfigureAwait(false);
+            }
+
             if (upgrade.NeedsClosedStart)
             {
                 return await FinishUpgradeAsync(begin, stop).ConfigureAwait(false);
@@ -371,7 +376,8 @@ internal sealed class PrimaryLife(
         }
 
         _files.Prepared = PreparedLoad.Of(data);
-        _files.IsolatedCopy = IsolationRecord.IsolatedCopy(options.CopyId, options.Branch is not null, data.Files);
+        _files.IsolatedCopy = options.Inspects ? Guid.Parse(options.Volume)
+            : IsolationRecord.IsolatedCopy(options.CopyId, options.Branch is not null, data.Files);
         _unlogged = [.. data.Forks.Where(f => f.Key.Fork == Fork.Init && f.Value == 0).Select(f => f.Key.Rel)];
         var statistics = KeptStatistics.Find(data.Files, control.LastRecordStart);
         var facts = _facts = new LogFacts(control, data.Forks.Keys);
@@ -508,6 +514,34 @@ internal sealed class PrimaryLife(
             gate,
             new WalStreamReader(options.PgVersion, begin.End, begin.Last) { PartLength = LogFollower.PartLength });
         _follower.Start();
+    }
+
+    /// <summary>Serves a history command over the agent's socket. Nothing is administered, so the data stays as it was.</summary>
+    private async Task<LifeEnd> InspectAsync(LogBegin begin, CancellationToken stop)
+    {
+        _files.WriteConfiguration(_directory, settings);
+        var login = new AgentLogin(_files, options.Port, _names!);
+        if (await LaunchAsync(stop).ConfigureAwait(false) && await EntersAsync(repairs: true).ConfigureAwait(false))
+        {
+            await _writer!.WhenDurableAsync(begin.End).WaitAsync(stop).ConfigureAwait(false);
+            status.Login = login;
+            status.Set(ProcessStates.Ready);
+        }
+
+        return await WatchAsync(stop).ConfigureAwait(false);
+
+        async Task<bool> EntersAsync(bool repairs)
+        {
+            try
+            {
+                await using var session = await login.OpenAsync(stop).ConfigureAwait(false);
+                return true;
+            }
+            catch (LockedOutException e) when (repairs)
+            {
+                return await RepairLoginAsync(e, stop).ConfigureAwait(false) && await EntersAsync(repairs: false).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>Disables the subscriptions of a copy; null when PostgreSQL refuses, and has to start without their workers.</summary>
@@ -726,7 +760,10 @@ internal sealed class PrimaryLife(
     /// <summary>Starts PostgreSQL and waits until it accepts connections; false when it ends instead.</summary>
     private async Task<bool> LaunchAsync(CancellationToken stop)
     {
-        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, scripts.Due.Count > 0 || upgrade.IsJob ? ScriptRun.PrivateServer : null, status).ConfigureAwait(false);
+        var switches = options.Inspects ? InspectedServer.Switches(options.PgVersion)
+            : scripts.Due.Count > 0 || upgrade.IsJob ? ScriptRun.PrivateServer : null;
+        var log = options.JsonLogs || options.Inspects ? serverLog : null;
+        _server = await PostgresServer.StartAsync(options, account, _files, log, switches, status).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
         if (_fenced.Task.IsCompleted)
         {
@@ -856,6 +893,13 @@ internal sealed class PrimaryLife(
     {
         if (_server is null)
         {
+            return LifeEnd.Stopped;
+        }
+
+        if (options.Inspects)
+        {
+            _server.StopImmediately();
+            await Task.WhenAny(_server.Exited, Task.Delay(PatienceWithoutQuorum, CancellationToken.None)).ConfigureAwait(false);
             return LifeEnd.Stopped;
         }
 

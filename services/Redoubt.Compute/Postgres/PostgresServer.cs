@@ -63,6 +63,15 @@ public sealed class PostgresServer
     /// <summary>Fast shutdown: ends sessions, writes a checkpoint, whose flush waits for the quorum.</summary>
     public void StopFast() => ProcessTree.Signal(Pid, ProcessTree.Interrupt);
 
+    /// <summary>Immediate shutdown: no checkpoint, but it frees its shared memory, which <see cref="Kill"/> does not.</summary>
+    public void StopImmediately()
+    {
+        if (!_exited.Task.IsCompleted)
+        {
+            ProcessTree.Signal(Pid, ProcessTree.Quit);
+        }
+    }
+
     /// <summary>Makes it read its configuration again.</summary>
     public void Reload() => ProcessTree.Signal(Pid, ProcessTree.Hangup);
 

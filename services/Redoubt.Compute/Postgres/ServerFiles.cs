@@ -21,7 +21,7 @@ public sealed class ServerFiles
     /// <summary>A unix socket's path may have 107 bytes; the longest name in the folder is <c>.s.PGSQL.65535.lock</c>.</summary>
     private const int LongestSocketFolder = 80;
 
-    /// <summary>A change stream's reader reads no page of a table twice, so more would only fill the disk.</summary>
+    /// <summary>A change stream's reader or a history command reads no page of a table twice, so more would only fill the disk.</summary>
     private const long ReaderDisk = 2L << 30;
 
     private const string SharedMemory = "/dev/shm";
@@ -182,7 +182,7 @@ public sealed class ServerFiles
         NativeFile.CreateZeroed(Locks, LockSlots * 64, _account);
         Budget = new DiskBudget(_options.DataDir, _options.DiskSizeFile, _options.DiskKeepFreePercent)
         {
-            MostByDefault = _options.ReaderSocket is null ? long.MaxValue : ReaderDisk,
+            MostByDefault = _options is { ReaderSocket: null, Inspects: false } ? long.MaxValue : ReaderDisk,
         };
         NativeFile.CreateZeroed(CachePage, Cache.CachePage.LengthFor(Budget.Size), _account);
         long length = Cache.ChangedPages.LengthFor(Budget.Size);

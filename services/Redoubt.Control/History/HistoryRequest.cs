@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.History;
 
 /// <summary>What a command line asks of the history. A null member is not given.</summary>
@@ -54,6 +56,10 @@ public sealed record HistoryRequest(HistoryVerb Verb)
 
     /// <summary>Undo: rows in conflict are left as they are.</summary>
     public bool SkipConflicts { get; init; }
+
+    /// <summary>Whether it changes the live database.</summary>
+    [JsonIgnore]
+    public bool Writes => Verb == HistoryVerb.Recover || Apply;
 
     /// <summary>A command line for a message, such as <c>./redoubt undo 8812 --apply --name shop</c>.</summary>
     public string Advice(string arguments) => $"{Command ?? "redoubt"} {arguments} {ClusterArguments}".TrimEnd();

@@ -95,7 +95,7 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     /// <summary>An import and a cutover lock a database with a default that our own sessions override.</summary>
     private async Task RequireWritableAsync(Database database, CancellationToken cancellation)
     {
-        if (request is { Verb: not HistoryVerb.Recover, Apply: false })
+        if (!request.Writes)
         {
             return;
         }

@@ -11,6 +11,7 @@ namespace Redoubt.Local.Requests;
 /// <param name="Streams">Of "stream".</param>
 /// <param name="Import">Of "import".</param>
 /// <param name="Upgrade">Of "upgrade".</param>
+/// <param name="History">Of "history".</param>
 internal sealed record ControlAnswer(
     string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null,
-    ImportAnswer? Import = null, UpgradeAnswer? Upgrade = null);
+    ImportAnswer? Import = null, UpgradeAnswer? Upgrade = null, HistoryLaunch? History = null);

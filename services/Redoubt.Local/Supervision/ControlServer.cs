@@ -73,6 +73,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "stream" => new ControlAnswer(null, 0, null, null, Streams: await _supervisor.Streams.HandleAsync(request.Stream!)),
                 "import" => new ControlAnswer(null, 0, null, null, Import: await _supervisor.Import.HandleAsync(request.Import!)),
                 "upgrade" => new ControlAnswer(null, 0, null, null, Upgrade: await _supervisor.Upgrades.HandleAsync(request.Upgrade!)),
+                "history" => new ControlAnswer(null, 0, null, null, History: _supervisor.HistoryLaunch),
                 "kept status" => new ControlAnswer(null, 0, await _supervisor.Kept.StatusAsync(Guid.Parse(request.Target!)), null),
                 "kept delete" => new ControlAnswer(null, 0, null, await _supervisor.Kept.DeleteAsync(request.Target!)),
                 "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),

@@ -149,6 +149,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>How each process is started: storage in index order, then compute.</summary>
     public IReadOnlyList<ManagedProcess.Definition> Definitions => [.. _processes.Select(process => process.Is)];
 
+    /// <summary>How a command line starts a history command.</summary>
+    public Requests.HistoryLaunch HistoryLaunch => History.HistoryProcess.LaunchOf(Definitions[^1], _gateway.Process?.Is);
+
     /// <summary>The cluster as it is now.</summary>
     public async Task<ClusterStatus> StatusAsync()
     {

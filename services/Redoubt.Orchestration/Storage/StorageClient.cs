@@ -34,11 +34,17 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
         MaxReconnectBackoff = TimeSpan.FromMilliseconds(250),
     }));
 
+    /// <summary>The branches, without the temporary ones of history commands, which storage of an earlier release lists too.</summary>
     /// <param name="root">The cluster's volume.</param>
     /// <param name="settle">Volumes whose creation has had no answer: storage decides them first.</param>
     /// <param name="cancel">Gives up.</param>
-    public Task<ListBranchesReply> ListBranchesAsync(string root, IEnumerable<string> settle, CancellationToken cancel) =>
-        AskAsync((to, options) => Branches(to).ListAsync(new() { Root = root, Settle = { settle } }, options), cancel);
+    public async Task<ListBranchesReply> ListBranchesAsync(string root, IEnumerable<string> settle, CancellationToken cancel)
+    {
+        var all = await AskAsync((to, options) => Branches(to).ListAsync(new() { Root = root, Settle = { settle } }, options), cancel);
+        return new() { Branches = { all.Branches.Where(IsLasting) }, Undecided = { all.Undecided.Where(IsLasting) } };
+
+        static bool IsLasting(Branch branch) => branch.Owner != TemporaryBranch.Owner;
+    }
 
     /// <summary>Those in force, oldest first.</summary>
     public async Task<IReadOnlyList<Snapshot>> ListSnapshotsAsync(string volume, CancellationToken cancel) =>

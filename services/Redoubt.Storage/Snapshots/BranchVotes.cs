@@ -53,6 +53,11 @@ internal static class BranchVotes
         merge.Learn(pin);
     }
 
+    /// <summary>Whether a temporary branch begins where a visible one did. That one keeps their parent, also a deleted one.</summary>
+    public static bool IsOriginOfSibling(PinIndex pins, string owner, string parent, ulong at) =>
+        owner == TemporaryBranch.Owner
+        && pins.All.Any(p => p.Branch is { IsEntry: true, IsVisible: true } sibling && (sibling.Parent, sibling.At) == (parent, at));
+
     /// <exception cref="SnapshotException">This copy votes against.</exception>
     public static void RequireProposable(PinIndex pins, SnapshotPin pin)
     {
@@ -68,7 +73,7 @@ internal static class BranchVotes
             return;
         }
 
-        if (pins.Find(branch.Parent)?.Branch is { IsHidden: true })
+        if (pins.Find(branch.Parent)?.Branch is { IsHidden: true } && !IsOriginOfSibling(pins, branch.Owner, branch.Parent, branch.At))
         {
             throw new SnapshotException(Refusal.NoSnapshot, "the parent branch is deleted");
         }

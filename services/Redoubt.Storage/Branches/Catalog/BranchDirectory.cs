@@ -33,7 +33,7 @@ internal sealed class BranchDirectory(
         await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
         var view = catalog.View;
         SnapshotPin[] pins =
-            [.. view.InForce.Where(p => p.Branch!.Stage == BranchStage.Confirmed && (request.Hidden || p.Branch.IsVisible))];
+            [.. view.InForce.Where(p => p.Branch!.Stage == BranchStage.Confirmed && (request.Hidden || IsListed(p.Branch)))];
         return new ListBranchesReply
         {
             Branches = { await DescribeAsync(view, pins, cancellation).ConfigureAwait(false) },
@@ -102,6 +102,8 @@ internal sealed class BranchDirectory(
         deleted.Hidden = true;
         return deleted;
     }
+
+    private static bool IsListed(BranchData branch) => branch.IsVisible && branch.Owner != TemporaryBranch.Owner;
 
     private static SnapshotException Unknown(string volume) =>
         new(Refusal.NoSnapshot, $"there is no branch with volume id {BranchLimits.Quote(volume)}");

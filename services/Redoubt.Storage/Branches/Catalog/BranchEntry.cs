@@ -38,4 +38,7 @@ internal sealed record BranchEntry
 
     /// <summary>Deleted or reset: it serves only its children.</summary>
     public bool IsHidden { get; init; }
+
+    /// <summary>Whether it is a history command's, and no user's.</summary>
+    public bool IsTemporary { get; init; }
 }

@@ -257,7 +257,9 @@ internal sealed class BranchMaker(
             throw new SnapshotException(Refusal.NoSnapshot, $"there is no branch '{request.Name}' to reset");
         }
 
-        if (request.ParentVolume != Root && view.PinOf(request.ParentVolume) is var parent && parent is not { Branch.IsVisible: true })
+        if (request.ParentVolume != Root && view.PinOf(request.ParentVolume) is var parent && parent is not { Branch.IsVisible: true }
+            && !(request.AtCase == CreateBranchRequest.AtOneofCase.Lsn
+                && BranchVotes.IsOriginOfSibling(view.Index, request.Owner, request.ParentVolume, request.Lsn)))
         {
             throw new SnapshotException(Refusal.NoSnapshot, parent is { Branch.IsHidden: true }
                 ? $"the parent branch '{CatalogView.NameOf(parent)}' has been deleted or reset; name another parent"
@@ -279,12 +281,16 @@ internal sealed class BranchMaker(
     {
         BranchLimits.Require(
             view.Index.Find(request.Volume)?.IsOfBranch() != false, $"{request.Volume} is a snapshot's id; use a new UUID");
+
+        // A temporary branch has no child, and takes no user's place.
+        bool isTemporary = request.Owner == TemporaryBranch.Owner;
         BranchLimits.Require(
-            view.DepthOf(request.ParentVolume) < BranchLimits.Depth,
+            isTemporary || view.DepthOf(request.ParentVolume) < BranchLimits.Depth,
             $"branches are at most {BranchLimits.Depth} deep; branch from one nearer to the cluster, or `detach` the parent first");
 
         // Not counted: what is about to go.
-        int count = view.InForce.Count(p => view.ChildrenOf(p.Id).Any() || (!p.Branch!.IsHidden && p.Id != request.Replaces));
+        int count = view.InForce.Where(p => (p.Branch!.Owner == TemporaryBranch.Owner) == isTemporary)
+            .Count(p => view.ChildrenOf(p.Id).Any() || (!p.Branch!.IsHidden && p.Id != request.Replaces));
         BranchLimits.Require(
             count < MaxCount, $"a cluster has at most {MaxCount} branches, deleted ones with children included; delete some first");
     }

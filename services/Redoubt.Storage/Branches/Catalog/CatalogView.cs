@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Snapshots;
 
@@ -38,6 +39,7 @@ internal sealed class CatalogView
                     Replaces = branch.Replaces,
                     Backup = branch.Stage == BranchStage.Confirmed ? branch.Backup : BackupSetting.Never,
                     IsHidden = branch.IsHidden,
+                    IsTemporary = branch.Owner == TemporaryBranch.Owner,
                 });
             }
         }

@@ -47,10 +47,21 @@ internal sealed class BranchHost : IDisposable
     /// <summary>True while a branch keeps the process from being idle.</summary>
     public bool HasWork => _visits.IsScrubbing || Open.All.Exists(static b => b.Volume?.Segments.Exists(static s => s.HasWork) ?? true);
 
-    /// <summary>Null: there is no branch.</summary>
-    public BranchesReport? Report => Catalog.Entries.Count is var count && count == 0 && _folders.Volumes.Count == 0
-        ? null
-        : new BranchesReport(count, Open.All.Count(b => b.Volume is not null), Members.Incomplete, _folders.Volumes.Sum(BytesOf));
+    /// <summary>Without temporary branches. Null: there is no other.</summary>
+    public BranchesReport? Report
+    {
+        get
+        {
+            var entries = Catalog.Entries;
+            var temporary = entries.Where(entry => entry.IsTemporary).Select(entry => entry.Volume).ToHashSet();
+            string[] folders = [.. _folders.Volumes.Where(volume => !temporary.Contains(volume))];
+            int count = entries.Count - temporary.Count;
+            int open = Open.All.Count(b => b.Volume is not null) - temporary.Count(volume => Open.Find(volume)?.Volume is not null);
+            return count == 0 && folders.Length == 0
+                ? null
+                : new BranchesReport(count, Math.Max(0, open), Members.Incomplete, folders.Sum(BytesOf));
+        }
+    }
 
     /// <summary>What a branch takes on this disk.</summary>
     public long BytesOf(string volume) =>

@@ -1,0 +1,156 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using Redoubt.Control.Environments;
+using Redoubt.Control.History;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
+
+namespace Redoubt.Local.History;
+
+/// <summary>Runs a history command of a local cluster in the compute's program, which writes to our standard output and error.</summary>
+internal static class HistoryProcess
+{
+    /// <summary>Of a scratch folder in the cluster's, before the ID of the command's process. No process's folder has a dot.</summary>
+    private const string ScratchPrefix = "history.";
+
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>The supervisor's answer.</summary>
+    /// <param name="primary">The cluster's, or a standby cluster's follower.</param>
+    /// <param name="gateway">Null: it has none.</param>
+    public static HistoryLaunch LaunchOf(ManagedProcess.Definition primary, ManagedProcess.Definition? gateway)
+    {
+        var own = primary.Environment;
+        string port = gateway is not null && primary.Role == ProcessRoles.Primary
+            ? gateway.Environment[Variables.Listen].Split(':')[^1]
+            : own[Variables.Port];
+        var live = new HistoryEnvironment
+        {
+            LiveHost = "127.0.0.1",
+            LivePort = int.Parse(port, CultureInfo.InvariantCulture),
+            LiveUser = "",
+            LivePasswordFile = own.GetValueOrDefault(Variables.SuperuserPasswordFile, ""),
+            LiveCaFile = "",
+            Database = own.GetValueOrDefault(Variables.AppDatabase, ""),
+        };
+        return new HistoryLaunch(primary.Program, ClusterDefinition.Merge(own, live.ToVariables()));
+    }
+
+    /// <returns>The exit status.</returns>
+    /// <exception cref="CliException">The cluster does not run.</exception>
+    public static async Task<int> RunAsync(ClusterPaths paths, HistoryRequest request, CancellationToken cancellation)
+    {
+        var launch = await AskAsync(paths, cancellation);
+        RemoveAbandoned(paths);
+        string scratch = Path.Combine(paths.Folder, $"{ScratchPrefix}{Environment.ProcessId}");
+
+        // A session of its own: it must outlive a signal to our process group, to clean up. The end of its input stops it.
+        var start = new ProcessStartInfo("setsid", [launch.Program, HistoryEnvironment.Mode])
+        {
+            RedirectStandardInput = true,
+            WorkingDirectory = "/",
+        };
+        foreach (var (name, value) in launch.Environment.Append(new(Variables.DataDir, scratch)))
+        {
+            start.Environment[name] = value;
+        }
+
+        request = request with
+        {
+            Command = CommandName.AsTyped("./redoubt history").Split(' ')[0],
+            ClusterArguments = paths.Options(paths.TryLoad()?.Name ?? "demo"),
+        };
+        using var process = Process.Start(start)!;
+        try
+        {
+            await TellAsync(process, request);
+            await process.WaitForExitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await EndAsync(process);
+        }
+        finally
+        {
+            Remove(scratch);
+        }
+
+        return process.ExitCode is >= 0 and <= CliException.WrongUsage ? process.ExitCode : throw new CliException(
+            $"The command's process was killed or has crashed (status {process.ExitCode}); "
+            + (request.Writes ? $"{request.Advice("history")} shows whether the change was made." : "run the command again."));
+    }
+
+    private static async Task<HistoryLaunch> AskAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await ControlClient.AskAsync(paths, new ControlRequest(HistoryEnvironment.Mode), cancellation)).History!;
+        }
+        catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
+        {
+            // An earlier supervisor takes the word for a drill.
+            throw new CliException("The cluster runs a release without history commands; restart it with ./redoubt down and ./redoubt up.");
+        }
+    }
+
+    private static async Task TellAsync(Process process, HistoryRequest request)
+    {
+        try
+        {
+            await process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(request, HistoryJson.Default.HistoryRequest));
+            await process.StandardInput.FlushAsync();
+        }
+        catch (IOException)
+        {
+            // It has ended, and has said why.
+        }
+    }
+
+    private static async Task EndAsync(Process process)
+    {
+        if (process.HasExited)
+        {
+            return;
+        }
+
+        await process.StandardInput.BaseStream.DisposeAsync();
+        using var timeout = new CancellationTokenSource(StopTimeout);
+        await process.WaitForExitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!process.HasExited)
+        {
+            ProcessTree.Kill(process.Id);
+            await process.WaitForExitAsync();
+        }
+    }
+
+    /// <summary>What is left when a command and its child were both killed, or the machine has stopped.</summary>
+    private static void RemoveAbandoned(ClusterPaths paths)
+    {
+        foreach (string folder in Directory.GetDirectories(paths.Folder, ScratchPrefix + "*"))
+        {
+            if (int.TryParse(Path.GetExtension(folder).TrimStart('.'), NumberStyles.None, CultureInfo.InvariantCulture, out int pid)
+                && !ProcessTree.IsAlive(pid))
+            {
+                Remove(folder);
+            }
+        }
+    }
+
+    private static void Remove(string scratch)
+    {
+        try
+        {
+            if (Directory.Exists(scratch))
+            {
+                ProcessTree.WaitUntilGone(ProcessTree.BeginKillIn(scratch, "postgres"));
+                Directory.Delete(scratch, recursive: true);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Another command removes it too, or the next one will.
+        }
+    }
+}
