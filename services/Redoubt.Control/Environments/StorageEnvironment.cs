@@ -36,6 +36,12 @@ public sealed record StorageEnvironment
     /// <summary>File with a <see cref="Restores.RestoreDocument"/>.</summary>
     public string? RestoreFile { get; init; }
 
+    /// <summary>Length of the history window; 0 keeps none.</summary>
+    public long? HistoryWindowMs { get; init; }
+
+    /// <summary>Size limit of the history window; 0 is a quarter of the volume.</summary>
+    public long? HistoryMaxBytes { get; init; }
+
     /// <summary>Name of the process that holds a copy.</summary>
     public static string NameOf(int index) => $"storage-{index}";
 
@@ -54,5 +60,7 @@ public sealed record StorageEnvironment
         { Variables.RestoreFile, RestoreFile },
         { Variables.Cluster, Cluster },
         { Variables.Fork, Fork },
+        { Variables.HistoryWindowMs, HistoryWindowMs },
+        { Variables.HistoryMaxBytes, HistoryMaxBytes },
     };
 }

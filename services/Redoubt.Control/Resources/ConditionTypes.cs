@@ -45,6 +45,9 @@ public static class ConditionTypes
     /// <summary>A major upgrade is advancing; false: it needs somebody. Only while the spec has another version than the volume.</summary>
     public const string MajorUpgrade = "MajorUpgrade";
 
+    /// <summary>Nothing shortens the history window. Only of a cluster with <c>spec.history</c>.</summary>
+    public const string HistoryWindow = "HistoryWindow";
+
     /// <summary>A gateway accepts connections. Only of a cluster that has gateways.</summary>
     public const string GatewayReady = "GatewayReady";
 

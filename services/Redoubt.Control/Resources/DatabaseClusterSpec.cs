@@ -66,6 +66,9 @@ public sealed class DatabaseClusterSpec
     /// <summary><c>Retain</c> or <c>Delete</c>: what happens to volumes and passwords when the cluster is deleted.</summary>
     [JsonPropertyName("deletionPolicy")] public string DeletionPolicy { get; set; } = "Retain";
 
+    /// <summary>Null: storage keeps about a minute.</summary>
+    [JsonPropertyName("history")] public HistorySpec? History { get; set; }
+
     /// <summary><see cref="Retention"/> in hours; null without one.</summary>
     public int? RetentionHours() => Retention is null ? null : (int)Duration.Parse(Retention).Length.TotalHours;
 

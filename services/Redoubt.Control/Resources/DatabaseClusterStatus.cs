@@ -109,4 +109,7 @@ public sealed class DatabaseClusterStatus
     /// <summary>Complete segments of all, for example <c>6/6</c>.</summary>
     [JsonPropertyName("segmentsReady")] public string? SegmentsReady { get; set; }
     [JsonPropertyName("segments")] public IList<SegmentStatus>? Segments { get; set; }
+
+    /// <summary>Null: the cluster has no history window.</summary>
+    [JsonPropertyName("history")] public HistoryStatus? History { get; set; }
 }

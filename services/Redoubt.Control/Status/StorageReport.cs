@@ -30,4 +30,8 @@ public sealed record StorageReport
     /// <summary>Its branches; null, and left out, while it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BranchesReport? Branches { get; init; }
+
+    /// <summary>Its history window; null, and left out, while it keeps none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HistoryReport? History { get; init; }
 }

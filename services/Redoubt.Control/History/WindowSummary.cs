@@ -1,0 +1,64 @@
+using System.Globalization;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Control.Values;
+using Redoubt.Wal;
+
+namespace Redoubt.Control.History;
+
+/// <summary>A cluster's history window, from the reports of its copies. A point counts when a write quorum can pin it.</summary>
+/// <param name="Status">For <c>status.history</c>.</param>
+/// <param name="IsKept">The condition <see cref="ConditionTypes.HistoryWindow"/>; null: unknown.</param>
+/// <param name="Reason">The condition's: <see cref="Kept"/>, <see cref="TooFewCopies"/> or one of <see cref="HistoryLimits"/>.</param>
+/// <param name="Message">The condition's. It has no figure that changes with each report.</param>
+public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Reason, string Message)
+{
+    /// <summary>Nothing shortens the window. A new or enlarged one is still filling.</summary>
+    public const string Kept = "Kept";
+
+    /// <summary>Fewer copies than a write quorum report a window.</summary>
+    public const string TooFewCopies = "TooFewCopies";
+
+    /// <param name="window">The length that is asked for.</param>
+    /// <param name="writeQuorum">Of the volume.</param>
+    /// <param name="copies">What each copy reports; null for one that does not answer or keeps no window.</param>
+    public static WindowSummary Of(TimeSpan window, int writeQuorum, IEnumerable<HistoryReport?> copies)
+    {
+        var reports = copies.OfType<HistoryReport>().ToList();
+        var status = new HistoryStatus
+        {
+            Window = Duration.Format(window),
+            Bytes = reports.Max(r => (long?)r.Bytes),
+            MaxBytes = reports.Min(r => (long?)r.MaxBytes),
+        };
+        var counting = reports.Where(r => r.FromLsn is not null).OrderBy(r => Lsn.Parse(r.FromLsn!).Value).ToList();
+        if (counting.Count < writeQuorum)
+        {
+            status.Message = "too few storage copies report the history window";
+            return new WindowSummary(status, null, TooFewCopies, status.Message);
+        }
+
+        status.FromLsn = counting[writeQuorum - 1].FromLsn;
+        var from = counting.Select(r => r.FromTime).OrderBy(time => time ?? DateTimeOffset.MaxValue).ElementAt(writeQuorum - 1);
+
+        // Rounded up: the time that is shown can be used.
+        status.FromTime = from?.AddTicks(TimeSpan.TicksPerSecond - 1).UtcDateTime
+            .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+        // No copy takes a pin below another one's horizon, so one copy's limit shortens the window of all.
+        status.LimitedBy = counting.FindLast(r => r.LimitedBy is not null)?.LimitedBy;
+        if (status.LimitedBy is not { } limit)
+        {
+            return new WindowSummary(status, true, Kept, $"history is kept for {status.Window}");
+        }
+
+        status.Message = $"the history window is shorter than {status.Window}: " + limit switch
+        {
+            HistoryLimits.Size => "it has reached its size limit; raise spec.history.maxSize (--history-max-size)",
+            HistoryLimits.Space => "the storage volume is short of free space; expand it or delete data",
+            HistoryLimits.Memory => "the index of its WAL has reached an eighth of storage's memory; give storage more memory",
+            _ => limit,
+        };
+        return new WindowSummary(status, false, limit, status.Message);
+    }
+}

@@ -1,0 +1,14 @@
+namespace Redoubt.Control.Status;
+
+/// <summary>What can shorten a history window. The names are also reasons of its condition.</summary>
+public static class HistoryLimits
+{
+    /// <summary>It has reached its size limit.</summary>
+    public const string Size = "SizeLimit";
+
+    /// <summary>The volume is running out of free space.</summary>
+    public const string Space = "FreeSpace";
+
+    /// <summary>The index of its WAL has reached its share of the process's memory.</summary>
+    public const string Memory = "Memory";
+}
