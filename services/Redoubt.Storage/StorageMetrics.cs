@@ -50,6 +50,9 @@ public sealed class StorageMetrics
     private readonly Gauge _pins;
     private readonly Gauge _pinsHeld;
     private readonly Gauge _pinOldest;
+    private readonly Gauge _historyBytes;
+    private readonly Gauge _historyFrom;
+    private readonly Gauge _historyLimited;
     private readonly Gauge _hydratedPages;
     private readonly Gauge _pagesToHydrate;
     private readonly Gauge _archivedLsn;
@@ -111,6 +114,12 @@ public sealed class StorageMetrics
         _pins = factory.CreateGauge("redoubt_storage_pins", "Snapshots known to this copy.", group);
         _pinsHeld = factory.CreateGauge("redoubt_storage_pins_held", "Snapshots that this copy can serve.", group);
         _pinOldest = factory.CreateGauge("redoubt_storage_pin_oldest_lsn", "LSN of the oldest snapshot, or 0 if there is none.", group);
+        _historyBytes = factory.CreateGauge(
+            "redoubt_storage_history_bytes", "Estimated WAL and old page versions in the history window. Group 0 reports all groups.", group);
+        _historyFrom = factory.CreateGauge(
+            "redoubt_storage_history_from_timestamp_seconds", "Start of the history window (Unix time), or 0 if no commit is known.", group);
+        _historyLimited = factory.CreateGauge(
+            "redoubt_storage_history_limited", "1 while size, free space or memory makes the history window shorter than asked.", group);
         _hydratedPages = factory.CreateGauge("redoubt_storage_hydrated_pages", "Pages copied so far from the source of a restore.", group);
         _pagesToHydrate = factory.CreateGauge("redoubt_storage_pages_to_hydrate", "Estimated total of pages to copy from the source of a restore. Exact once all are copied.", group);
         _refused = factory.CreateCounter("redoubt_storage_connections_refused_total", "Connections closed before they were served.", "reason");
@@ -291,6 +300,14 @@ public sealed class StorageMetrics
             m._pins.WithLabels(group).Set(inForce.Length);
             m._pinsHeld.WithLabels(group).Set(inForce.Count(p => p.IsHeld));
             m._pinOldest.WithLabels(group).Set(inForce.Length == 0 ? 0 : inForce.Min(p => p.At));
+        }
+
+        /// <summary>The history window of the process.</summary>
+        internal void History(long bytes, DateTimeOffset? from, bool isLimited)
+        {
+            m._historyBytes.WithLabels(group).Set(bytes);
+            m._historyFrom.WithLabels(group).Set(from?.ToUnixTimeSeconds() ?? 0);
+            m._historyLimited.WithLabels(group).Set(isLimited ? 1 : 0);
         }
 
         /// <summary>Pages of the snapshot that the volume is made from: copied, and in all.</summary>

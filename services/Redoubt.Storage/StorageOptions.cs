@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Redoubt.Control.Environments;
 using Redoubt.Processes;
@@ -55,6 +56,12 @@ public sealed record StorageOptions
 
     /// <summary>Log that is kept after it is applied and stored, for peers that are behind (bytes, per segment).</summary>
     public long LogRetentionBytes { get; init; } = 1L << 30;
+
+    /// <summary>How far back the root keeps page versions and WAL; zero: as far as its writer says.</summary>
+    public TimeSpan HistoryWindow { get; init; }
+
+    /// <summary>Size limit of that window, all groups together; 0: a quarter of the volume.</summary>
+    public long HistoryMaxBytes { get; init; }
 
     /// <summary>Bytes of one log file.</summary>
     public int LogFileBytes { get; init; } = 16 << 20;
@@ -169,6 +176,8 @@ public sealed record StorageOptions
             Tls = volume.Tls,
             IssuerFile = s.Optional("REDOUBT_ISSUER_FILE"),
             LogRetentionBytes = (long)s.Number("REDOUBT_LOG_RETENTION_MB", 0, int.MaxValue, 1024) << 20,
+            HistoryWindow = TimeSpan.FromMilliseconds(LongNumber(s, Variables.HistoryWindowMs, 3650 * TimeSpan.MillisecondsPerDay)),
+            HistoryMaxBytes = LongNumber(s, Variables.HistoryMaxBytes, long.MaxValue),
             LogFileBytes = s.Number("REDOUBT_LOG_FILE_MB", MinLogFileBytes >> 20, 1024, 16) << 20,
             BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,
             FreeSpacePagesPerSecond = s.Number("REDOUBT_FREE_SPACE_PAGES_PER_S", 0, 1 << 20, 100),
@@ -193,4 +202,8 @@ public sealed record StorageOptions
             OtlpEndpoint = Uri.TryCreate(s.Optional("OTEL_EXPORTER_OTLP_ENDPOINT"), UriKind.Absolute, out var otlp) ? otlp : null,
         };
     }
+
+    private static long LongNumber(Settings settings, string key, long most) => settings.Optional(key) is not { } text ? 0
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= most ? number
+        : throw new ConfigurationException($"{key} is '{text}'; use a whole number from 0 to {most}.");
 }

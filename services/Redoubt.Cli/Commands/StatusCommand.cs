@@ -164,9 +164,13 @@ internal static class StatusCommand
 
         if (status.Message is not null || status.Endpoints is not null)
         {
-            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.PageLayout?.Message, status.Endpoints is null ? null : string.Join('\n', ClusterStart.WriteUris(status)), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null, status.Branches is { } branches ? Processes.Plural.Of(branches.Count, "branch", "branches") : null }.OfType<string>())));
+            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.PageLayout?.Message, HistoryLine(status.History), status.Endpoints is null ? null : string.Join('\n', ClusterStart.WriteUris(status)), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null, status.Branches is { } branches ? Processes.Plural.Of(branches.Count, "branch", "branches") : null }.OfType<string>())));
         }
 
         return table;
     }
+
+    private static string? HistoryLine(Control.Resources.HistoryStatus? history) => history?.FromLsn is null ? history?.Message
+        : $"history from {history.FromTime ?? history.FromLsn} (window {history.Window}, {history.Bytes >> 20} MiB)"
+            + (history.Message is { } message ? $"; {message}" : "");
 }

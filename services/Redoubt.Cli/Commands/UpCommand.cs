@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands.Branches;
 using Redoubt.Control.Values;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
@@ -44,11 +45,20 @@ internal static class UpCommand
         gateway.AcceptOnlyFromAmong("on", "off");
         var gatewayPort = new Option<int?>("--gateway-port") { Description = "Gateway port; implies --gateway. If it is in use, the next free one is taken (default: a free port, which is kept)." };
         var sleepAfter = new Option<string?>("--sleep-after") { Description = "Stop PostgreSQL after this idle time, such as 5m, until a client needs it; implies --gateway. never turns that off." };
+        var history = new Option<string?>("--history")
+        {
+            Description = "Keep page versions and WAL for this long, such as 24h, for branches, diff and undo. off ends that (default: off, or as before).",
+        };
+        var historyMaxSize = new Option<string?>("--history-max-size")
+        {
+            Description = "Size limit of the history window on each copy, such as 10GiB (default: a quarter of the file system, or as before).",
+        };
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new Command("up", "Start a cluster, and create it if it does not exist.\n\nExample: ./redoubt up --copies 3 --port 5433 --detach")
         {
             name, dir, postgres, copies, groups, pageCopies, pageShards,
-            replicas, port, manifest, archive, key, restoreKey, retention, tls, gateway, gatewayPort, sleepAfter, detach,
+            replicas, port, manifest, archive, key, restoreKey, retention, tls, gateway, gatewayPort, sleepAfter,
+            history, historyMaxSize, detach,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -67,6 +77,8 @@ internal static class UpCommand
                 Gateway = parsed.IsGiven(gateway) ? parsed.GetValue(gateway) != "off" : null,
                 GatewayPort = parsed.GetValue(gatewayPort),
                 SleepAfter = parsed.GetValue(sleepAfter),
+                History = parsed.GetValue(history),
+                HistoryMaxBytes = BranchOptions.ReadSize(parsed.GetValue(historyMaxSize), historyMaxSize.Name),
                 Archive = parsed.GetValue(archive),
                 ArchiveKey = parsed.GetValue(key),
                 RestoreKey = parsed.GetValue(restoreKey),

@@ -60,6 +60,8 @@ internal static class ClusterDefinition
                 Archive = spec.Archive ?? "",
                 ArchiveKeyFile = spec.ArchiveKey ?? "",
                 ArchiveRetentionHours = spec.ArchiveHours,
+                HistoryWindowMs = spec.History?.WindowMs ?? 0,
+                HistoryMaxBytes = spec.History?.MaxBytes ?? 0,
                 Cluster = spec.Name,
                 Fork = spec.Fork?.ToJson() ?? "",
                 RestoreFile = spec.RestoredFrom is null ? "" : paths.Restore,

@@ -138,6 +138,9 @@ public sealed record ClusterSpec
     /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
     public Guid? CopyId { get; init; }
 
+    /// <summary>The history window; null: none. A release that does not know it runs the same database without one.</summary>
+    public LocalHistorySpec? History { get; init; }
+
     /// <summary>Copies that must have a record before it counts: 4 of 6, 2 of 3, 1 of 1.</summary>
     public int WriteQuorum => Shape.WriteQuorum;
 

@@ -64,6 +64,9 @@ public sealed record ClusterStatus
     /// <summary>Bytes between compute and storage since compute started.</summary>
     public Traffic? Network { get; init; }
 
+    /// <summary>Null: the cluster has no history window.</summary>
+    public Control.Resources.HistoryStatus? History { get; init; }
+
     /// <summary>Where a client connects unless it asks for a replica: the gateway if there is one. It serves no standby cluster.</summary>
     internal string? DefaultUri => (Processes is [{ Role: ProcessRoles.Primary }, ..] ? Endpoints?.Gateway : null) ?? Endpoints?.Primary;
 

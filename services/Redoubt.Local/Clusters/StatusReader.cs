@@ -137,6 +137,9 @@ internal sealed class StatusReader : IDisposable
             Endpoints = new ClusterStatus.Addresses(LocalDatabase.Uri($"{port}"), []),
             Processes = [members[^1], .. members[..^1]],
             Network = new ClusterStatus.Traffic(compute?.LogBytesSent ?? 0, compute?.PageBytesReceived ?? 0),
+            History = observed.Select(o => o.Storage?.History).OfType<HistoryReport>().ToList() is [var first, ..] reports
+                ? Control.History.WindowSummary.Of(TimeSpan.FromMilliseconds(first.WindowMs), spec.WriteQuorum, reports).Status
+                : null,
         };
     }
 

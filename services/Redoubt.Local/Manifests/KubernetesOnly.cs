@@ -11,7 +11,7 @@ internal static class KubernetesOnly
         "spec.tls.secretName", "spec.tls.clientCASecretName",
         "spec.postgres.version", "spec.postgres.parameters", "spec.postgres.pgHBA", "spec.database", "spec.roles", "spec.databases",
         "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
-        "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter",
+        "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter", "spec.history",
         "spec.pointInTimeReplicas", "spec.settings", "spec.storage.pageCopies", "spec.storage.pageShards",
     ];
 

@@ -19,6 +19,7 @@ internal static class ManifestNotices
             before is { ArchiveIsDeclared: true, Archive: { } url } && !manifest.Has("spec.objectStore") && spec.Archive is null
                 ? $"The manifest has no spec.objectStore any more: archiving to {DesiredArchive.PlaceOf(url)} ends." : null,
             DesiredGateway.Notice(manifest, before, spec),
+            DesiredHistory.Notice(manifest, before, spec),
             spec.Bootstrap is not null && manifest.Has("spec.bootstrap.initdb")
                 ? "spec.bootstrap.initdb has no effect: a restored cluster has the encoding and locale of its source." : null,
         ];

@@ -29,6 +29,11 @@ internal sealed record UpRequest(string Name)
     /// <summary>A duration, or <c>never</c>.</summary>
     public string? SleepAfter { get; init; }
 
+    /// <summary>A duration, or <c>off</c>.</summary>
+    public string? History { get; init; }
+
+    public long? HistoryMaxBytes { get; init; }
+
     /// <summary>A URL, or <c>none</c>.</summary>
     public string? Archive { get; init; }
 

@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Chain;
 /// back, and counts no more.</param>
 public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
 {
-    private readonly List<LogRun> _runs = [];
+    private readonly RunList _runs = new();
     private readonly SortedDictionary<ulong, int> _files = [];  // runs in each log file
     private ulong _waitingEnd;
     private readonly SortedDictionary<(ulong From, ulong Epoch, ulong To), LogRun> _waiting = [];
@@ -209,7 +209,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
                 Count(_runs[i].At.File, -1);
             }
 
-            _runs.RemoveRange(0, count);
+            _runs.RemoveFirst(count);
         }
     }
 
@@ -358,7 +358,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
             Count(_runs[i].At.File, -1);
         }
 
-        _runs.RemoveRange(index, _runs.Count - index);
+        _runs.RemoveFrom(index);
     }
 
     private void Count(ulong file, int change)

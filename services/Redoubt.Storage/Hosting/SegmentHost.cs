@@ -62,6 +62,7 @@ internal sealed class SegmentHost : IDisposable
         var parts = new VolumeParts
         {
             Options = options,
+            Window = options.HistoryWindow > TimeSpan.Zero ? new Window.HistoryWindow(options, Disk) : null,
             Cache = _cache,
             Hot = new HotPages(options.BlockCacheBytes / 2, _cache.Yield),
             WriteBufferBytes = StorageOptions.WriteBufferBytes,

@@ -125,8 +125,13 @@ internal static class StatusEndpoints
                 HeldForArchive = host.Segments.Sum(s => s.HeldForArchive),
             },
             Branches = host.Branches.Report,
+            History = HistoryOf(host),
         };
     }
+
+    /// <summary>Null: the process keeps no history window.</summary>
+    public static HistoryReport? HistoryOf(SegmentHost host) =>
+        host.Segments[0].Window?.Report(host.Segments.Max(s => s.Window!.Earliest), host.Segments.All(s => s.State().Joined));
 
     private static DiskReport ReportOf(DiskSpace disk)
     {

@@ -21,6 +21,7 @@ internal sealed class Collector
     private readonly HashSet<ulong> _hiding = [];
     private byte[] _cursor = [];
     private ulong _passHorizon;
+    private ulong _passSettled;
     private ulong[] _passRetained = [];
     private ulong[] _points = [];
     private RelFileLocator _heap;
@@ -29,6 +30,9 @@ internal sealed class Collector
 
     /// <summary>True between two walks.</summary>
     public bool IsAtEnd => _cursor.Length == 0;
+
+    /// <summary>Above the horizon and up to here, long chains get an image too, and keep their rows. 0: none does.</summary>
+    public ulong Settled { get; set; }
 
     /// <summary>Truncations and drops whose pages have all been removed so far.</summary>
     public long CutsRemoved { get; private set; }
@@ -49,12 +53,12 @@ internal sealed class Collector
     {
         if (_cursor.Length == 0)
         {
-            if (horizon <= _passHorizon && retained.AsSpan().SequenceEqual(_passRetained))
+            if (horizon <= _passHorizon && Settled <= _passSettled && retained.AsSpan().SequenceEqual(_passRetained))
             {
                 return 0;
             }
 
-            (_passHorizon, _passRetained) = (horizon, retained);
+            (_passHorizon, _passRetained, _passSettled) = (horizon, retained, Settled);
             _cuts = store.Parent is null ? CutsBelow(store, horizon) : [];
             _hiding.Clear();
         }
@@ -125,8 +129,63 @@ internal sealed class Collector
         return removed;
     }
 
-    private long Collect(PageStore store, PgVersion version, List<Row> rows, WriteBatch batch, List<PageKey> damaged) =>
-        rows[0].Key[0] == StoreKeys.Page ? CollectPage(store, version, rows, batch, damaged) : CollectSmall(store, rows, batch);
+    private long Collect(PageStore store, PgVersion version, List<Row> rows, WriteBatch batch, List<PageKey> damaged)
+    {
+        if (rows[0].Key[0] != StoreKeys.Page)
+        {
+            return CollectSmall(store, rows, batch);
+        }
+
+        if (Settled > _passHorizon && rows.Count > 1 && rows[^1].Last > _passHorizon)
+        {
+            ShortenChain(store, version, rows, batch, damaged);
+        }
+
+        return CollectPage(store, version, rows, batch, damaged);
+    }
+
+    /// <summary>Current reads need images inside a history window as they do without one.</summary>
+    /// <remarks>An image is never larger than the changes since the one before, so images at most double what the window stores.</remarks>
+    private void ShortenChain(PageStore store, PgVersion version, List<Row> rows, WriteBatch batch, List<PageKey> damaged)
+    {
+        var key = PageKey.Read(rows[0].Key.AsSpan(1));
+        ulong floor = store.Cuts.Floor(key, ulong.MaxValue);
+        int newest = LastUpTo(store, rows, Settled), changes = 0, bytes = 0;
+        for (int i = newest; i >= 0 && rows[i].First > floor; i--)
+        {
+            Look(store, rows, i);
+            changes += rows[i].Changes;
+            bytes += rows[i].Changes > 0 ? rows[i].Bytes : 0;
+            if (rows[i].Kind != RowKind.Change)
+            {
+                break;
+            }
+        }
+
+        if (changes < ImageAfter || rows[newest].Last <= _passHorizon)
+        {
+            return;
+        }
+
+        try
+        {
+            var page = new byte[PageRedo.PageSize];
+            var packed = new byte[PageRedo.PageSize];
+            using var view = new PageView(store);
+            if (new PageReader(version).Read(view, key, rows[newest].Last, page) && PackedPage.Pack(page, packed) is var length && length <= bytes)
+            {
+                var imageKey = new byte[StoreKeys.PageLength];
+                var image = new byte[RowValue.HeaderLength + length];
+                StoreKeys.WritePage(imageKey, key, rows[newest].Last, StoreKeys.AfterAll);
+                RowValue.WriteImage(image, packed.AsSpan(0, length));
+                batch.Put(imageKey, image);
+            }
+        }
+        catch (StoreCorruptException e) when (!e.IsStore)
+        {
+            damaged.Add(key);
+        }
+    }
 
     /// <summary>Free space has no versions: it goes with its heap, and where a heap was cut off.</summary>
     private long CollectFreeSpace(PageStore store, ReadOnlySpan<byte> key, WriteBatch batch)
@@ -381,6 +440,9 @@ internal sealed class Collector
     /// <param name="IsUnread">It stands in a blob file, and only its key is known.</param>
     private readonly record struct Row(byte[] Key, ulong First, ulong Last, RowKind Kind, int Changes, bool IsUnread)
     {
+        /// <summary>Of its value, if that was read.</summary>
+        public int Bytes { get; init; }
+
         /// <param name="key">Its key.</param>
         /// <param name="value">Its value; empty when it stands in a blob file.</param>
         public static Row Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -400,7 +462,7 @@ internal sealed class Collector
             }
 
             var (kind, last, changes) = RowValue.Peek(first, value);
-            return new Row(copy, first, last, kind, changes, IsUnread: false);
+            return new Row(copy, first, last, kind, changes, IsUnread: false) { Bytes = value.Length };
         }
     }
 }

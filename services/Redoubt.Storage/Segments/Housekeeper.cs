@@ -107,6 +107,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         slot.EndIdleReads();
         ledger.TellPins();
         FreeSpaceFirst();
+        UpdateWindow();
         ledger.PersistHorizon();
         ledger.MarkLog(MarkWhenIdle);
         ledger.KeepDiskMemory(atOnce: false);
@@ -129,9 +130,18 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         // What was merged since the last time may have left garbage; perhaps nothing is written, and so flushed, any more.
         store.CollectBlobs(context.Space.Room.Free);
         store.FitMerges(context.Space.Room.Free);
-        if (horizon > 0 && context.Hydration.Current is null)
+        if ((horizon > 0 || context.Window is not null) && context.Hydration.Current is null)
         {
             Collect(lease, horizon, applier.Rows);
+        }
+    }
+
+    private void UpdateWindow()
+    {
+        if (retention.Window is { } window)
+        {
+            using var lease = slot.Acquire();
+            window.Update(lease.Store);
         }
     }
 
@@ -176,6 +186,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         _rowsSeen = rowsWritten;
         var damaged = new List<PageKey>();
         long cuts = _collector.CutsRemoved;
+        _collector.Settled = context.Window is { IsSuspended: false } ? ledger.Settled : 0;
         do
         {
             long removed = _collector.Slice(lease.Store, context.Options.PgVersion, horizon, ledger.RetainedBelow(horizon), CollectSliceRows, damaged);

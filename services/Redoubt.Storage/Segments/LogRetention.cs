@@ -31,6 +31,9 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     /// <summary>Log after this LSN stays, whatever the budget: a branch's archive lacks it.</summary>
     public Func<ulong> Unarchived { get; init; } = static () => ulong.MaxValue;
 
+    /// <summary>The WAL of the history window stays too: the window has limits of its own.</summary>
+    public WindowKeeper? Window { get; set; }
+
     /// <summary>Bytes of log that copies which are behind may hold, at most.</summary>
     public long Budget
     {
@@ -73,7 +76,7 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     {
         long budget = Budget, usual = Math.Min((long)UsualFiles * options.LogFileBytes, budget);
         long ofSlots = OfSlots;
-        ulong wanted = peersHave(), unarchived = Unarchived();
+        ulong wanted = peersHave(), kept = Math.Min(Unarchived(), Window?.LogFrom ?? ulong.MaxValue);
         lock (_gate)
         {
             foreach (var (from, at) in _promises)
@@ -92,7 +95,7 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
         // A third holder is waited for as a slot is, and then becomes stale. The second is waited for, even on a full disk.
         return end => HoldersFlushed() switch
         {
-            var (_, two) when end > Math.Min(two, unarchived) => long.MaxValue,
+            var (_, two) when end > Math.Min(two, kept) => long.MaxValue,
             var (all, _) when end > Math.Min(slots, all) => ofSlots,
             _ => end > wanted ? budget : usual,
         };

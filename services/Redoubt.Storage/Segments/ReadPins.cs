@@ -22,6 +22,9 @@ internal sealed class ReadPins(TimeProvider time)
     /// <summary>A writer says that nobody reads below.</summary>
     public void Hear(ulong horizon) => _heard = Math.Max(_heard, horizon);
 
+    /// <summary>Where the horizon would be without reads, replicas and a history window.</summary>
+    public ulong Heard => _heard;
+
     /// <summary>A writer that has stopped says that nobody reads below once some time has passed.</summary>
     public void HearLater(ulong horizon, TimeSpan after)
     {
@@ -61,7 +64,8 @@ internal sealed class ReadPins(TimeProvider time)
     /// <param name="persisted">Where it is.</param>
     /// <param name="room">While it is running out, the horizon moves in small steps; once it is tight, no replica holds it: one whose replay stands still may not fill the volume, and starts anew.</param>
     /// <param name="horizon">Where it moves.</param>
-    public bool IsDue(ulong persisted, DiskState room, out ulong horizon)
+    /// <param name="windowStart">It stays at or below the start of the history window.</param>
+    public bool IsDue(ulong persisted, DiskState room, out ulong horizon, ulong windowStart = ulong.MaxValue)
     {
         while (_later is [var first, ..] && time.GetElapsedTime(first.At) >= first.After)
         {
@@ -70,7 +74,7 @@ internal sealed class ReadPins(TimeProvider time)
         }
 
         // A read in progress keeps what it reads. One below the horizon is of a snapshot, whose versions stay anyway.
-        horizon = _heard;
+        horizon = Math.Min(_heard, windowStart);
         foreach (ulong pin in _pins)
         {
             horizon = pin >= persisted ? Math.Min(horizon, pin) : horizon;

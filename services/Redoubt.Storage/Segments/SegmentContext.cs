@@ -52,6 +52,9 @@ internal sealed record SegmentContext(
     /// <summary>The process's; null: no page is kept in memory.</summary>
     public HotPages? Hot { get; init; }
 
+    /// <summary>The root's history window; null: there is none, or this is a branch's segment.</summary>
+    public Window.HistoryWindow? Window { get; init; }
+
     /// <summary>How much background work the volume may do.</summary>
     public WorkBudget Budget
     {

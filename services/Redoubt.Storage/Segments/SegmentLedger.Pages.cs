@@ -237,8 +237,11 @@ internal sealed partial class SegmentLedger
     /// <param name="at">What it has applied; older versions may have been collected where it came from.</param>
     /// <param name="sourcePins">Pins of the copy that it came from, as they were when all was copied.</param>
     /// <param name="logFrom">Where a peer's log begins, if replication slots or the holders of other partitions need log below <paramref name="at"/>: it is fetched from there on.</param>
-    public void TakeRebuilt(ulong at, IReadOnlyCollection<SnapshotPin> sourcePins, ulong logFrom = ulong.MaxValue)
+    /// <param name="versionsFrom">The source's horizon when all was copied, if older versions are wanted.</param>
+    public void TakeRebuilt(
+        ulong at, IReadOnlyCollection<SnapshotPin> sourcePins, ulong logFrom = ulong.MaxValue, ulong versionsFrom = ulong.MaxValue)
     {
+        ulong oldest = Math.Min(at, versionsFrom);
         ulong begins = Math.Min(at, logFrom);
         Merge(sourcePins);
         using var change = _changes.EnterScope();
@@ -250,8 +253,8 @@ internal sealed partial class SegmentLedger
             {
                 BaseEnd = movesOn ? begins : _core.Chain.Base,
                 BaseStart = movesOn ? 0 : _core.Chain.BaseStart,
-                Horizon = Math.Max(_file.Horizon, at),
-                Pins = PinsAfterRebuild(at, sourcePins),
+                Horizon = Math.Max(_file.Horizon, oldest),
+                Pins = PinsAfterRebuild(oldest, sourcePins),
             });
             _core.Rebase(begins);
             _rebuiltAt = at;

@@ -11,16 +11,23 @@ internal sealed partial class SegmentLedger
 
     private ulong OldestReadPoint => Math.Max(_file.Horizon, _horizonComing);
 
+    /// <summary>Up to here a volume without a history window would be collected.</summary>
+    public ulong Settled => Locked(() => Math.Min(_pins.Heard, _applied));
+
+    /// <summary>Where the newest so many frames of the chain begin; 0: it has no more.</summary>
+    public ulong StartOfNewest(int frames) => Locked(() => _core.Chain.Runs is var runs && runs.Count > frames ? runs[^frames].From : 0);
+
     /// <summary>Persists the collecting horizon, before anything below it goes; it never goes back. It moves only as far as the other copies know of no pin
     /// that this one has not heard of (<see cref="GrantHorizon"/>).</summary>
     public void PersistHorizon()
     {
         var room = _context.Space.Room.State;
+        ulong windowStart = _context.Window is { IsSuspended: false } window ? window.Start : ulong.MaxValue;
         using var change = _changes.EnterScope();
         lock (_gate)
         {
             _horizonAsked = 0;
-            if (!_pins.IsDue(_file.Horizon, room, out ulong horizon))
+            if (!_pins.IsDue(_file.Horizon, room, out ulong horizon, windowStart))
             {
                 return;
             }

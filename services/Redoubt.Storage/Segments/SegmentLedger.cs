@@ -72,7 +72,8 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         _seat = SeatLocked();
 
         // Below which horizon it said that it would take no pin is forgotten; that was not far above the VDL that went to the disk with its own.
-        _pinFloor = _file.Vdl;
+        // With a history window, the other copies' horizons are near its own instead.
+        _pinFloor = context.Window is null ? _file.Vdl : _file.Horizon;
         Log = new SegmentLog(context.Disk, Path.Combine(context.Folder, SegmentFile.LogFolder), context.Options.LogFileBytes, this, context.Metrics);
         _core = new SegmentCore(ReadMarks) { MayStayUnsettled = context.Seat is not null };
         context.Metrics.Quarantined(OutOfService is not null);

@@ -54,14 +54,19 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         long free = context.Space.Room.Free;
         try
         {
+            var before = await StateForWindowAsync(source, cancellation).ConfigureAwait(false);
             long bytes = await CopyFilesAsync(source, cancellation).ConfigureAwait(false);
             var (at, logFrom) = Verify(plan);
 
             // A pin that the source serves now it served all the time since it was made: its versions are in the files, or come with the log behind them.
             var synced = await source.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = peers.Id(context.Group) }, cancellationToken: cancellation).ConfigureAwait(false);
+            var after = await StateForWindowAsync(source, cancellation).ConfigureAwait(false);
             await learn().ConfigureAwait(false);
+
+            // A disk's horizon never goes back, so the files have all versions above it. Release 0.2.0 does not report it.
+            ulong versionsFrom = after is { History: not null } && after.Disk == before?.Disk ? after.Horizon : ulong.MaxValue;
             File.Delete(SourceFile);
-            ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom);
+            ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom, versionsFrom);
             _shortage = null;
             context.Metrics.Repaired();
             context.Logger.Rebuilt(context.Group, new Lsn(at), source.Name, bytes);
@@ -109,6 +114,12 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         Abandon();
         return slot.OpenRebuild();
     }
+
+    /// <returns>Null: there is no history window.</returns>
+    /// <exception cref="RpcException">The source does not answer.</exception>
+    private async Task<SegmentState?> StateForWindowAsync(Peer source, CancellationToken cancellation) => context.Window is null ? null
+        : await peers.StateAsync(source, context.Group, cancellation).ConfigureAwait(false)
+            ?? throw new RpcException(new Status(StatusCode.Unavailable, $"{source.Name} does not report its horizon"));
 
     private Task<long> CopyFilesAsync(Peer source, CancellationToken cancellation) =>
         Task.Factory.StartNew(() => Copy(source, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -181,7 +192,8 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         using var store = slot.OpenRebuild();
         store.VerifyTables();
         ulong at = store.ReadApplied();
-        return (at, plan.LogFrom(store.Held.Now, at, SlotRetention.NeededFrom(store, plan.PeersLogFrom) < at));
+        bool needsOlderLog = context.Window is { IsSuspended: false } || SlotRetention.NeededFrom(store, plan.PeersLogFrom) < at;
+        return (at, plan.LogFrom(store.Held.Now, at, needsOlderLog));
     }
 
     private sealed record Shortage(ulong Applied, long Free, long At);

@@ -79,6 +79,7 @@ internal sealed partial class Segment : IDisposable
             Time = options.Time,
             Disk = volume.Disk,
             Hot = volume.Hot,
+            Window = volume.Window,
             Seat = volume.Seats?[group],
             Parent = volume.Parents?[group],
         };
@@ -105,6 +106,7 @@ internal sealed partial class Segment : IDisposable
             _counters = new CounterReads(_context, _ledger, _slot);
             _bootstrap = new BootstrapReads(_ledger, _reads, _counters);
             var retention = _retention = LogRetention.Of(_context, disk, _ledger, peers, archives: archive is not null, volume.IsBackedUp);
+            Window = retention.Window = volume.Window is { } window ? new WindowKeeper(_context, _ledger, _counters, window) : null;
             _logForPeers = new LogForPeers(_ledger);
             _pinned = new GatheredPages(
                 _context, _ledger, peers, new PinnedPages(_context, _ledger, _reads), new LocalBasePages(_context, _ledger, _reads));
@@ -144,6 +146,9 @@ internal sealed partial class Segment : IDisposable
 
     public WriterSilence Silence { get; }
 
+    /// <summary>Null: the volume has no history window.</summary>
+    public WindowKeeper? Window { get; }
+
     /// <summary>Counters, for tests and metrics.</summary>
     public StorageMetrics.SegmentCounters Metrics => _context.Metrics;
 
@@ -175,7 +180,7 @@ internal sealed partial class Segment : IDisposable
 
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
     public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _housekeeper.IsCollecting
-        || (_scrubber.IsUrgent && _context.Seat is null);
+        || Window?.IsBehind == true || (_scrubber.IsUrgent && _context.Seat is null);
 
     /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
     public ParentSegment AsParent(string branch, ulong logEnd = 0) =>

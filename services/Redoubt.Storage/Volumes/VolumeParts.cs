@@ -53,6 +53,9 @@ internal sealed record VolumeParts
     /// <summary>What the volume is restored from, while that is needed.</summary>
     public RestoreSource? Source { get; init; }
 
+    /// <summary>Only a root can have one.</summary>
+    public Window.HistoryWindow? Window { get; init; }
+
     /// <summary>Null: none is written.</summary>
     public VolumeArchive? Archive { get; init; }
 

@@ -25,6 +25,25 @@ public sealed class DesiredSpecTests : IDisposable
     }
 
     [Fact]
+    public void The_history_window_follows_the_options_else_the_manifest()
+    {
+        static ClusterSpec With(ClusterSpec? existing, string? window, long? bytes = null) =>
+            DesiredSpec.Of(existing, new UpRequest("a") { History = window, HistoryMaxBytes = bytes });
+
+        var given = With(With(null, "24h", 1L << 30), "2min");
+        Assert.Equal(new LocalHistorySpec(120_000, 1L << 30), Up(With(given, null), "{}").History);
+        Assert.Null(With(given, "off").History);
+        AssertRefused(() => With(given, "off", 1L << 30), "has no effect");
+        AssertRefused(() => With(null, "0"), "use 1min to 365d, or off");
+        AssertRefused(() => With(null, "24"), "has no unit");
+        AssertRefused(() => With(given, null, 20 << 20), "at least 64MiB");
+
+        var declared = Up(given, "{history: {window: 1h, maxSize: 2Gi}}");
+        Assert.Equal(new LocalHistorySpec(3_600_000, 2L << 30, IsDeclared: true), declared.History);
+        Assert.Null(Up(declared, "{}").History);
+    }
+
+    [Fact]
     public void Point_in_time_replicas_do_not_count_as_replicas()
     {
         var spec = Up(null, "{}") with { Replicas = [new("at-a", "0/1"), new("replica-0"), new("replica-1", "0/2")] };

@@ -84,7 +84,7 @@ internal static partial class BranchOptions
     }
 
     /// <summary>Reads a size. Units are powers of 1024, as in PostgreSQL.</summary>
-    public static long? ReadSize(string? text)
+    public static long? ReadSize(string? text, string option = "--max-size")
     {
         if (text is null)
         {
@@ -93,13 +93,13 @@ internal static partial class BranchOptions
 
         if (SizePattern().Match(text) is not { Success: true } size)
         {
-            throw Wrong($"--max-size {UserText.Quote(text)} is not a size; write one such as 500MiB or 20GiB.");
+            throw Wrong($"{option} {UserText.Quote(text)} is not a size; write one such as 500MiB or 20GiB.");
         }
 
         int shift = 10 * ("KMGT".IndexOf(char.ToUpperInvariant(size.Groups[2].Value[0]), StringComparison.Ordinal) + 1);
         double bytes = double.Parse(size.Groups[1].Value, CultureInfo.InvariantCulture) * (1L << shift);
         return bytes is >= SmallestSize and <= LargestSize ? (long)bytes
-            : throw Wrong($"--max-size {UserText.Quote(text)} is not possible; use {SmallestSize >> 20}MiB to {LargestSize >> 40}TiB.");
+            : throw Wrong($"{option} {UserText.Quote(text)} is not possible; use {SmallestSize >> 20}MiB to {LargestSize >> 40}TiB.");
     }
 
     private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);

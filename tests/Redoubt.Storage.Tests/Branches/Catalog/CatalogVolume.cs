@@ -127,6 +127,16 @@ internal sealed class CatalogVolume : IAsyncDisposable
         await DurableAsync(0);
     }
 
+    /// <summary>Tells all copies that the writer needs no version below the WAL's end.</summary>
+    public async Task OfferHorizonAsync()
+    {
+        foreach (var writer in _writers)
+        {
+            await writer.UntilApplied(Up);
+            await Task.WhenAll(Up.Select(i => writer.HeartbeatAsync(i, End)));
+        }
+    }
+
     /// <summary>Lets the horizon of all copies reach the WAL's end, once.</summary>
     public async Task MoveHorizonAsync()
     {

@@ -1,0 +1,107 @@
+using Redoubt.Protocol;
+using Redoubt.Storage.Chain;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>Moves forward over the ends of transactions in group 0's WAL, and waits at the first that it may not pass. Not thread-safe.</summary>
+/// <remarks>It overlooks a record in parts, and a corrupt frame. The window then begins at an earlier commit.</remarks>
+internal sealed class CommitCursor(SegmentLedger ledger)
+{
+    /// <summary>Under load, one frame in so much WAL is read.</summary>
+    private const ulong Stride = 64 << 10;
+    private const long BytesPerCall = 32 << 20;
+    private byte[] _frame = [];
+    private ulong _position;
+
+    /// <summary>The last one that was passed; null: none in the WAL that is kept.</summary>
+    public Ending? Last { get; private set; }
+
+    /// <summary>The one at which it waits; null: there is none yet.</summary>
+    public Ending? Next { get; private set; }
+
+    /// <summary>True when the last call has stopped before it was done.</summary>
+    public bool IsBehind { get; private set; }
+
+    /// <summary>Goes on, within the WAL that is applied.</summary>
+    public void Advance(Func<Ending, bool> passes)
+    {
+        ulong begins = ledger.LogStart, end = ledger.Applied;
+        _position = Math.Max(_position, begins);
+        Last = Last?.After < begins ? null : Last;
+        Next = Next?.After < begins ? null : Next;
+        bool strides = true;
+        long budget = BytesPerCall;
+        for (IsBehind = false; !IsBehind; IsBehind = budget <= 0)
+        {
+            if (Next is not { } next)
+            {
+                if (_position >= end || ledger.RunsBetween(_position, end, 1) is not [var run, ..])
+                {
+                    return;
+                }
+
+                Next = FirstIn(run, _position, end);
+                _position = Next?.End ?? Math.Min(run.To, end);
+                budget -= run.At.Length;
+                continue;
+            }
+
+            if (!passes(next))
+            {
+                return;
+            }
+
+            (Last, Next) = (next, null);
+            if (strides && _position + Stride < end && ledger.RunsBetween(_position + Stride, end, 1) is [var ahead, ..]
+                && FirstIn(ahead, _position, end) is { } later)
+            {
+                // One that is dated earlier says nothing of those between.
+                strides = later.Time >= next.Time && passes(later);
+                (Next, _position) = strides ? (later, later.End) : (Next, _position);
+                budget -= ahead.At.Length;
+            }
+        }
+    }
+
+    private Ending? FirstIn(LogRun run, ulong after, ulong end)
+    {
+        if (!ledger.Log.TryRead(run.At, ref _frame, fromMemory: true))
+        {
+            return null;
+        }
+
+        (after, end) = (Math.Max(after, run.From), Math.Min(end, run.To));
+        foreach (var entry in LogFrame.Checked(_frame).Entries)
+        {
+            if (entry.End.Value > after && entry.End.Value <= end && entry.Kind != LogEntryKind.Import && !entry.Kind.IsPart()
+                && TimeOf(entry) is { } time)
+            {
+                return new Ending(entry.PrevEnd.Value, entry.End.Value, time);
+            }
+        }
+
+        return null;
+    }
+
+    private static DateTimeOffset? TimeOf(in LogEntry entry)
+    {
+        try
+        {
+            return TransactionTime.TryRead(new WalRecord(entry.Start, entry.End, entry.Body), out long time)
+                ? TransactionTime.ToMoment(time)
+                : null;
+        }
+        catch (Exception e) when (e is WalFormatException or ArgumentOutOfRangeException)
+        {
+            // A record that tells no time must not hold the window for ever.
+            return null;
+        }
+    }
+
+    /// <summary>A commit or an abort.</summary>
+    /// <param name="After">End of the group's entry before it.</param>
+    /// <param name="End">Of its record.</param>
+    /// <param name="Time">By the primary's clock.</param>
+    public readonly record struct Ending(ulong After, ulong End, DateTimeOffset Time);
+}

@@ -1,0 +1,103 @@
+using Redoubt.Control.Status;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Window;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>
+/// A segment's part in the <see cref="HistoryWindow"/>. Each tells what it stores. Group 0 has the ends of all transactions and the
+/// counters, so it also moves the window's start.
+/// </summary>
+internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger, CounterReads counters, HistoryWindow window)
+{
+    private static readonly TimeSpan CountDropsEvery = TimeSpan.FromSeconds(10);
+
+    /// <summary>Counting drops takes one part in so many of the time at most.</summary>
+    private const int CountDropsParts = 200;
+    private readonly Lock _gate = new();
+    private readonly WindowClock _clock = new(context.Time, window.Length);
+    private readonly CommitCursor _aged = new(ledger);
+    private readonly CommitCursor _reach = new(ledger);
+    private List<(ulong Lsn, long Bytes)> _drops = [];
+    private (long At, TimeSpan Pause, ulong Applied, ulong Flushed) _dropsCounted;
+    private ulong _logFrom;
+
+    /// <summary>WAL that ends above this is kept.</summary>
+    public ulong LogFrom => window.IsSuspended ? ulong.MaxValue : context.Group == 0 ? Volatile.Read(ref _logFrom) : window.Start;
+
+    /// <summary>True while there is more WAL to look at than one round takes.</summary>
+    public bool IsBehind => _aged.IsBehind || _reach.IsBehind;
+
+    /// <summary>The lowest LSN that this segment can pin, as <c>LocateLsn</c> tells it.</summary>
+    public ulong Earliest => Math.Max(Math.Max(ledger.OldestPinnable, ledger.LogStart), context.Group == 0 ? counters.Earliest() : 0);
+
+    /// <summary>In each round of maintenance, before the horizon moves and WAL is removed.</summary>
+    public void Update(PageStore store)
+    {
+        CountDrops(store);
+        window.Note(
+            context.Group, new WindowUsage(ledger.Log.Finished(), _drops, store.Bytes, ledger.Applied, ledger.StartOfNewest(window.MaxFrames)));
+        if (context.Group != 0)
+        {
+            return;
+        }
+
+        var (cutoff, seen) = (_clock.Cutoff, _clock.See(ledger.Applied));
+        _aged.Advance(commit => commit.Time <= cutoff || commit.End <= seen);
+        window.Advance(_aged.Last?.End ?? 0, lsn => BatchEndFrom(store, lsn));
+
+        // A time is found by the commit before it, and the counters at an LSN are made from the version before it.
+        ulong start = window.Start, from = _aged.Last is { } last && last.End == start ? last.After : start;
+        Volatile.Write(ref _logFrom, store.Newest(StoreKeys.Control, [], start, out ulong version) is null ? from : Math.Min(from, version));
+        var report = Report(Earliest, ledger.HasJoined);
+        context.Metrics.History(report.Bytes, report.FromTime, report.LimitedBy is not null);
+    }
+
+    /// <summary>For group 0: the process's window.</summary>
+    /// <param name="earliest">The highest <see cref="Earliest"/> of all groups.</param>
+    /// <param name="counts">All of them count in quorums.</param>
+    public HistoryReport Report(ulong earliest, bool counts)
+    {
+        DateTimeOffset? from;
+        lock (_gate)
+        {
+            // Up to the next commit, the earliest point has the same transactions as the last commit before it.
+            _reach.Advance(commit => commit.End <= earliest);
+            from = _reach.IsBehind ? null : (_reach.Last ?? _reach.Next)?.Time;
+        }
+
+        return new HistoryReport
+        {
+            WindowMs = (long)window.Length.TotalMilliseconds,
+            FromLsn = counts ? new Lsn(Math.Max(earliest, SegmentCore.FirstRecordLsn)).ToString() : null,
+            FromTime = counts ? from : null,
+            Bytes = window.Bytes,
+            MaxBytes = window.MaxBytes,
+            LimitedBy = from <= _clock.Cutoff && !window.IsSuspended ? null : window.Limit,
+        };
+    }
+
+    /// <summary>The end of a batch is never inside a record, and has its counters without earlier WAL.</summary>
+    private static ulong? BatchEndFrom(PageStore store, ulong lsn)
+    {
+        using var versions = store.NewIterator();
+        versions.Seek(StoreKeys.Versioned(StoreKeys.Control, [], lsn));
+        return versions.Valid() && versions.GetKeySpan()[0] == StoreKeys.Control ? StoreKeys.LsnOf(versions.GetKeySpan()) : null;
+    }
+
+    private void CountDrops(PageStore store)
+    {
+        var (at, pause, applied, flushed) = _dropsCounted;
+        if (context.Time.GetElapsedTime(at) < pause || (applied, flushed) == (ledger.Applied, store.FlushedApplied))
+        {
+            return;
+        }
+
+        long began = context.Time.GetTimestamp();
+        _dropsCounted = (began, CountDropsEvery, ledger.Applied, store.FlushedApplied);
+        _drops = DroppedPages.After(store, window.Start);
+        _dropsCounted.Pause += context.Time.GetElapsedTime(began) * CountDropsParts;
+    }
+}

@@ -1,0 +1,115 @@
+using Redoubt.Control.Status;
+using Redoubt.Storage.Disks;
+
+namespace Redoubt.Storage.Window;
+
+/// <summary>
+/// Where the history window of a process's root begins, for all its groups (docs/decisions/0204). That is the last commit which is older
+/// than the window, or later where a limit demands it. It never moves back. Thread-safe.
+/// </summary>
+internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
+{
+    private const int VolumeParts = 4;
+    private const int MemoryParts = 8;
+    private const int BytesPerFrame = 64;
+    private readonly Lock _gate = new();
+    private readonly WindowUsage[] _usage = [.. Enumerable.Repeat(WindowUsage.None, options.Shape.Groups)];
+    private ulong _start;
+    private string? _limit;
+
+    public TimeSpan Length => options.HistoryWindow;
+
+    public long MaxBytes => options.HistoryMaxBytes > 0 ? options.HistoryMaxBytes : disk.Room.Total / VolumeParts;
+
+    /// <summary>So many frames of one group may be indexed in memory.</summary>
+    public int MaxFrames { get; init; } = (int)Math.Min(
+        int.MaxValue / 2, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts / BytesPerFrame / options.Shape.Groups);
+
+    /// <summary>Versions and WAL from here on are kept; 0: all are.</summary>
+    public ulong Start => Volatile.Read(ref _start);
+
+    /// <summary>True while the disk is low: nothing is kept for the window then, even if maintenance fails to move its start.</summary>
+    public bool IsSuspended => disk.Room.State >= DiskState.Low;
+
+    /// <summary>Bytes of WAL and old versions.</summary>
+    public long Bytes
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return BytesFrom(_start);
+            }
+        }
+    }
+
+    /// <summary>The limit that last moved the start, one of <see cref="HistoryLimits"/>; null: none has.</summary>
+    /// <remarks>A restart forgets it, so a window that is nearly as large as it may be counts as limited too.</remarks>
+    public string? Limit => IsSuspended ? HistoryLimits.Space
+        : Volatile.Read(ref _limit) ?? (Bytes > MaxBytes - (MaxBytes / 10) ? HistoryLimits.Size : null);
+
+    /// <summary>Takes what a group stores now.</summary>
+    public void Note(int group, WindowUsage usage)
+    {
+        lock (_gate)
+        {
+            _usage[group] = usage;
+        }
+    }
+
+    /// <summary>Moves the start.</summary>
+    /// <param name="aged">End of the last commit that is older than the window; 0: none is known.</param>
+    /// <param name="boundary">The first LSN from a given one on at which the window can begin; null: only the end of the WAL.</param>
+    public void Advance(ulong aged, Func<ulong, ulong?> boundary)
+    {
+        var room = disk.Room;
+        long maxBytes = MaxBytes, low = disk.Thresholds(room.Total).Low;
+
+        // Branches are low at one and a half times the root's threshold.
+        long lacking = low + (low * 3 / 4) - room.Free;
+        lock (_gate)
+        {
+            if (aged >= _start)
+            {
+                MoveTo(aged, aged > _start ? null : _limit);
+            }
+
+            Yield(HistoryLimits.Memory, boundary, start => _usage.All(usage => start >= usage.IndexedFrom));
+            Yield(HistoryLimits.Size, boundary, start => BytesFrom(start) <= maxBytes);
+            if (lacking > 0 || room.State >= DiskState.Low)
+            {
+                // Only WAL counts here. It is free at once, while versions would be given up again in every round until they are gone.
+                long allowed = room.State >= DiskState.Low ? -1 : LogBytesFrom(_start) - lacking;
+                Yield(HistoryLimits.Space, boundary, start => LogBytesFrom(start) <= allowed);
+            }
+        }
+    }
+
+    private long BytesFrom(ulong start) => _usage.Sum(usage => usage.Bytes(start));
+
+    private long LogBytesFrom(ulong start) => _usage.Sum(usage => usage.LogBytes(start));
+
+    /// <summary>Moves the start to the first LSN that fits a limit, or to the end of the WAL.</summary>
+    private void Yield(string limit, Func<ulong, ulong?> boundary, Func<ulong, bool> fits)
+    {
+        ulong end = _usage.Max(usage => usage.Applied), low = _start, high = end;
+        if (low >= high || fits(low))
+        {
+            return;
+        }
+
+        while (low < high)
+        {
+            ulong middle = low + ((high - low) / 2);
+            (low, high) = fits(middle) ? (low, middle) : (middle + 1, high);
+        }
+
+        MoveTo(boundary(low) ?? end, limit);
+    }
+
+    private void MoveTo(ulong start, string? limit)
+    {
+        Volatile.Write(ref _limit, limit);
+        Volatile.Write(ref _start, start);
+    }
+}

@@ -1,0 +1,76 @@
+using Redoubt.Control.History;
+using Redoubt.Control.Status;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Window;
+
+namespace Redoubt.Storage.Tests.Window;
+
+/// <summary>What shortens a history window, and what the status then says.</summary>
+public sealed class WindowLimitTests
+{
+    private const int Gib = 1 << 30;
+    private const long Volume = 100L * Gib;
+
+    /// <summary>Ten files of a GiB, which end at 100, 200 and so on.</summary>
+    private static readonly WindowUsage Usage =
+        new([.. Enumerable.Range(1, 10).Select(i => ((ulong)i, Gib, 100UL * (ulong)i))], [], 40L * Gib, 1050, 0);
+
+    [Theory]
+    [InlineData(18, 0, null)]
+    [InlineData(16, 200, HistoryLimits.Space)]
+    [InlineData(9, 1050, HistoryLimits.Space)]
+    public void It_gives_up_as_much_as_keeps_the_disk_from_getting_low(long freeGib, int start, string? limit) =>
+        Assert.Equal(((ulong)start, limit), Advance(Usage, freeGib));
+
+    [Fact]
+    public void Dropped_pages_count_towards_a_quarter_of_the_volume()
+    {
+        Assert.Equal((0UL, null), Advance(Usage with { Drops = [(250, 2L * Gib)] }));
+        Assert.Equal((250UL, HistoryLimits.Size), Advance(Usage with { Drops = [(250, 20L * Gib)] }));
+    }
+
+    [Fact]
+    public void The_index_of_its_wal_stays_within_its_share_of_memory() =>
+        Assert.Equal((333UL, HistoryLimits.Memory), Advance(Usage with { IndexedFrom = 333 }));
+
+    [Fact]
+    public void The_status_is_what_a_write_quorum_reaches()
+    {
+        var noon = new DateTimeOffset(2020, 1, 1, 12, 0, 0, TimeSpan.Zero);
+        HistoryReport At(int second) => new() { FromLsn = $"0/{second}", FromTime = noon.AddSeconds(second + 0.5), Bytes = second };
+        var summary = WindowSummary.Of(TimeSpan.FromHours(2), 2, [At(10), At(1), At(9)]);
+        var status = summary.Status;
+        Assert.Equal((true, "0/9", "2020-01-01T12:00:10Z", 10L), (summary.IsKept, status.FromLsn, status.FromTime, status.Bytes));
+        Assert.Null(WindowSummary.Of(TimeSpan.FromHours(2), 2, [At(1), null, new HistoryReport()]).IsKept);
+    }
+
+    [Fact]
+    public void The_list_of_runs_behaves_as_a_list()
+    {
+        var (random, runs, model) = (new Random(1), new RunList(), new List<LogRun>());
+        for (int round = 0; round < 200; round++)
+        {
+            for (int i = random.Next(700); i > 0; i--)
+            {
+                model.Add(new LogRun((ulong)random.NextInt64(), default, 1, default));
+                runs.Add(model[^1]);
+            }
+
+            int front = random.Next(model.Count + 1), kept = random.Next(model.Count - front + 1);
+            model = model.GetRange(front, kept);
+            runs.RemoveFirst(front);
+            runs.RemoveFrom(kept);
+            Assert.True(model.SequenceEqual(runs));
+        }
+    }
+
+    private static (ulong Start, string? Limit) Advance(WindowUsage usage, long freeGib = 50)
+    {
+        var options = TestOptions.Of() with { HistoryWindow = TimeSpan.FromHours(1) };
+        var window = new HistoryWindow(options, new DiskSpace(options, () => (Volume, freeGib * Gib)));
+        window.Note(0, usage);
+        window.Advance(aged: 0, lsn => lsn);
+        return (window.Start, window.Limit);
+    }
+}
