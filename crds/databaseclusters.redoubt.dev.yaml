@@ -1761,6 +1761,26 @@ spec:
                   type: string
                   enum: [Retain, Delete]
                   default: Retain
+                history:
+                  description: Keeps old page versions and WAL in storage, so that undo, table recovery, diff and branches reach further back than a minute. A change restarts the storage pods one at a time.
+                  type: object
+                  required: [window]
+                  properties:
+                    window:
+                      description: How far back the history reaches, from 1min to 365d, such as 24h.
+                      type: string
+                      maxLength: 16
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([1-9][0-9]{0,4}(m|min)|([1-9][0-9]{0,2}|[1-7][0-9]{3}|8[0-6][0-9]{2}|87[0-5][0-9]|8760)h|([1-9][0-9]?|[12][0-9]{2}|3[0-5][0-9]|36[0-5])d)$')
+                          message: spec.history.window is not a whole number of minutes, hours or days up to 365d; write for example 30min, 24h or 7d
+                    maxSize:
+                      description: What the history may take on each copy, such as 10Gi. The window is shortened to fit. Defaults to a quarter of the volume.
+                      type: string
+                      maxLength: 24
+                      pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations:
+                        - rule: quantity(self).compareTo(quantity('64Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
+                          message: spec.history.maxSize is out of range; write a size from 64Mi to 1Pi, such as 10Gi
             status:
               description: State of the cluster, as last observed by the operator.
               type: object
@@ -2267,3 +2287,14 @@ spec:
                       scl: {description: "Segment complete LSN, up to which the segment has the WAL without gaps.", type: string}
                       appliedLsn: {description: LSN up to which the segment has applied WAL to pages., type: string}
                       message: {description: Why the segment is not complete., type: string}
+                history:
+                  description: How far back the history window reaches. It is refreshed every few seconds while the cluster takes writes, and otherwise every few minutes.
+                  type: object
+                  properties:
+                    window: {description: The length that the spec asks for., type: string}
+                    fromTime: {description: Earliest time that a command or a branch can use., type: string}
+                    fromLsn: {description: Earliest LSN that a command or a branch can use., type: string}
+                    bytes: {description: "Size of the window on the copy that has the most, in bytes.", type: integer, format: int64}
+                    maxBytes: {description: "The size limit in force, in bytes.", type: integer, format: int64}
+                    limitedBy: {description: "Why the window is shorter than asked: SizeLimit, FreeSpace or Memory.", type: string}
+                    message: {description: "That reason, and what to do.", type: string}
