@@ -115,11 +115,11 @@ public sealed class StorageMetrics
         _pinsHeld = factory.CreateGauge("redoubt_storage_pins_held", "Snapshots that this copy can serve.", group);
         _pinOldest = factory.CreateGauge("redoubt_storage_pin_oldest_lsn", "LSN of the oldest snapshot, or 0 if there is none.", group);
         _historyBytes = factory.CreateGauge(
-            "redoubt_storage_history_bytes", "Estimated WAL and old page versions in the history window. Group 0 reports all groups.", group);
+            "redoubt_storage_history_bytes", "Estimated size of the history window. Group 0 reports all groups.", group);
         _historyFrom = factory.CreateGauge(
-            "redoubt_storage_history_from_timestamp_seconds", "Start of the history window (Unix time), or 0 if no commit is known.", group);
+            "redoubt_storage_history_from_timestamp_seconds", "Start of the history window (Unix time), or 0 if it is unknown.", group);
         _historyLimited = factory.CreateGauge(
-            "redoubt_storage_history_limited", "1 while size, free space or memory makes the history window shorter than asked.", group);
+            "redoubt_storage_history_limited", "1 while a limit makes the history window shorter than asked.", group);
         _hydratedPages = factory.CreateGauge("redoubt_storage_hydrated_pages", "Pages copied so far from the source of a restore.", group);
         _pagesToHydrate = factory.CreateGauge("redoubt_storage_pages_to_hydrate", "Estimated total of pages to copy from the source of a restore. Exact once all are copied.", group);
         _refused = factory.CreateCounter("redoubt_storage_connections_refused_total", "Connections closed before they were served.", "reason");

@@ -2296,5 +2296,5 @@ spec:
                     fromLsn: {description: Earliest LSN that a command or a branch can use., type: string}
                     bytes: {description: "Size of the window on the copy that has the most, in bytes.", type: integer, format: int64}
                     maxBytes: {description: "The size limit in force, in bytes.", type: integer, format: int64}
-                    limitedBy: {description: "Why the window is shorter than asked: SizeLimit, FreeSpace or Memory.", type: string}
+                    limitedBy: {description: "Why the window is shorter than asked: SizeLimit, FreeSpace, Memory or OpenFiles.", type: string}
                     message: {description: "That reason, and what to do.", type: string}

@@ -47,11 +47,13 @@ internal static class UpCommand
         var sleepAfter = new Option<string?>("--sleep-after") { Description = "Stop PostgreSQL after this idle time, such as 5m, until a client needs it; implies --gateway. never turns that off." };
         var history = new Option<string?>("--history")
         {
-            Description = "Keep page versions and WAL for this long, such as 24h, for branches, diff and undo. off ends that (default: off, or as before).",
+            Description = "Keep page versions and WAL for this long, such as 24h, for branches, diff and undo. "
+                + "off ends that (default: off, or as before).",
         };
         var historyMaxSize = new Option<string?>("--history-max-size")
         {
-            Description = "Size limit of the history window on each copy, such as 10GiB (default: a quarter of the file system, or as before).",
+            Description = "Size limit of the history window on each copy, such as 10GiB "
+                + "(default: a quarter of the file system, or as before).",
         };
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new Command("up", "Start a cluster, and create it if it does not exist.\n\nExample: ./redoubt up --copies 3 --port 5433 --detach")

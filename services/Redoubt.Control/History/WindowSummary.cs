@@ -57,6 +57,7 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
             HistoryLimits.Size => "it has reached its size limit; raise spec.history.maxSize (--history-max-size)",
             HistoryLimits.Space => "the storage volume is short of free space; expand it or delete data",
             HistoryLimits.Memory => "the index of its WAL has reached an eighth of storage's memory; give storage more memory",
+            HistoryLimits.OpenFiles => "storage may open no more WAL files; raise its limit of open files (ulimit -n)",
             _ => limit,
         };
         return new WindowSummary(status, false, limit, status.Message);

@@ -11,4 +11,7 @@ public static class HistoryLimits
 
     /// <summary>The index of its WAL has reached its share of the process's memory.</summary>
     public const string Memory = "Memory";
+
+    /// <summary>Its log files have reached their share of the process's file descriptors.</summary>
+    public const string OpenFiles = "OpenFiles";
 }

@@ -172,7 +172,8 @@ internal sealed class Collector
             var page = new byte[PageRedo.PageSize];
             var packed = new byte[PageRedo.PageSize];
             using var view = new PageView(store);
-            if (new PageReader(version).Read(view, key, rows[newest].Last, page) && PackedPage.Pack(page, packed) is var length && length <= bytes)
+            if (new PageReader(version).Read(view, key, rows[newest].Last, page)
+                && PackedPage.Pack(page, packed) is var length && length <= bytes)
             {
                 var imageKey = new byte[StoreKeys.PageLength];
                 var image = new byte[RowValue.HeaderLength + length];

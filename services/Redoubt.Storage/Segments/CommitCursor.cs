@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>Moves forward over the ends of transactions in group 0's WAL, and waits at the first that it may not pass. Not thread-safe.</summary>
+/// <summary>Moves forward over the commits in group 0's WAL, and waits at the first that it may not pass. Not thread-safe.</summary>
 /// <remarks>It overlooks a record in parts, and a corrupt frame. The window then begins at an earlier commit.</remarks>
 internal sealed class CommitCursor(SegmentLedger ledger)
 {

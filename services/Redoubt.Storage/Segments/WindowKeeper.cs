@@ -37,8 +37,8 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     public void Update(PageStore store)
     {
         CountDrops(store);
-        window.Note(
-            context.Group, new WindowUsage(ledger.Log.Finished(), _drops, store.Bytes, ledger.Applied, ledger.StartOfNewest(window.MaxFrames)));
+        ulong indexedFrom = ledger.StartOfNewest(window.MaxFrames);
+        window.Note(context.Group, new WindowUsage(ledger.Log.Finished(), _drops, store.Bytes, ledger.Applied, indexedFrom));
         if (context.Group != 0)
         {
             return;
@@ -50,7 +50,8 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
 
         // A time is found by the commit before it, and the counters at an LSN are made from the version before it.
         ulong start = window.Start, from = _aged.Last is { } last && last.End == start ? last.After : start;
-        Volatile.Write(ref _logFrom, store.Newest(StoreKeys.Control, [], start, out ulong version) is null ? from : Math.Min(from, version));
+        bool hasCounters = store.Newest(StoreKeys.Control, [], start, out ulong version) is not null;
+        Volatile.Write(ref _logFrom, hasCounters ? Math.Min(from, version) : from);
         var report = Report(Earliest, ledger.HasJoined);
         context.Metrics.History(report.Bytes, report.FromTime, report.LimitedBy is not null);
     }

@@ -1,4 +1,5 @@
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 using Redoubt.Storage.Disks;
 
 namespace Redoubt.Storage.Window;
@@ -22,8 +23,11 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
     public long MaxBytes => options.HistoryMaxBytes > 0 ? options.HistoryMaxBytes : disk.Room.Total / VolumeParts;
 
     /// <summary>So many frames of one group may be indexed in memory.</summary>
-    public int MaxFrames { get; init; } = (int)Math.Min(
+    public int MaxFrames { get; } = (int)Math.Min(
         int.MaxValue / 2, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts / BytesPerFrame / options.Shape.Groups);
+
+    /// <summary>Each log file is open. Connections and page stores may have seven eighths of the descriptors.</summary>
+    public int MaxFiles { get; init; } = Descriptors.Limit / 16;
 
     /// <summary>Versions and WAL from here on are kept; 0: all are.</summary>
     public ulong Start => Volatile.Read(ref _start);
@@ -75,6 +79,7 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
             }
 
             Yield(HistoryLimits.Memory, boundary, start => _usage.All(usage => start >= usage.IndexedFrom));
+            Yield(HistoryLimits.OpenFiles, boundary, start => _usage.Sum(usage => usage.Files.Count(f => f.MaxEnd > start)) <= MaxFiles);
             Yield(HistoryLimits.Size, boundary, start => BytesFrom(start) <= maxBytes);
             if (lacking > 0 || room.State >= DiskState.Low)
             {

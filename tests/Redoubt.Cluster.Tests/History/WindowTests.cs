@@ -53,7 +53,8 @@ public sealed class WindowTests
         string replica = Assert.Single((await clusters.StatusAsync(Name)).Endpoints!.Replicas);
         Assert.Equal(5000L, await ExecuteAsync(replica, "SELECT count(*) FROM t"));
 
-        Assert.Contains("(the history window)", await clusters.OnAsync(Name, "up", "--history", "off", "--detach"), StringComparison.Ordinal);
+        string said = await clusters.OnAsync(Name, "up", "--history", "off", "--detach");
+        Assert.Contains("(the history window)", said, StringComparison.Ordinal);
         Assert.Null(ClusterSpec.Load(file)!.History);
     }
 }

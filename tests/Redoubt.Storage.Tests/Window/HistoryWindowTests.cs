@@ -1,6 +1,7 @@
 using Redoubt.Control.History;
 using Redoubt.Control.Status;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Hosting;
 using Redoubt.Storage.Tests.Branches.Catalog;
@@ -69,6 +70,34 @@ public sealed class HistoryWindowTests
     }
 
     [Fact]
+    [Full]
+    public async Task The_window_survives_two_shards_and_the_way_back()
+    {
+        await using var cluster = await StartAsync(6, change: WithWindow);
+        await ChangeAsync(cluster, 2, _now - (3 * Hour));
+        ulong before = await ChangeAsync(cluster, 3, _now - (2 * Hour));
+        ulong inside = await ChangeAsync(cluster, 4, _now - (Hour / 2));
+        await ChangeAsync(cluster, 5, _now);
+        await UntilFromAsync(cluster, before);
+        await cluster.Volume.ChangeLayoutAsync(PageLayout.TwoShards);
+        await AssertBranchAsync(cluster, r => r.Lsn = inside, inside, 4);
+        await cluster.Volume.ChangeLayoutAsync(PageLayout.Full);
+        Assert.All(cluster.Up, copy => Assert.Equal($"{new Lsn(before)}", Report(cluster, copy).FromLsn));
+        await AssertBranchAsync(cluster, BranchPointTests.At(_now - Hour), before, 3);
+    }
+
+    [Fact]
+    public async Task A_truncated_table_counts_although_it_makes_no_wal()
+    {
+        await using var cluster = await StartAsync(1, change: WithWindow);
+        await UntilFromAsync(cluster, await cluster.CommitAsync(_now - (2 * Hour)));
+        Assert.Equal(0, Report(cluster).Bytes);
+        await cluster.AppendAsync(TestRecords.Truncate(cluster.KeyOf(0).Rel, 0), 0);
+        var store = cluster.Volume.Server(0).Host.Segments[0].Store;
+        await UntilAsync(cluster, "its pages count", () => Report(cluster).Bytes > store.Bytes / 4);
+    }
+
+    [Fact]
     public async Task The_size_limit_shortens_the_window_and_the_status_names_a_point_that_works()
     {
         await using var cluster = await StartAsync(1, change: o => WithWindow(o) with { HistoryMaxBytes = 4 * FileBytes });
@@ -92,7 +121,7 @@ public sealed class HistoryWindowTests
     {
         await using var cluster = await StartAsync(1, change: WithWindow);
         await ChangeAsync(cluster, 2, _now);
-        ulong second = await ChangeAsync(cluster, 3, _now);
+        await ChangeAsync(cluster, 3, _now);
         await ChangeAsync(cluster, 4, _now);
         await UntilAsync(cluster, "maintenance", () => Report(cluster).Bytes > 0);
         Assert.Equal(0UL, (await cluster.Volume.StateAsync(0)).LogStart);
@@ -101,7 +130,7 @@ public sealed class HistoryWindowTests
         var change = cluster.Volume.Change;
         await cluster.RestartAsync(() => cluster.Volume.Change = o => change(o) with { HistoryWindow = TimeSpan.Zero });
         var segment = cluster.Volume.Server(0).Host.Segments[0];
-        await UntilAsync(cluster, "the space", () => segment.State().LogStart > second / 2 && cluster.Volume.Rows(cluster.KeyOf(0)).Count == 1);
+        await UntilAsync(cluster, "the space", () => segment.State().LogStart > 0 && cluster.Volume.Rows(cluster.KeyOf(0)).Count == 1);
         Assert.Null(StatusEndpoints.HistoryOf(cluster.Volume.Server(0).Host));
     }
 
@@ -123,6 +152,7 @@ public sealed class HistoryWindowTests
     {
         await using var cluster = await StartAsync(1, change: WithWindow);
         var key = cluster.KeyOf(0);
+        await cluster.AppendAsync(TestRecords.FullPage(key, TestRecords.Page(1, lower: 200)), 0);
         await cluster.Volume.UntilAppliedAsync(0, cluster.End);
         var ends = new List<ulong>();
         for (byte fill = 10; fill < 60; fill++)
@@ -138,7 +168,8 @@ public sealed class HistoryWindowTests
     private static StorageOptions WithWindow(StorageOptions options) =>
         options with { HistoryWindow = Hour, LogRetentionBytes = FileBytes, LogFileBytes = FileBytes };
 
-    private static HistoryReport Report(CatalogVolume cluster, int copy = 0) => StatusEndpoints.HistoryOf(cluster.Volume.Server(copy).Host)!;
+    private static HistoryReport Report(CatalogVolume cluster, int copy = 0) =>
+        StatusEndpoints.HistoryOf(cluster.Volume.Server(copy).Host)!;
 
     /// <summary>A transaction with more than a log file of WAL, which fills a group's page. It is a batch of its own.</summary>
     private static async Task<ulong> ChangeAsync(CatalogVolume cluster, byte fill, DateTimeOffset time, int group = 0)

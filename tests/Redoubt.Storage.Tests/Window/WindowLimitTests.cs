@@ -35,6 +35,10 @@ public sealed class WindowLimitTests
         Assert.Equal((333UL, HistoryLimits.Memory), Advance(Usage with { IndexedFrom = 333 }));
 
     [Fact]
+    public void Its_files_stay_within_their_share_of_the_descriptors() =>
+        Assert.Equal((600UL, HistoryLimits.OpenFiles), Advance(Usage, files: 4));
+
+    [Fact]
     public void The_status_is_what_a_write_quorum_reaches()
     {
         var noon = new DateTimeOffset(2020, 1, 1, 12, 0, 0, TimeSpan.Zero);
@@ -65,10 +69,10 @@ public sealed class WindowLimitTests
         }
     }
 
-    private static (ulong Start, string? Limit) Advance(WindowUsage usage, long freeGib = 50)
+    private static (ulong Start, string? Limit) Advance(WindowUsage usage, long freeGib = 50, int files = 10)
     {
         var options = TestOptions.Of() with { HistoryWindow = TimeSpan.FromHours(1) };
-        var window = new HistoryWindow(options, new DiskSpace(options, () => (Volume, freeGib * Gib)));
+        var window = new HistoryWindow(options, new DiskSpace(options, () => (Volume, freeGib * Gib))) { MaxFiles = files };
         window.Note(0, usage);
         window.Advance(aged: 0, lsn => lsn);
         return (window.Start, window.Limit);
