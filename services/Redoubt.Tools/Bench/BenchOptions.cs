@@ -1,3 +1,4 @@
+using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench.Zones;
 
 namespace Redoubt.Tools.Bench;
@@ -17,6 +18,12 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
 
     /// <summary>Shards into which Redoubt divides its pages.</summary>
     public int PageShards { get; init; } = 1;
+
+    /// <summary>Redoubt's history window; null: none.</summary>
+    public LocalHistorySpec? History { get; init; }
+
+    /// <summary>Redoubt's <c>spec.settings</c>; null: none.</summary>
+    public IReadOnlyDictionary<string, int>? Tuning { get; init; }
 
     /// <summary>What delays the links between zones; null: nothing does.</summary>
     public ZoneNetwork? Zones { get; init; }

@@ -6,9 +6,7 @@ using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.History;
 
-/// <summary>
-/// One cluster of one copy with a history window, for <c>[Collection(typeof(SharedHistoryCluster))]</c>. Each test uses a database of its own.
-/// </summary>
+/// <summary>One cluster of one copy with a history window, for the tests of a collection. Each uses a database of its own.</summary>
 public sealed class HistoryCluster : IAsyncLifetime
 {
     public const string Name = "past";

@@ -1,0 +1,148 @@
+using System.Diagnostics;
+using Redoubt.Local;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Supervision;
+using Redoubt.Local.Toolchain;
+using Redoubt.Verify;
+using static Redoubt.Tools.Bench.History.HistoryBench;
+
+namespace Redoubt.Tools.Bench.History;
+
+/// <summary>Undo of a DELETE and recovery of a dropped table, against point-in-time recovery of a second stock server.</summary>
+/// <param name="options">Of both sides.</param>
+/// <param name="mib">Size of the table that the rows are deleted from.</param>
+/// <param name="rows">How many are deleted.</param>
+/// <param name="tableMiB">Size of the table that is dropped; 0: none is.</param>
+/// <param name="cancellation">Gives up.</param>
+internal sealed class MistakeBench(BenchOptions options, int mib, int rows, int tableMiB, CancellationToken cancellation)
+{
+    private const int PagesPerMiB = 128, RowsPerPage = 58;
+    private const string Row = "i, rpad(md5(i::text), 100, '.')", Drop = "DROP TABLE invoices";
+    private const string Sum = "SELECT count(*) || ' ' || sum(hashtext(t::text)) FROM";
+
+    private string Deleted => $"orders t WHERE id <= {rows}";
+
+    public async Task RunAsync(BenchReport report)
+    {
+        RequireFree((2L * (mib + tableMiB)) + (3L * options.Copies * (tableMiB + (mib / 10))) + (2 * CacheMiB), "--mib");
+        var (ours, stock) = await options.InTurnAsync(RedoubtAsync, StockAsync);
+        string restore = $"stock {options.Postgres}: restore, replay";
+        report.Add($"undo of {rows} rows, {mib} MiB", "s", ours.Undo, stock.Undo, $"{restore}, COPY of the rows");
+        if (tableMiB > 0)
+        {
+            report.Add($"recovery of a dropped table, {tableMiB} MiB", "s", ours.Recover, stock.Recover, $"{restore}, pg_dump | psql");
+            report.Notes.Add("The deleted rows fill their pages, and the table's other rows take a page each. "
+                + "Stock restores a base backup from just before the mistake by copying it on the same disk, and has no standby.");
+        }
+    }
+
+    private async Task FillAsync(string server)
+    {
+        long spread = Math.Max(0, ((long)mib * PagesPerMiB) - (rows / RowsPerPage));
+        await RunAsync("CREATE TABLE orders (id int PRIMARY KEY, note text) WITH (autovacuum_enabled = off); "
+            + $"INSERT INTO orders SELECT {Row} FROM generate_series(1, {rows}) i; ALTER TABLE orders SET (fillfactor = 10)");
+        await RunAsync($"INSERT INTO orders SELECT {rows} + i, repeat('x', 400) FROM generate_series(1, {spread}) i");
+        await RunAsync("ALTER TABLE orders RESET (fillfactor); ANALYZE orders (id)");
+        if (tableMiB > 0)
+        {
+            await RunAsync($"CREATE TABLE invoices (id, note) WITH (autovacuum_enabled = off) AS SELECT {Row} "
+                + $"FROM generate_series(1, {(long)tableMiB * PagesPerMiB * RowsPerPage}) i; ALTER TABLE invoices ADD PRIMARY KEY (id)");
+        }
+
+        Task RunAsync(string sql) => BenchSql.ExecuteAsync(server, sql, cancellation);
+    }
+
+    private Task<string> SumAsync(string server, string from) => BenchSql.QueryAsync<string>(server, $"{Sum} {from}", cancellation);
+
+    private async Task<(double Undo, double Recover)> RedoubtAsync()
+    {
+        options.Say($"filling a cluster with {mib} MiB");
+        await using var cluster = await BenchCluster.StartAsync(options with { History = Unlimited }, cancellation, CacheMiB);
+        await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
+        string server = cluster.ConnectionString;
+        await FillAsync(server);
+        await cluster.SettleAsync(cancellation);
+        string expected = await SumAsync(server, Deleted);
+        List<double> undos = [];
+        options.Say($"undoing a DELETE of {rows} rows");
+        while (undos.Count < Runs)
+        {
+            string xid = await CommitAsync(server, $"DELETE FROM {Deleted}", cancellation);
+            undos.Add((await CommandAsync(cluster, ["undo", xid, "--apply"], cancellation)).Seconds);
+            Require(await SumAsync(server, Deleted) == expected, "The undo has not restored the rows");
+        }
+
+        if (tableMiB == 0)
+        {
+            return (Median(undos), 0);
+        }
+
+        options.Say($"recovering a table of {tableMiB} MiB");
+        expected = await SumAsync(server, "invoices t");
+        string drop = await CommitAsync(server, Drop, cancellation);
+        var (seconds, _) = await CommandAsync(cluster, ["recover", "table", "invoices", "--before", drop], cancellation);
+        Require(await SumAsync(server, "invoices t") == expected, "The recovered table has other rows");
+        return (Median(undos), seconds);
+    }
+
+    private async Task<(double Undo, double Recover)> StockAsync()
+    {
+        string psql = PostgresBinaries.RequireClient("psql", options.Postgres);
+        string dump = PostgresBinaries.RequireClient("pg_dump", options.Postgres);
+        options.Say($"filling a stock server with {mib} MiB");
+        await using var stock = await StockCluster.StartAsync(options, cancellation);
+        var (live, server) = (stock.Primary, stock.ConnectionString);
+        await FillAsync(server);
+        string expected = await SumAsync(server, Deleted);
+        await live.StopAsync(fast: true, cancellation);
+
+        // The stopped server stands for its base backup, so this copy is the restore.
+        options.Say("restoring a second stock server");
+        string folder = Path.Combine(Path.GetDirectoryName(live.Folder)!, "past");
+        await using var past = new StockPostgres(live.Version, live.BinFolder, folder) { TcpPort = FreePorts.Take(1)[0] };
+        var restoring = Stopwatch.StartNew();
+        past.CopyDataFrom(live.DataFolder);
+        restoring.Stop();
+        await stock.StartPrimaryAsync(cancellation);
+        string xid = await CommitAsync(server, $"DELETE FROM {Deleted}; {(tableMiB > 0 ? Drop : "")}", cancellation);
+        restoring.Start();
+        await ReplayAsync(past, live, xid);
+        restoring.Stop();
+
+        double undo = await PipeAsync([psql, "-Xc", $"COPY (SELECT * FROM {Deleted}) TO STDOUT"], "--command=COPY orders FROM STDIN");
+        Require(await SumAsync(server, Deleted) == expected, "Stock has not restored the rows");
+        return (undo, tableMiB > 0 ? await PipeAsync([dump, "--table=invoices"], "--file=-") : 0);
+
+        async Task<double> PipeAsync(string[] reader, string input)
+        {
+            const string Pipe = """set -o pipefail; "${@:4}" | "$1" -Xq1 -v ON_ERROR_STOP=1 "$2" "$3" """;
+            string from = LocalDatabase.Uri($"{past.Port}"), to = LocalDatabase.Uri($"{live.Port}");
+            var clock = Stopwatch.StartNew();
+            var run = await Tool.RunAsync("bash", ["-c", Pipe, "pipe", psql, input, to, .. reader, from], cancellation: cancellation);
+            return run.ExitCode == 0
+                ? (restoring.Elapsed + clock.Elapsed).TotalSeconds
+                : throw new CliException($"Copying from the restored stock server has failed: {run.LastLine}");
+        }
+    }
+
+    private async Task ReplayAsync(StockPostgres past, StockPostgres live, string xid)
+    {
+        await File.WriteAllTextAsync(Path.Combine(past.DataFolder, "recovery.signal"), "", cancellation);
+        past.OwnData();
+        past.ServerEnvironment["ARCHIVE"] = Path.Combine(live.DataFolder, "pg_wal");
+        var settings = new Dictionary<string, string>(options.Settings)
+        {
+            ["unix_socket_directories"] = "",
+            ["fsync"] = "off",
+            ["restore_command"] = "cp \"$ARCHIVE/%f\" %p",
+            ["recovery_target_xid"] = xid,
+            ["recovery_target_inclusive"] = "off",
+        };
+        await past.StartAsync(settings, cancellation);
+        while (await past.ScalarAsync("SELECT pg_get_wal_replay_pause_state()", cancellation) != "paused")
+        {
+            await Task.Delay(10, cancellation);
+        }
+    }
+}

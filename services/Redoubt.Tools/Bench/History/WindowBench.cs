@@ -1,0 +1,53 @@
+using System.Diagnostics;
+using static Redoubt.Tools.Bench.History.HistoryBench;
+
+namespace Redoubt.Tools.Bench.History;
+
+/// <summary>Commits and cold reads of a cluster with a full window, against one without a window.</summary>
+internal sealed class WindowBench(BenchOptions options, int fillSeconds, CancellationToken cancellation)
+{
+    private const int Clients = 16, HorizonAgeMs = 2_000, ShortestWindowSeconds = 60;
+    private const string Peer = "no window";
+
+    public async Task RunAsync(BenchReport report)
+    {
+        // Any cluster keeps a minute, which is as long as the window that a benchmark can fill.
+        var none = options with { Tuning = new Dictionary<string, int> { ["REDOUBT_HORIZON_AGE_MS"] = HorizonAgeMs } };
+        int windowSeconds = Math.Max(ShortestWindowSeconds, fillSeconds);
+        var window = none with { History = Unlimited with { WindowMs = windowSeconds * 1000L } };
+        await using var with = await BenchCluster.StartAsync(window, cancellation, suffix: "-window");
+        await using var without = await BenchCluster.StartAsync(none, cancellation);
+        List<BenchCluster> sides = [with, without];
+
+        options.Say($"filling the window with {fillSeconds} s of pgbench on both sides");
+        await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).InitializeAsync(options.Scale, cancellation)));
+        await Task.WhenAll(sides.Select(side => side.SettleAsync(cancellation)));
+        await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).TransactionsAsync(Clients, fillSeconds, cancellation)));
+        await Task.WhenAll(sides.Select(side => side.CatchUpAsync(cancellation)));
+        if ((await with.StatusAsync()).History is { Bytes: { } bytes, FromLsn: { } from })
+        {
+            long wal = await BenchSql.LogEndAsync(with.ConnectionString, cancellation) - (long)Redoubt.Wal.Lsn.Parse(from).Value;
+            report.Add("stored per byte of WAL, pgbench", "bytes", (double)bytes / wal, label: "status.history.bytes per byte of WAL, pgbench");
+        }
+
+        options.Say("commits and cold reads, in turns");
+        var commits = await Turns.TakeAsync(sides, sides.Count, Runs, async (side, _) =>
+            (await new PgBench(side.ConnectionString).TransactionsAsync(Clients, options.Seconds, cancellation)).Tps);
+        var reads = await Turns.TakeAsync(sides, sides.Count, Runs, (side, _) => ReadColdAsync(side));
+        report.Add($"commits with a full window, {Clients} clients", "tps", commits[0].Zip(commits[1]), Peer);
+        report.Add("cold reads with a full window", "pages/s", reads[0].Zip(reads[1]), Peer);
+        report.Notes.Add($"The window is {windowSeconds} s, and pgbench at scale {options.Scale} has filled {fillSeconds} s of it. "
+            + $"The other side keeps {HorizonAgeMs / 1000} s. A cold read scans the accounts on a compute with an empty disk.");
+    }
+
+    private async Task<double> ReadColdAsync(BenchCluster side)
+    {
+        const string Scan = "SELECT pg_relation_size('pgbench_accounts') / 8192, sum(abalance) FROM pgbench_accounts";
+        await side.CatchUpAsync(cancellation);
+        side.SetSelfWarming(false);
+        await side.RestartComputeAsync(cancellation, wipe: true);
+        await BenchSql.ExecuteAsync(side.ConnectionString, $"EXPLAIN {Scan}", cancellation);
+        var clock = Stopwatch.StartNew();
+        return await BenchSql.QueryAsync<long>(side.ConnectionString, Scan, cancellation) / clock.Elapsed.TotalSeconds;
+    }
+}
