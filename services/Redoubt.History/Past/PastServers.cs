@@ -102,7 +102,7 @@ internal sealed class PastServers(
         return new HistoryException(
             $"{char.ToUpperInvariant(words[0])}{words[1..]}"
             + (e.StatusCode == StatusCode.OutOfRange && !words.Contains("--history", StringComparison.Ordinal)
-                ? ", and keep more from now on with a history window (up --history, spec.history.window)."
+                ? ". A history window (up --history, spec.history.window) keeps more from now on."
                 : "."),
             e);
     }
