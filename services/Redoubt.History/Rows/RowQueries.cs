@@ -1,0 +1,57 @@
+using NpgsqlTypes;
+using Redoubt.History.Changes;
+
+namespace Redoubt.History.Rows;
+
+/// <summary>The statements of <see cref="RowReader"/>. Each has one parameter: a <c>tid[]</c>.</summary>
+internal static class RowQueries
+{
+    /// <summary>For <see cref="Ranges"/>: every block that a table can have.</summary>
+    public static IReadOnlyList<BlockRange> Whole { get; } = [new(0, uint.MaxValue)];
+
+    /// <summary>The parameter for ranges: the first tuple ID in each, and the first after it.</summary>
+    public static NpgsqlTid[] Ranges(IEnumerable<BlockRange> ranges) =>
+    [
+        .. ranges.SelectMany(range =>
+            (NpgsqlTid[])[new(range.First, 0), new((uint)Math.Min((long)range.First + range.Count, uint.MaxValue), 0)]),
+    ];
+
+    /// <summary>Selects <c>ctid</c> and <c>xmin</c> of the rows in ranges, in the order of the file.</summary>
+    public static string Versions(Table table) => InRanges(table, "t.ctid, t.xmin");
+
+    /// <summary>Selects a sort key, <c>ctid</c>, <c>xmin</c> and the values, in the order of the first two.</summary>
+    public static string Values(TablePair pair, bool earlier, bool inRanges)
+    {
+        var table = earlier ? pair.Before! : pair.After!;
+        string[] values =
+        [
+            .. pair.Columns.Select((column, i) => (earlier ? pair.EarlierColumns[i] : column) is { } stored
+                ? $"t.{stored.Sql}"
+                : $"{SqlText.Literal(column.Missing)}::text"),
+        ];
+        string list = string.Join(", ", [SortKey(pair, values), "t.ctid", "t.xmin", .. values]);
+        return (inRanges ? InRanges(table, list) : $"SELECT {list} FROM ONLY {table.Sql} t WHERE t.ctid = ANY ($1)")
+            + " ORDER BY 1, 2";
+    }
+
+    /// <summary><c>OFFSET 0</c> keeps the subquery, so that each range is one TID range scan.</summary>
+    private static string InRanges(Table table, string list) =>
+        "SELECT s.* FROM generate_series(1, cardinality($1), 2) r (i), "
+        + $"LATERAL (SELECT {list} FROM ONLY {table.Sql} t "
+        + "WHERE t.ctid >= ($1)[r.i] AND t.ctid < ($1)[r.i + 1] OFFSET 0) s";
+
+    /// <summary>Bytes that are equal if the key's texts are, or without a key all texts. Whole numbers sort as people expect.</summary>
+    private static string SortKey(TablePair pair, string[] values)
+    {
+        string Part(int i)
+        {
+            string bytes = $"convert_to(format('%s', {values[i]}), 'SQL_ASCII')";
+            return pair.Columns[i].IsNumeric ? $"int4send(length({bytes})) || {bytes}" : $"{bytes} || decode('00', 'hex')";
+        }
+
+        return pair.Key.Count > 0
+            ? string.Join(" || ", pair.Key.Select(Part))
+            : (values.Length > 0 ? $"substr({Part(0)}, 1, 32) || " : "")
+                + $"sha256(convert_to(ROW({string.Join(", ", values)})::text, 'SQL_ASCII'))";
+    }
+}
