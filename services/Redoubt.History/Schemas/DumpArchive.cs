@@ -1,0 +1,118 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using Redoubt.History.Rows;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Schemas;
+
+/// <summary>
+/// A database's schema as <c>pg_dump</c> sees it. The custom format (pg_backup_archiver.c) has each object's statements, OID and owner
+/// in fields of their own, so no name or function body can be mistaken for the start of another object.
+/// </summary>
+internal static class DumpArchive
+{
+    /// <summary>The archives of PostgreSQL 17 and 18 have version 1.16.</summary>
+    private const int Major = 1, Minor = 16;
+
+    private const int PostData = 4;
+
+    /// <summary>Some builds of PostgreSQL lack <c>pg_dump</c>.</summary>
+    public static bool IsAvailable(Database database) => File.Exists(Path.Combine(database.Bin, "pg_dump"));
+
+    /// <summary>The entries in the order of a restore.</summary>
+    /// <param name="database">A state.</param>
+    /// <param name="only">A table, which is read with its partitions, children, indexes and the like; null: all.</param>
+    /// <param name="cancellation">Ends the program.</param>
+    public static async Task<List<DumpEntry>> ReadAsync(Database database, Table? only, CancellationToken cancellation)
+    {
+        List<string> arguments = ["--schema-only", "--format=custom", "--compress=0", "--encoding=UTF8", "--no-password"];
+        if (only is not null)
+        {
+            arguments.Add($"--table-and-children={Sql.Identifier(only.Schema)}.{Sql.Identifier(only.Name)}");
+        }
+
+        var start = database.Client("pg_dump", arguments);
+        (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (true, true, true);
+        start.Environment["PGCLIENTENCODING"] = "UTF8";
+        using var process = Process.Start(start)!;
+        using var archive = new MemoryStream();
+        try
+        {
+            var errors = process.StandardError.ReadToEndAsync(cancellation);
+            await process.StandardOutput.BaseStream.CopyToAsync(archive, cancellation);
+            await process.WaitForExitAsync(cancellation);
+            if (process.ExitCode != 0)
+            {
+                throw new HistoryException(
+                    $"pg_dump cannot read the schema of database {database.Name}: {(await errors).Trim().ReplaceLineEndings(" ")}");
+            }
+        }
+        finally
+        {
+            process.Kill();
+        }
+
+        archive.Position = 0;
+        using var reader = new BinaryReader(archive);
+        var entries = Parse(reader);
+        return entries.Exists(entry => entry.Kind == "EXTENSION") ? await WithVersionsAsync(entries, database, cancellation) : entries;
+    }
+
+    /// <summary>A dump leaves an extension's version open.</summary>
+    private static async Task<List<DumpEntry>> WithVersionsAsync(List<DumpEntry> entries, Database database, CancellationToken cancellation)
+    {
+        await using var session = await database.OpenAsync(cancellation);
+        var versions = (await session.RowsAsync(
+            "SELECT oid, extversion FROM pg_extension", row => (row.GetFieldValue<uint>(0), row.GetString(1)), cancellation)).ToDictionary();
+        return entries.ConvertAll(entry => entry.Kind == "EXTENSION"
+            ? entry with { Definition = $"{entry.Definition.TrimEnd().TrimEnd(';')} VERSION {Sql.Literal(versions[entry.Id.Oid])};\n" }
+            : entry);
+    }
+
+    private static List<DumpEntry> Parse(BinaryReader reader)
+    {
+        // After the magic: major, minor, revision, the sizes of an integer and an offset, the format, the compression.
+        if (reader.ReadBytes(12) is not [(byte)'P', (byte)'G', (byte)'D', (byte)'M', (byte)'P', Major, Minor, _, 4, var offsetSize, 1, _])
+        {
+            throw new HistoryException("This pg_dump writes an archive format that Redoubt does not know; use a newer release of Redoubt.");
+        }
+
+        int Number() => reader.ReadBoolean() ? -reader.ReadInt32() : reader.ReadInt32();
+        string? Nullable() => Number() is >= 0 and var length ? Encoding.UTF8.GetString(reader.ReadBytes(length)) : null;
+        string Text() => Nullable() ?? "";
+        uint Oid() => uint.Parse(Text(), CultureInfo.InvariantCulture);
+
+        // The time in seven numbers; the database and two versions.
+        reader.ReadBytes(7 * 5);
+        _ = (Text(), Text(), Text());
+        List<DumpEntry> entries = [];
+        Dictionary<(string, string, string, string, int), int> repeats = [];
+        for (int left = Number(); left > 0; left--)
+        {
+            var (_, _, id, tag, kind, section) = (Number(), Number(), (Oid(), Oid()), Text(), Text(), Number());
+            var (definition, drop, _, schema, tablespace, method) = (Text(), Text(), Text(), Text(), Text(), Text());
+            var (_, owner, _) = (Number(), Text(), Text());
+            while (Nullable() is not null)
+            {
+                // The entries that it depends on.
+            }
+
+            reader.ReadBytes(1 + offsetSize);
+            var entry = new DumpEntry(kind, schema, tag, definition, drop, owner)
+            {
+                Id = id,
+                FollowsRows = section == PostData,
+                Storage = $"{tablespace} {method}",
+            };
+            if (kind is not ("ENCODING" or "STDSTRINGS" or "SEARCHPATH" or "DATABASE" or "DATABASE PROPERTIES")
+                && !(kind is "ACL" or "COMMENT" or "SECURITY LABEL" && tag.StartsWith("DATABASE ", StringComparison.Ordinal)))
+            {
+                entries.Add(entry with { Repeat = repeats[entry.Key] = repeats.GetValueOrDefault(entry.Key, -1) + 1 });
+            }
+        }
+
+        return entries;
+    }
+}

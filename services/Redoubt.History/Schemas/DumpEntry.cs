@@ -1,0 +1,42 @@
+using Redoubt.Control.Branches;
+
+namespace Redoubt.History.Schemas;
+
+/// <summary>An entry of a <c>pg_dump</c> archive's table of contents (<c>TocEntry</c>).</summary>
+/// <param name="Kind">Such as <c>TABLE</c> or <c>FK CONSTRAINT</c>.</param>
+/// <param name="Schema">Not quoted; empty if it has none.</param>
+/// <param name="Tag">Its name, which for a part of a table begins with the table's.</param>
+/// <param name="Definition">The statements that create it.</param>
+/// <param name="Drop">The statement that drops it, or empty.</param>
+/// <param name="Owner">Not quoted, or empty.</param>
+internal sealed record DumpEntry(string Kind, string Schema, string Tag, string Definition, string Drop, string Owner)
+{
+    /// <summary>Its catalog's OID and its own. Both are 0 for grants, comments and the like.</summary>
+    public (uint Catalog, uint Oid) Id { get; init; }
+
+    /// <summary>A restore creates it after the rows.</summary>
+    public bool FollowsRows { get; init; }
+
+    /// <summary>Its tablespace and access method, which are not in <see cref="Definition"/>.</summary>
+    public string Storage { get; init; } = "";
+
+    /// <summary>How many earlier entries would have the same <see cref="Key"/> otherwise.</summary>
+    public int Repeat { get; init; }
+
+    /// <summary>Identifies it by name. <see cref="Drop"/> tells overloaded operators apart.</summary>
+    public (string, string, string, string, int) Key => (Kind, Schema, Tag, Kind == "DEFAULT ACL" ? Owner : Drop, Repeat);
+
+    /// <summary>For people.</summary>
+    public string Name => Schema.Length == 0 || Kind is "ACL" or "COMMENT" or "DEFAULT ACL" or "SECURITY LABEL"
+        ? Tag + (Schema.Length == 0 ? "" : $" in {Schema}")
+        : $"{Schema}.{Tag}";
+
+    /// <summary>For messages.</summary>
+    public string Subject => $"{Kind.ToLowerInvariant()} {Name}";
+
+    /// <summary>An identity column's sequence, which <c>ALTER TABLE</c> creates.</summary>
+    public bool IsIdentity => Kind == "SEQUENCE" && Definition.StartsWith("ALTER ", StringComparison.Ordinal);
+
+    /// <summary>Without what follows it, such as <c>CLUSTER ON</c> or <c>DISABLE TRIGGER</c>.</summary>
+    public string FirstStatement => ScriptText.SplitDump(Definition).FirstOrDefault() ?? "";
+}

@@ -1,0 +1,84 @@
+using Npgsql;
+using Redoubt.Control.Branches;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Schemas;
+
+/// <summary>
+/// Runs steps on a disposable copy of the earlier state, and writes those that succeed into the script. A step that fails waits and is
+/// tried again after others, so PostgreSQL's own dependencies decide the order.
+/// </summary>
+internal sealed class Rehearsal(NpgsqlConnection session, TextWriter script)
+{
+    private List<(Step Step, string Error)> _waiting = [];
+
+    /// <summary>In the copy.</summary>
+    public NpgsqlConnection Session => session;
+
+    /// <summary>The first step that has not succeeded, with PostgreSQL's reason.</summary>
+    public (string Subject, string Error)? Failure => _waiting is [var (step, error), ..] ? (step.Subject, error) : null;
+
+    /// <summary>Runs the steps, and then those that wait for as long as one of them succeeds.</summary>
+    public async Task RunAsync(IEnumerable<Step> steps, CancellationToken cancellation)
+    {
+        List<Step> round = [.. steps];
+        for (bool first = true; round.Count > 0; first = false)
+        {
+            var earlier = first ? _waiting : [];
+            _waiting = [.. earlier];
+            foreach (var step in round)
+            {
+                if (await TryAsync(step, cancellation) is { } error)
+                {
+                    _waiting.Add((step, error));
+                }
+            }
+
+            round = _waiting.Count - earlier.Count < round.Count ? _waiting.ConvertAll(waiting => waiting.Step) : [];
+        }
+    }
+
+    /// <summary>Forgets the waiting steps that cannot tell whether they are still needed. The caller plans them anew.</summary>
+    public void Replan() => _waiting.RemoveAll(waiting => waiting.Step.Needed is null);
+
+    /// <summary>Runs one statement as it is. Without an argument Npgsql would split it at the semicolons of a function's body.</summary>
+    public Task ExecuteAsync(string statement, CancellationToken cancellation) => session.ExecuteAsync(statement, cancellation, 0);
+
+    private async Task<string?> TryAsync(Step step, CancellationToken cancellation)
+    {
+        if (step.Needed is not null && !await session.ScalarAsync<bool>($"SELECT {step.Needed}", cancellation, 0))
+        {
+            return null;
+        }
+
+        string? error = null;
+        foreach (string way in step.Ways)
+        {
+            string[] statements = [.. ScriptText.SplitDump(way)];
+            try
+            {
+                await using var transaction = await session.BeginTransactionAsync(cancellation);
+                foreach (string statement in statements)
+                {
+                    await ExecuteAsync(statement, cancellation);
+                }
+
+                await transaction.CommitAsync(cancellation);
+            }
+            catch (PostgresException e) when (!e.IsTransient || e.SqlState.StartsWith("55", StringComparison.Ordinal))
+            {
+                error ??= e.MessageText;
+                continue;
+            }
+
+            foreach (string statement in statements)
+            {
+                await script.WriteAsync($"{statement};\n");
+            }
+
+            return null;
+        }
+
+        return error;
+    }
+}
