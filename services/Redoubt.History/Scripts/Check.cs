@@ -1,0 +1,13 @@
+namespace Redoubt.History.Scripts;
+
+/// <summary>A test of staged rows.</summary>
+/// <param name="Changes">Whose rows.</param>
+/// <param name="Condition">Holds for a staged row <c>s</c> that fails.</param>
+/// <param name="Reason">What is wrong with such a row.</param>
+internal sealed record Check(TableChanges Changes, string Condition, string Reason)
+{
+    /// <summary>PL/pgSQL that raises an error if a row fails. With EXISTS, the planner would bet on an early match.</summary>
+    public string Guard =>
+        $"IF (SELECT count(*) FROM {Changes.Stage} s WHERE {Condition}) > 0 THEN\n    RAISE integrity_constraint_violation USING MESSAGE = "
+        + $"{Rows.SqlText.Literal($"Nothing was changed, because of a row in {Changes.Target.Table.Display}: {Reason}.")};\n  END IF";
+}

@@ -1,0 +1,49 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Scripts;
+
+/// <summary>
+/// Makes writes do nothing but write, for the time of one transaction. <c>session_replication_role = replica</c> does most of that. This
+/// adds triggers and rules that are enabled ALWAYS or REPLICA, and a replica identity for published tables that lack one.
+/// </summary>
+/// <param name="Begin">Statements for before the writes. Those for rules and identities make readers wait too.</param>
+/// <param name="End">Statements that restore the definitions.</param>
+internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<string> End)
+{
+    private const string Query = """
+        WITH above AS (
+          SELECT t, t AS relid FROM unnest($2::text::oid[]) t
+          UNION SELECT t, relid::oid FROM unnest($2::text::oid[]) t, pg_partition_ancestors(t)),
+        lacking AS (
+          SELECT t, relid, relreplident FROM above JOIN pg_class c ON c.oid = relid
+          WHERE relreplident <> 'f' AND pg_get_replica_identity_index(relid) IS NULL),
+        published AS (
+          SELECT g.relid FROM pg_publication p, pg_get_publication_tables(p.pubname::text) g WHERE pubupdate OR pubdelete)
+        SELECT format('ALTER TABLE ONLY %s DISABLE %s %I', t::regclass, kind, name),
+          format('ALTER TABLE ONLY %s ENABLE %s %s %I', t::regclass, CASE mode WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END, kind, name)
+        FROM (SELECT tgrelid, 'TRIGGER', tgname, tgenabled FROM pg_trigger
+          UNION ALL SELECT ev_class, 'RULE', rulename, ev_enabled FROM pg_rewrite) f (t, kind, name, mode)
+        WHERE t = ANY ($1::text::oid[]) AND mode IN ('A', 'R')
+        UNION
+        SELECT format('ALTER TABLE ONLY %s REPLICA IDENTITY FULL', relid::regclass),
+          format('ALTER TABLE ONLY %s REPLICA IDENTITY %s', relid::regclass, CASE relreplident WHEN 'd' THEN 'DEFAULT' ELSE 'NOTHING' END)
+        FROM lacking
+        WHERE t IN (SELECT t FROM lacking WHERE relid = t) AND t IN (SELECT t FROM above WHERE relid IN (SELECT relid FROM published))
+        ORDER BY 1
+        """;
+
+    /// <summary>Reads what the tables need. Their partitions count only if they are given.</summary>
+    /// <param name="connection">A session of <see cref="Servers.Database.OpenAsync"/>.</param>
+    /// <param name="written">The tables that statements name, or that rows are routed to.</param>
+    /// <param name="updatedOrDeleted">Those of them in which rows are updated or deleted.</param>
+    /// <param name="cancellation">Stops it.</param>
+    public static async Task<Suspension> ReadAsync(
+        NpgsqlConnection connection, IEnumerable<uint> written, IEnumerable<uint> updatedOrDeleted, CancellationToken cancellation)
+    {
+        var rows = await connection.RowsAsync(
+            Query, row => (Begin: row.GetString(0), End: row.GetString(1)), cancellation, CatalogRows.Oids(written),
+            CatalogRows.Oids(updatedOrDeleted));
+        return new Suspension([.. rows.Select(row => row.Begin)], [.. rows.Select(row => row.End)]);
+    }
+}

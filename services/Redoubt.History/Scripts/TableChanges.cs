@@ -1,0 +1,199 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Redoubt.History.Rows;
+
+namespace Redoubt.History.Scripts;
+
+/// <summary>
+/// The SQL that changes rows of one table or partition. The rows are first staged as texts in a temporary table, then located by their
+/// whole contents, and then deleted, updated and inserted by one statement each. Statements are complete once all rows are staged.
+/// </summary>
+internal sealed class TableChanges
+{
+    private const int BatchRows = 2000;
+    private const int BatchCharacters = 1 << 20;
+
+    private readonly int[] _kept;
+    private readonly int[] _guarded;
+    private readonly SortedSet<int> _updated = [];
+    private readonly UniqueIndex? _key;
+    private long _replaces;
+
+    /// <param name="target">A table or partition that holds rows itself.</param>
+    /// <param name="number">Unique within the script.</param>
+    /// <param name="isKeyed">The rows differ in the table's <see cref="Table.Key"/>, by which they are then found.</param>
+    public TableChanges(TargetTable target, int number, bool isKeyed)
+    {
+        (Target, Number) = (target, number);
+        _kept =
+        [
+            .. target.Columns.Where(column => column.Column.Generated != 'v').Index()
+                .Where(column => !column.Item.IsGenerated).Select(column => column.Index),
+        ];
+
+        // PostgreSQL checks these row by row, so that an UPDATE could not swap two values. It never updates an identity that is ALWAYS.
+        _guarded = target.Inputs(
+        [
+            .. target.Indexes.Where(index => !index.IsDeferrable).SelectMany(index => index.Inputs),
+            .. target.Table.Columns.Where(column => column.Identity == 'a').Select(column => column.Number),
+        ]);
+        _key = target.Indexes.FirstOrDefault(index =>
+            isKeyed && index.IsPlain && index.Parts.Select(part => part.Column).Order().SequenceEqual(target.Table.Key.Order()));
+    }
+
+    public TargetTable Target { get; }
+
+    public int Number { get; }
+
+    /// <summary>The temporary table, with the members of <see cref="StagedRow"/>.</summary>
+    public string Stage => $"pg_temp.redoubt_changes_{Number}";
+
+    /// <summary>An index finds its rows.</summary>
+    public bool IsKeyed => _key is not null;
+
+    public long Inserts { get; private set; }
+
+    public long Updates { get; private set; }
+
+    public long Deletes { get; private set; }
+
+    public long Count => Inserts + Updates + Deletes;
+
+    /// <summary>Sets the <c>tid</c> of each present row, or NULL if the table does not have it by its key or at that place.</summary>
+    public string Locate
+    {
+        get
+        {
+            var match = _key?.Parts.Select(part => part.Comparison.Of(
+                Target.Column(part.Column).In("t"), Target.Value(Target.Column(part.Column), "s.present"), part.Collation));
+            return $"UPDATE {Stage} s SET tid = (\n    SELECT t.ctid FROM {Target.Rows} t WHERE "
+                + $"{string.Join(" AND ", match ?? ["t.ctid = s.tid"])} AND s.present = {Target.Texts("t")} LIMIT 1)\n"
+                + "    WHERE s.present IS NOT NULL";
+        }
+    }
+
+    /// <summary>Without a key: gives each row that is not at its place an equal row of its own. It reads the table only then.</summary>
+    public string LocateByValue => $"""
+        WITH lost AS MATERIALIZED (
+            SELECT n, present, row_number() OVER (PARTITION BY present) AS k FROM {Stage} WHERE present IS NOT NULL AND tid IS NULL),
+          free AS MATERIALIZED (
+            SELECT tid, texts, row_number() OVER (PARTITION BY texts) AS k
+            FROM (SELECT t.ctid, {Target.Texts("t")} FROM {Target.Rows} t WHERE EXISTS (SELECT FROM lost)) t (tid, texts)
+            WHERE texts IN (SELECT present COLLATE "C" FROM lost)
+              AND NOT EXISTS (SELECT FROM {Stage} o WHERE o.present IS NOT NULL AND o.tid = t.tid))
+          UPDATE {Stage} s SET tid = free.tid FROM lost JOIN free ON texts = lost.present AND free.k = lost.k WHERE s.n = lost.n
+        """;
+
+    /// <summary>Fails for rows that were not located.</summary>
+    public Check IsGone => new(this, "s.present IS NOT NULL AND s.tid IS NULL", "the row has been changed or deleted since");
+
+    /// <summary>The statement that creates <see cref="Stage"/>.</summary>
+    public string Create(bool dropOnCommit) =>
+        $"CREATE TEMPORARY TABLE {Stage} (n bigint, action text, tid tid, present text[], wanted text[])"
+        + (dropOnCommit ? " ON COMMIT DROP" : "");
+
+    /// <summary>Counts a change and decides how it is made; null if it changes no column that can be written.</summary>
+    /// <param name="present">The texts of the columns that are not virtual; null for an insert.</param>
+    /// <param name="wanted">The same; null for a delete.</param>
+    /// <param name="tid">Where the present row probably is.</param>
+    public StagedRow? Add(string?[]? present, string?[]? wanted, string? tid)
+    {
+        string?[]? from = Keep(present), to = Keep(wanted);
+        if (from is null || to is null)
+        {
+            _ = from is null ? Inserts++ : Deletes++;
+            return new StagedRow(Count, from is null ? "insert" : "delete", tid, from, to);
+        }
+
+        if (from.AsSpan().SequenceEqual(to))
+        {
+            return null;
+        }
+
+        Updates++;
+        if (_guarded.Any(i => from[i] != to[i]))
+        {
+            _replaces++;
+            return new StagedRow(Count, "replace", tid, from, to);
+        }
+
+        _updated.UnionWith(Enumerable.Range(0, from.Length).Where(i => from[i] != to[i]));
+        return new StagedRow(Count, "update", tid, from, to);
+    }
+
+    /// <summary>The statements, each of a bounded size, that put rows into <see cref="Stage"/>.</summary>
+    public async IAsyncEnumerable<string> FillAsync(
+        IAsyncEnumerable<StagedRow> rows, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var sql = new StringBuilder();
+        int count = 0;
+        await foreach (var row in rows.WithCancellation(cancellation))
+        {
+            sql.Append(count == 0 ? $"INSERT INTO {Stage} (n, action, tid, present, wanted) VALUES\n" : ",\n")
+                .Append(CultureInfo.InvariantCulture, $"  ({row.Number}, '{row.Action}', {SqlText.Literal(row.Tid)}, {Array(row.Present)},")
+                .Append(row.Present is null || row.Wanted is null ? " " : "\n    ").Append(Array(row.Wanted)).Append(')');
+            if (++count == BatchRows || sql.Length > BatchCharacters)
+            {
+                yield return sql.ToString();
+                (count, sql.Length) = (0, 0);
+            }
+        }
+
+        if (count > 0)
+        {
+            yield return sql.ToString();
+        }
+    }
+
+    /// <summary>The statements that write, in order, each with the condition for the staged rows that it takes.</summary>
+    /// <param name="oneRow">They take the PL/pgSQL record <c>s</c> instead of <see cref="Stage"/>, and do not test the condition.</param>
+    public IEnumerable<(string Condition, string Sql)> Writes(bool oneRow = false)
+    {
+        (string, string) Write(string condition, string head, string keyword, string? join) => (condition, oneRow
+            ? head + (join is null ? "" : $" WHERE {join}")
+            : $"{head}\n    {keyword} {Stage} s WHERE {condition}{(join is null ? "" : $" AND {join}")}");
+        string Wanted(TargetColumn column) => Target.Value(column, "s.wanted").Sql;
+
+        if (Deletes + _replaces > 0)
+        {
+            yield return Write("s.action IN ('delete', 'replace')", $"DELETE FROM {Target.Rows} t", "USING", "t.ctid = s.tid");
+        }
+
+        if (_updated.Count > 0)
+        {
+            var values = _updated.Select(i => $"{Target.Written[i].Column.Sql} = {Wanted(Target.Written[i])}");
+            yield return Write("s.action = 'update'", $"UPDATE {Target.Rows} t SET {string.Join(", ", values)}", "FROM", "t.ctid = s.tid");
+        }
+
+        if (Inserts + _replaces > 0)
+        {
+            string columns = Target.Written.Count == 0 ? "" : $" ({string.Join(", ", Target.Written.Select(column => column.Column.Sql))})";
+            string values = string.Join(", ", Target.Written.Select(Wanted));
+            string insert = $"INSERT INTO {Target.Table.Sql}{columns} OVERRIDING SYSTEM VALUE\n    SELECT {values}";
+            yield return Write("s.action IN ('insert', 'replace')", insert, "FROM", null);
+        }
+    }
+
+    /// <summary>The condition that a staged row gains or loses values in some columns; null if none can.</summary>
+    /// <param name="numbers">Of the columns; 0 is the whole row.</param>
+    /// <param name="gains">True: it has them afterwards. False: it had them.</param>
+    public string? Touches(IReadOnlyList<int> numbers, bool gains)
+    {
+        int[] inputs = Target.Inputs(numbers);
+        if ((gains ? Inserts : Deletes) + _replaces == 0 && !_updated.Overlaps(inputs))
+        {
+            return null;
+        }
+
+        var (has, other) = gains ? ("s.wanted", "s.present") : ("s.present", "s.wanted");
+        return $"{has} IS NOT NULL AND ({other} IS NULL"
+            + $"{string.Concat(inputs.Select(i => $" OR s.present[{i + 1}] IS DISTINCT FROM s.wanted[{i + 1}]"))})";
+    }
+
+    private static string Array(string?[]? texts) =>
+        texts is null ? "NULL" : texts.Length == 0 ? "'{}'" : $"ARRAY[{string.Join(", ", texts.Select(SqlText.Literal))}]";
+
+    private string?[]? Keep(string?[]? texts) =>
+        texts is null || texts.Length == _kept.Length ? texts : [.. _kept.Select(i => texts[i])];
+}
