@@ -26,6 +26,8 @@ public static class Variables
     public const string Archive = "REDOUBT_ARCHIVE";
     public const string ArchiveKeyFile = "REDOUBT_ARCHIVE_KEY_FILE";
     public const string ArchiveRetentionHours = "REDOUBT_ARCHIVE_RETENTION_HOURS";
+    public const string HistoryWindowMs = "REDOUBT_HISTORY_WINDOW_MS";
+    public const string HistoryMaxBytes = "REDOUBT_HISTORY_MAX_BYTES";
     public const string Cluster = "REDOUBT_CLUSTER";
     public const string Fork = "REDOUBT_FORK";
     public const string RestoreFile = "REDOUBT_RESTORE_FILE";
@@ -79,6 +81,14 @@ public static class Variables
     public const string UpgradeMode = "REDOUBT_UPGRADE_MODE";
     public const string UpgradeSuperuser = "REDOUBT_UPGRADE_SUPERUSER";
     public const string UpgradeChar = "REDOUBT_UPGRADE_CHAR";
+
+    // Redoubt.Compute history
+    public const string HistoryLiveHost = "REDOUBT_HISTORY_LIVE_HOST";
+    public const string HistoryLivePort = "REDOUBT_HISTORY_LIVE_PORT";
+    public const string HistoryLiveUser = "REDOUBT_HISTORY_LIVE_USER";
+    public const string HistoryLivePasswordFile = "REDOUBT_HISTORY_LIVE_PASSWORD_FILE";
+    public const string HistoryLiveCaFile = "REDOUBT_HISTORY_LIVE_CA_FILE";
+    public const string HistoryDatabase = "REDOUBT_HISTORY_DATABASE";
 
     // Gateway
     public const string LinkListen = "REDOUBT_LINK_LISTEN";
