@@ -91,18 +91,21 @@ internal static class DumpArchive
         Dictionary<(string, string, string, string, int), int> repeats = [];
         for (int left = Number(); left > 0; left--)
         {
-            var (_, _, id, tag, kind, section) = (Number(), Number(), (Oid(), Oid()), Text(), Text(), Number());
+            var (number, _, id, tag, kind, section) = (Number(), Number(), (Oid(), Oid()), Text(), Text(), Number());
             var (definition, drop, _, schema, tablespace, method) = (Text(), Text(), Text(), Text(), Text(), Text());
             var (_, owner, _) = (Number(), Text(), Text());
-            while (Nullable() is not null)
+            List<int> needs = [];
+            while (Nullable() is { } need)
             {
-                // The entries that it depends on.
+                needs.Add(int.Parse(need, CultureInfo.InvariantCulture));
             }
 
             reader.ReadBytes(1 + offsetSize);
             var entry = new DumpEntry(kind, schema, tag, definition, drop, owner)
             {
                 Id = id,
+                Number = number,
+                Needs = needs,
                 FollowsRows = section == PostData,
                 Storage = $"{tablespace} {method}",
             };

@@ -14,6 +14,12 @@ internal sealed record DumpEntry(string Kind, string Schema, string Tag, string 
     /// <summary>Its catalog's OID and its own. Both are 0 for grants, comments and the like.</summary>
     public (uint Catalog, uint Oid) Id { get; init; }
 
+    /// <summary>Identifies it within its archive.</summary>
+    public int Number { get; init; }
+
+    /// <summary>The numbers of the entries that it depends on.</summary>
+    public IReadOnlyList<int> Needs { get; init; } = [];
+
     /// <summary>A restore creates it after the rows.</summary>
     public bool FollowsRows { get; init; }
 

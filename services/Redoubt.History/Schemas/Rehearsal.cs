@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Branches;
+using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Schemas;
@@ -15,8 +16,14 @@ internal sealed class Rehearsal(NpgsqlConnection session, TextWriter script)
     /// <summary>In the copy.</summary>
     public NpgsqlConnection Session => session;
 
-    /// <summary>The first step that has not succeeded, with PostgreSQL's reason.</summary>
-    public (string Subject, string Error)? Failure => _waiting is [var (step, error), ..] ? (step.Subject, error) : null;
+    /// <summary>The error for a difference that no script can express.</summary>
+    public static HistoryException Refusal(string subject, string? reason) => new(
+        $"The change of {subject} cannot be written as SQL{(reason is null ? "" : $" ({reason.TrimEnd('.')})")}; "
+        + "see it without \"-o sql\", or get the rows of another table with --table.");
+
+    /// <summary>The same for a difference that is left. A step that has not succeeded is the likelier cause.</summary>
+    public HistoryException Refusal(string subject) =>
+        _waiting is [var (step, error), ..] ? Refusal(step.Subject, error) : Refusal(subject, null);
 
     /// <summary>Runs the steps, and then those that wait for as long as one of them succeeds.</summary>
     public async Task RunAsync(IEnumerable<Step> steps, CancellationToken cancellation)

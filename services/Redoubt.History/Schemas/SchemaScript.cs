@@ -26,11 +26,6 @@ internal sealed class SchemaScript(
     private readonly Dictionary<string, List<Property>> _laterProperties = [];
     private List<Property> _owners = [];
 
-    /// <summary>The refusal of a script.</summary>
-    public static HistoryException Refusal(string subject, string? reason = null) => new(
-        $"The change of {subject} cannot be written as SQL{(reason is null ? "" : $" ({reason})")}; "
-        + "see it without \"-o sql\", or name a table whose definition is unchanged with --table.");
-
     /// <summary>Roles belong to the cluster, so the script does not create them. The copy gets those it lacks, and they are returned.</summary>
     public async Task<List<string>> AddRolesAsync()
     {
@@ -68,6 +63,15 @@ internal sealed class SchemaScript(
                     : Creation(entry, present)),
             cancellation);
         await SetAsync(PropertyQueries.Contents);
+
+        // Foreign keys must see the rows of a new partition. If it has its indexes before it is attached, they keep their names.
+        var attached = wanted.Where(entry => entry.Kind == "TABLE ATTACH").Select(entry => entry.Name).ToHashSet();
+        var partitions = wanted.Where(entry => entry.Kind == "TABLE" && !present.ContainsKey(entry.Key) && attached.Contains(entry.Name))
+            .Select(entry => entry.Number).ToHashSet();
+        await copy.RunAsync(
+            wanted.Where(entry => IsIndex(entry) && partitions.Overlaps(entry.Needs)).SelectMany(entry => Creation(entry, present)),
+            cancellation);
+        await SetAsync(PropertyQueries.Links);
     }
 
     /// <exception cref="HistoryException">The copy's schema still differs from the later one.</exception>
@@ -76,10 +80,8 @@ internal sealed class SchemaScript(
         copy.Replan();
         await UnsetAsync(PropertyQueries.Constraints);
         await SetAsync(PropertyQueries.Constraints);
-
-        // A partition that has its indexes before it is attached keeps their names.
         var present = (await DumpAsync()).ToDictionary(entry => entry.Key);
-        var missing = wanted.ToLookup(entry => entry.Kind is "INDEX" or "CONSTRAINT");
+        var missing = wanted.ToLookup(IsIndex);
         await copy.RunAsync(missing[true].SelectMany(entry => Creation(entry, present)), cancellation);
         await SetAsync(PropertyQueries.Links);
         await copy.RunAsync(missing[false].SelectMany(entry => Creation(entry, present)), cancellation);
@@ -92,9 +94,11 @@ internal sealed class SchemaScript(
 
         if (SchemaComparison.Compare(await DumpAsync(), wanted, sharesOids: false) is [var change, ..])
         {
-            throw copy.Failure is var (subject, error) ? Refusal(subject, error) : Refusal(change.Subject);
+            throw copy.Refusal(change.Subject);
         }
     }
+
+    private static bool IsIndex(DumpEntry entry) => entry.Kind is "INDEX" or "CONSTRAINT";
 
     /// <summary><see cref="PropertyQueries"/> cover these.</summary>
     private static bool IsProperty(DumpEntry entry) => entry.Kind is "ACL" or "DEFAULT ACL" or "COMMENT" or "DEFAULT" or "CHECK CONSTRAINT"

@@ -1,0 +1,83 @@
+using Redoubt.Control.History;
+using Redoubt.Control.Values;
+using Redoubt.History.Changes;
+using Redoubt.History.Diff;
+using Redoubt.History.Past;
+using Redoubt.History.Servers;
+
+namespace Redoubt.History.Commands;
+
+/// <summary><c>diff</c>: opens the two states, asks the log where they may differ, and pairs their databases by OID.</summary>
+internal static class DiffCommand
+{
+    private const int WrongUsage = 2;
+
+    private static readonly ChangedBlocks Unchanged = new(new Dictionary<FileId, IReadOnlyList<BlockRange>>());
+
+    /// <returns>The exit status, which is 0 whether or not anything differs.</returns>
+    public static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
+    {
+        var request = context.Request;
+        var (before, after) = request.Branch is { } branch
+            ? await context.Past.OpenBranchAsync(branch, cancellation)
+            : await context.Past.OpenBothAsync(request.From ?? new HistoryPoint(), request.To ?? new HistoryPoint(), cancellation);
+        bool areUnrelated = request.Branch is null && before.SourceVolume != after.SourceVolume;
+        if (request.Branch is null && !areUnrelated && before.Lsn > after.Lsn)
+        {
+            if (request.To is not (null or { Lsn: null, Snapshot: null, Time: null }))
+            {
+                await context.Terminal.Notes.WriteLineAsync("--from is later than --to; swap them.");
+                return WrongUsage;
+            }
+
+            // Both mean the present, and were opened at once.
+            (before, after) = (after, before);
+        }
+
+        // A branch that commits an inherited prepared transaction shows its rows without writing their blocks.
+        var changed = request.Branch is not null
+            ? before.HadPreparedTransactions ? null : await context.Log.ChangedInBranchAsync(after.SourceVolume, cancellation)
+            : areUnrelated ? null : await context.Log.ChangedAsync(before.Lsn, after.Lsn, cancellation);
+        if (changed is null)
+        {
+            await context.Terminal.Notes.WriteLineAsync("The changed blocks are not known for these states, so whole tables are compared.");
+        }
+
+        var databases = await PairAsync(request, before, after, changed, cancellation);
+        string? scratch = Environment.GetEnvironmentVariable("REDOUBT_DATA_DIR");
+        var run = new DiffRun(request, context.Terminal, Directory.Exists(scratch) ? scratch : Path.GetTempPath())
+        {
+            Lsns = (Lsn(before), Lsn(after)),
+        };
+        await run.RunAsync([.. databases.Select(states => states with { AreUnrelated = areUnrelated })], cancellation);
+        return 0;
+    }
+
+    private static string Lsn(PastServer state) => $"{state.Lsn >> 32:X}/{(uint)state.Lsn:X}";
+
+    private static async Task<List<StatePair>> PairAsync(
+        HistoryRequest request, PastServer before, PastServer after, IReadOnlyDictionary<uint, ChangedBlocks>? changed,
+        CancellationToken cancellation)
+    {
+        var earlier = (await before.DatabasesAsync(cancellation)).ToDictionary();
+        var later = (await after.DatabasesAsync(cancellation)).ToDictionary();
+        List<StatePair> pairs = [];
+        foreach (uint oid in earlier.Keys.Union(later.Keys))
+        {
+            var (then, now) = (earlier.GetValueOrDefault(oid), later.GetValueOrDefault(oid));
+            var blocks = changed is null ? ChangedBlocks.Any : changed.GetValueOrDefault(oid);
+            if (request.Database is null
+                ? then is null || now is null || blocks is not null || request.Table is not null
+                : request.Database == then || request.Database == now)
+            {
+                pairs.Add(new StatePair(
+                    then is null ? null : before.Database(then), now is null ? null : after.Database(now), blocks ?? Unchanged));
+            }
+        }
+
+        return pairs.Count > 0 || request.Database is null
+            ? [.. pairs.OrderBy(states => states.Name, StringComparer.Ordinal)]
+            : throw new HistoryException($"Neither state has a database {UserText.Quote(request.Database)}; give --database one of "
+                + $"{string.Join(", ", later.Values.Select(UserText.Quote))}.");
+    }
+}

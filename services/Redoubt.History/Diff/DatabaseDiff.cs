@@ -1,0 +1,111 @@
+using Redoubt.History.Rows;
+using Redoubt.History.Schemas;
+using Redoubt.History.Servers;
+
+namespace Redoubt.History.Diff;
+
+/// <summary>What differs in a database that both states have. Rows are read when they are asked for.</summary>
+internal sealed class DatabaseDiff : IAsyncDisposable
+{
+    private DatabaseDiff(StatePair states, RowReader reader, List<TablePair> pairs, bool isWhole) =>
+        (States, Reader, Pairs, IsWhole) = (states, reader, pairs, isWhole);
+
+    public StatePair States { get; }
+
+    public RowReader Reader { get; }
+
+    /// <summary>All that is compared, whether it differs or not.</summary>
+    public List<TablePair> Pairs { get; }
+
+    /// <summary>No <c>--table</c> limits it.</summary>
+    public bool IsWhole { get; }
+
+    public List<SchemaChange> Schema { get; private set; } = [];
+
+    /// <summary>Null if no catalog has changed, or without <c>pg_dump</c>.</summary>
+    public (List<DumpEntry> Before, List<DumpEntry> After)? Dumps { get; private set; }
+
+    public List<SequenceChange> Sequences { get; private set; } = [];
+
+    public List<LargeObjectChange> LargeObjects { get; private set; } = [];
+
+    /// <summary>The tables and materialized views whose rows may differ.</summary>
+    public IEnumerable<TablePair> Tables => Pairs.Where(pair => ReasonAgainst(pair) is null
+        && (pair.MayDiffer(States.Changed) || (States.AreUnrelated && pair.Table.HasRows)));
+
+    /// <summary>The tables whose rows no past state has, with the reason: <c>unlogged</c> or <c>foreign</c>.</summary>
+    public IEnumerable<(Table Table, string Reason)> NotCompared =>
+        from pair in Pairs let reason = ReasonAgainst(pair) where reason is not null select (pair.Table, reason);
+
+    /// <summary>Null if neither state has <paramref name="table"/>.</summary>
+    public static async Task<DatabaseDiff?> OpenAsync(StatePair states, string? table, CancellationToken cancellation)
+    {
+        RowReader? reader = await RowReader.OpenAsync(states.Before!, states.After!, cancellation);
+        try
+        {
+            reader.AreUnrelated = states.AreUnrelated;
+            var choice = table is null ? null : await TableChoice.FindAsync(reader, table, cancellation);
+            if (table is not null && choice is null)
+            {
+                return null;
+            }
+
+            var diff = new DatabaseDiff(states, reader, choice?.Pairs ?? await reader.TablesAsync(cancellation), choice is null);
+            if (await SchemaComparison.MayDifferAsync(reader, states.Changed, cancellation))
+            {
+                await diff.CompareSchemasAsync(choice, cancellation);
+            }
+
+            diff.Sequences = await SequenceChange.ReadAsync(reader, diff.Pairs, cancellation);
+            diff.LargeObjects = diff.IsWhole ? await LargeObjectChange.ReadAsync(reader, states.Changed, cancellation) : [];
+            reader = null;
+            return diff;
+        }
+        finally
+        {
+            await (reader?.DisposeAsync() ?? ValueTask.CompletedTask);
+        }
+    }
+
+    public IAsyncEnumerable<RowChange> RowsAsync(TablePair pair, CancellationToken cancellation) =>
+        Reader.ReadAsync(pair, States.Changed, cancellation);
+
+    /// <summary>It reads up to the first table that differs.</summary>
+    public async Task<bool> DiffersAsync(CancellationToken cancellation) => Schema.Count + Sequences.Count + LargeObjects.Count > 0
+        || await Tables.ToAsyncEnumerable().AnyAsync((pair, token) => RowsAsync(pair, token).AnyAsync(token), cancellation);
+
+    public ValueTask DisposeAsync() => Reader.DisposeAsync();
+
+    private static string? ReasonAgainst(TablePair pair) => pair.Table.Kind == 'f' ? "foreign"
+        : pair.Table.Kind == 'r' && (pair.Table.IsUnlogged || pair.Before is { IsUnlogged: true }) ? "unlogged"
+        : null;
+
+    private async Task CompareSchemasAsync(TableChoice? choice, CancellationToken cancellation)
+    {
+        async Task<List<DumpEntry>> DumpAsync(Database database, Func<TablePair, Table?> side)
+        {
+            List<DumpEntry> entries = [];
+            foreach (var root in choice is null ? [null] : Pairs.Select(side).Where(t => t is not null && choice.Roots.Contains(t.Oid)))
+            {
+                entries.AddRange(await DumpArchive.ReadAsync(database, root, cancellation));
+            }
+
+            return [.. entries.DistinctBy(entry => entry.Key)];
+        }
+
+        if (DumpArchive.IsAvailable(States.After!))
+        {
+            var both = await Task.WhenAll(DumpAsync(States.Before!, pair => pair.Before), DumpAsync(States.After!, pair => pair.After));
+            Dumps = (both[0], both[1]);
+            Schema = SchemaComparison.Compare(both[0], both[1], sharesOids: true);
+        }
+        else
+        {
+            var names = Pairs.SelectMany(pair => (Table?[])[pair.Before, pair.After]).OfType<Table>().Select(one => $" {one.Display}");
+            Schema = (await SchemaComparison.FromCatalogsAsync(Reader, cancellation))
+                .FindAll(change => IsWhole || names.Any(name => change.Name.EndsWith(name, StringComparison.Ordinal)));
+        }
+
+        Schema.AddRange(SchemaComparison.ReplacedColumns(Pairs));
+    }
+}

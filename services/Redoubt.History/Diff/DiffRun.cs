@@ -1,0 +1,125 @@
+using System.Text;
+using Redoubt.Control.History;
+using Redoubt.Control.Values;
+using Redoubt.History.Schemas;
+using Redoubt.History.Servers;
+
+namespace Redoubt.History.Diff;
+
+/// <summary>Compares databases and prints the result. The output waits in a file, so a refusal never leaves half a script.</summary>
+/// <param name="request">Has the form, the table and the limit.</param>
+/// <param name="terminal">Gets the result and the notes.</param>
+/// <param name="scratch">Folder for that file.</param>
+internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string scratch)
+{
+    private bool _hasTable;
+
+    /// <summary>The earlier and the later LSN, for JSON.</summary>
+    public (string From, string To) Lsns { get; init; } = ("", "");
+
+    /// <exception cref="HistoryException">No database has the table, or no script can express the difference.</exception>
+    public async Task RunAsync(IReadOnlyList<StatePair> databases, CancellationToken cancellation)
+    {
+        string path = Path.Combine(scratch, $"redoubt-diff-{Guid.NewGuid():N}");
+        await using var spool = new FileStream(path, new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.ReadWrite,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            BufferSize = 1 << 16,
+        });
+        File.Delete(path);
+        StatePair[] chosen = [.. databases.Where(states => states.Change is null || request.Table is null || request.Database is not null)];
+        await (request.Output == HistoryOutput.Sql ? ScriptAsync(chosen, spool, cancellation) : ReportAsync(chosen, spool, cancellation));
+        if (request.Table is not null && !_hasTable && chosen.All(states => states.Change is null))
+        {
+            throw new HistoryException(
+                $"Neither state has a table {UserText.Quote(request.Table)}"
+                + $"{(request.Database is null ? "" : $" in database {UserText.Quote(request.Database)}")}; write its name as in SQL, "
+                + "such as orders or sales.\"Order Lines\".");
+        }
+
+        spool.Position = 0;
+        await spool.CopyToAsync(terminal.Output, cancellation);
+        await terminal.Output.FlushAsync(cancellation);
+    }
+
+    private async Task ReportAsync(StatePair[] databases, Stream output, CancellationToken cancellation)
+    {
+        await using IDiffReport report = request.Output == HistoryOutput.Json
+            ? new JsonReport(output, Lsns.From, Lsns.To)
+            : new TextReport(output, request.Limit ?? TextReport.DefaultLimit);
+        foreach (var states in databases)
+        {
+            await using var diff = await OpenAsync(states, cancellation);
+            await (states.Change is not null ? report.AddAsync(states, cancellation)
+                : diff is not null ? report.AddAsync(diff, cancellation)
+                : Task.CompletedTask);
+        }
+
+        await report.EndAsync(cancellation);
+    }
+
+    private async Task ScriptAsync(StatePair[] databases, Stream output, CancellationToken cancellation)
+    {
+        await using var text = new StreamWriter(output, new UTF8Encoding(false), leaveOpen: true);
+        DatabaseDiff? only = null;
+        try
+        {
+            List<StatePair> differing = [];
+            foreach (var states in databases)
+            {
+                var diff = await OpenAsync(states, cancellation);
+                await using var surplus = only is null ? null : diff;
+                only ??= diff;
+                if (states.Change is not null || (diff is not null && await diff.DiffersAsync(cancellation)))
+                {
+                    differing.Add(states);
+                }
+                else if (diff is not null && only == diff)
+                {
+                    only = null;
+                    await diff.DisposeAsync();
+                }
+            }
+
+            if (differing.Count > 1)
+            {
+                throw new HistoryException("A script is for one database, and several differ; add --database with one of "
+                    + $"{string.Join(", ", differing.Select(states => UserText.Quote(states.Name)))}.");
+            }
+
+            if (only is null)
+            {
+                await text.WriteAsync(differing is [var states]
+                    ? throw Rehearsal.Refusal($"database {states.Name}", $"it was {states.Change}")
+                    : "-- No difference.\n");
+                return;
+            }
+
+            var script = new DiffScript(only, text, cancellation);
+            await script.WriteAsync();
+            foreach (string note in script.Notes)
+            {
+                await terminal.Notes.WriteLineAsync(Printable.Text(note));
+            }
+        }
+        finally
+        {
+            await (only?.DisposeAsync() ?? ValueTask.CompletedTask);
+        }
+    }
+
+    private async Task<DatabaseDiff?> OpenAsync(StatePair states, CancellationToken cancellation)
+    {
+        var diff = states.Change is null ? await DatabaseDiff.OpenAsync(states, request.Table, cancellation) : null;
+        _hasTable |= diff is not null;
+        foreach (var tables in (diff?.NotCompared ?? []).GroupBy(one => one.Reason, one => one.Table.Display))
+        {
+            await terminal.Notes.WriteLineAsync(Printable.Text(
+                $"The rows of {tables.Key} tables are not compared, in database {states.Name}: {string.Join(", ", tables)}."));
+        }
+
+        return diff;
+    }
+}

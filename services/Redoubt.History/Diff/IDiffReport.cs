@@ -1,0 +1,13 @@
+namespace Redoubt.History.Diff;
+
+/// <summary>A form of the result that can hold several databases.</summary>
+internal interface IDiffReport : IAsyncDisposable
+{
+    /// <summary>Adds a database that only one state has.</summary>
+    Task AddAsync(StatePair states, CancellationToken cancellation);
+
+    /// <summary>Adds a database, if anything differs in it.</summary>
+    Task AddAsync(DatabaseDiff diff, CancellationToken cancellation);
+
+    Task EndAsync(CancellationToken cancellation);
+}

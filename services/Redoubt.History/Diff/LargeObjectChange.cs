@@ -1,0 +1,71 @@
+using System.Globalization;
+using Redoubt.History.Changes;
+using Redoubt.History.Rows;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Diff;
+
+/// <summary>A large object whose contents, owner or grants differ.</summary>
+/// <param name="Oid">Its name.</param>
+/// <param name="Change"><c>created</c>, <c>dropped</c> or <c>changed</c>.</param>
+internal sealed record LargeObjectChange(uint Oid, string Change)
+{
+    /// <summary>A page of <c>pg_largeobject</c> holds so many bytes (LOBLKSIZE).</summary>
+    private const int PageBytes = 2048;
+
+    private bool HasOtherGrants { get; init; }
+
+    /// <summary>Reads the changed blocks of the two catalogs.</summary>
+    public static async Task<List<LargeObjectChange>> ReadAsync(RowReader reader, ChangedBlocks changed, CancellationToken cancellation)
+    {
+        uint[] catalogs = [TableCatalog.LargeObjectPages, TableCatalog.LargeObjects];
+        var both = await Task.WhenAll(
+            TableCatalog.ReadAsync(reader.Before, catalogs, cancellation), TableCatalog.ReadAsync(reader.After, catalogs, cancellation));
+        SortedDictionary<uint, LargeObjectChange> found = [];
+        foreach (uint catalog in catalogs)
+        {
+            await foreach (var (before, after) in reader.ReadAsync(new TablePair(both[0][catalog], both[1][catalog]), changed, cancellation))
+            {
+                uint oid = uint.Parse((after ?? before)!.Values[0]!, CultureInfo.InvariantCulture);
+                found[oid] = catalog == TableCatalog.LargeObjectPages
+                    ? new LargeObjectChange(oid, "changed")
+                    : new LargeObjectChange(oid, before is null ? "created" : after is null ? "dropped" : "changed")
+                    {
+                        HasOtherGrants = after is not null && before?.Values[2] != after.Values[2],
+                    };
+            }
+        }
+
+        return [.. found.Values];
+    }
+
+    /// <summary>Writes the statements that make the change; they write all of the object.</summary>
+    public async Task WriteAsync(TextWriter script, RowReader reader, CancellationToken cancellation)
+    {
+        if (Change == "dropped")
+        {
+            await script.WriteAsync($"SELECT lo_unlink('{Oid}');\n");
+            return;
+        }
+
+        var (owner, acl) = (await reader.After.RowsAsync(
+            $"SELECT lomowner::regrole::text, lomacl IS NOT NULL FROM pg_largeobject_metadata WHERE oid = '{Oid}'",
+            row => (row.GetString(0), row.GetBoolean(1)), cancellation))[0];
+        if (HasOtherGrants)
+        {
+            throw Schemas.Rehearsal.Refusal($"large object {Oid}", acl ? "it has new grants" : "it has lost its grants");
+        }
+
+        // 131072 is INV_WRITE.
+        await script.WriteAsync(
+            $"SELECT {(Change == "created" ? $"lo_create('{Oid}')" : $"lo_truncate(lo_open('{Oid}', 131072), 0)")};\n"
+            + $"ALTER LARGE OBJECT {Oid} OWNER TO {owner};\n");
+        await using var command = reader.After.Command(
+            $"SELECT pageno::int8 * {PageBytes}, encode(data, 'hex') FROM pg_largeobject WHERE loid = '{Oid}' ORDER BY pageno");
+        await using var pages = await command.ExecuteReaderAsync(cancellation);
+        while (await pages.ReadAsync(cancellation))
+        {
+            await script.WriteAsync($"SELECT lo_put('{Oid}', {pages.GetInt64(0)}, decode('{pages.GetString(1)}', 'hex'));\n");
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using System.Globalization;
+
+namespace Redoubt.History.Diff;
+
+/// <summary>Names and values for a terminal.</summary>
+internal static class Printable
+{
+    private const int Width = 40, Lead = 10;
+
+    /// <summary>On one line, without characters that control a terminal or the direction of text.</summary>
+    public static string Text(string text) => !text.Any(IsHidden) ? text : string.Concat(text.Select(c =>
+        !IsHidden(c) ? c.ToString() : c == '\n' ? "\\n" : c == '\t' ? "\\t" : c < 0x100 ? $"\\x{(int)c:x2}" : $"\\u{(int)c:x4}"));
+
+    /// <summary>A value, cut to a cell's width. It has quotes where it could be mistaken, as the text NULL could.</summary>
+    /// <param name="value">Null is NULL.</param>
+    /// <param name="focus">The position of a character that must be visible.</param>
+    public static string Value(string? value, int focus = 0)
+    {
+        if (value is null)
+        {
+            return "NULL";
+        }
+
+        int Whole(int at) => at > 0 && at < value.Length && char.IsLowSurrogate(value[at]) ? at - 1 : at;
+        int start = Whole(focus < Width - 1 ? 0 : focus - Lead), end = Whole(Math.Min(value.Length, start + Width));
+        string shown = $"{(start > 0 ? "…" : "")}{Text(value[start..end])}{(end < value.Length ? "…" : "")}";
+        return shown is "" or "NULL" or [' ' or '\'', ..] or [.., ' '] || shown.Contains("  ", StringComparison.Ordinal)
+            || shown.Contains('→', StringComparison.Ordinal)
+            ? $"'{shown}'"
+            : shown;
+    }
+
+    /// <summary>Both values, each from shortly before their first difference.</summary>
+    public static string Update(string? before, string? after)
+    {
+        int focus = before.AsSpan().CommonPrefixLength(after);
+        return $"{Value(before, focus)} → {Value(after, focus)}";
+    }
+
+    private static bool IsHidden(char c) => char.GetUnicodeCategory(c)
+        is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
+}

@@ -1,0 +1,23 @@
+using System.Text;
+using Redoubt.Control.Branches;
+using Redoubt.History.Schemas;
+
+namespace Redoubt.History.Diff;
+
+/// <summary>Runs in the copy what is written into the script. Each write must consist of whole statements.</summary>
+internal sealed class RehearsedWriter(TextWriter script, Rehearsal copy, CancellationToken cancellation) : TextWriter
+{
+    public override Encoding Encoding => script.Encoding;
+
+    public override void Write(char value) => throw new NotSupportedException("Only whole statements can be rehearsed.");
+
+    public override async Task WriteAsync(string? value)
+    {
+        foreach (string statement in ScriptText.SplitDump(value ?? ""))
+        {
+            await copy.ExecuteAsync(statement, cancellation);
+        }
+
+        await script.WriteAsync(value);
+    }
+}

@@ -1,0 +1,20 @@
+using Redoubt.History.Changes;
+using Redoubt.History.Servers;
+
+namespace Redoubt.History.Diff;
+
+/// <summary>One database in the two states that are compared.</summary>
+/// <param name="Before">Null: it does not exist yet. Writing a script may change it, so it must be disposable.</param>
+/// <param name="After">Null: it exists no more.</param>
+/// <param name="Changed">Where they may differ.</param>
+internal sealed record StatePair(Database? Before, Database? After, ChangedBlocks Changed)
+{
+    /// <summary>The later one, if it exists.</summary>
+    public string Name => (After ?? Before)!.Name;
+
+    /// <summary>See <see cref="Rows.RowReader.AreUnrelated"/>.</summary>
+    public bool AreUnrelated { get; init; }
+
+    /// <summary>What has become of the database itself: <c>created</c>, <c>dropped</c> or null.</summary>
+    public string? Change => Before is null ? "created" : After is null ? "dropped" : null;
+}

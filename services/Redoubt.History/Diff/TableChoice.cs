@@ -1,0 +1,49 @@
+using Npgsql;
+using Redoubt.History.Recovery;
+using Redoubt.History.Rows;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Diff;
+
+/// <summary>What <c>--table</c> means: whatever has that name in either state, with its partitions, children and sequences.</summary>
+/// <param name="Roots">The OIDs of the tables of that name.</param>
+/// <param name="Pairs">A partition that was attached or detached in between exists in one state only.</param>
+internal sealed record TableChoice(IReadOnlyList<uint> Roots, List<TablePair> Pairs)
+{
+    private const string OwnedSequences = """
+        SELECT objid, refobjid FROM pg_depend JOIN pg_sequence ON seqrelid = objid
+        WHERE classid = 'pg_class'::regclass AND refclassid = classid AND deptype IN ('a', 'i')
+        """;
+
+    /// <summary>Null if neither state has that name.</summary>
+    public static async Task<TableChoice?> FindAsync(RowReader reader, string name, CancellationToken cancellation)
+    {
+        Relation[] named =
+        [
+            .. (await Task.WhenAll(
+                Relation.ResolveAsync(reader.Before, name, cancellation), Relation.ResolveAsync(reader.After, name, cancellation)))
+            .OfType<Relation>(),
+        ];
+        if (named.Length == 0)
+        {
+            return null;
+        }
+
+        uint[] roots = [.. named.Select(relation => relation.Oid).Distinct()];
+        var both = await Task.WhenAll(FamilyAsync(reader.Before, roots, cancellation), FamilyAsync(reader.After, roots, cancellation));
+        return both[0].Count + both[1].Count > 0
+            ? new TableChoice(roots, TablePair.Of(both[0], both[1]))
+            : throw new HistoryException($"The {named[0].Kind} {named[0].Display} has no rows to compare; give --table a user's table.");
+    }
+
+    private static async Task<Dictionary<uint, Table>> FamilyAsync(NpgsqlConnection session, uint[] roots, CancellationToken cancellation)
+    {
+        var tables = await TableCatalog.ReadAsync(session, cancellation);
+        var family = roots.SelectMany(root => TableCatalog.Family(tables, root)).ToHashSet();
+        var owned = await session.RowsAsync(
+            OwnedSequences, row => (Sequence: row.GetFieldValue<uint>(0), Table: row.GetFieldValue<uint>(1)), cancellation);
+        family.UnionWith([.. owned.Where(link => family.Contains(link.Table)).Select(link => link.Sequence)]);
+        return tables.Where(table => family.Contains(table.Key)).ToDictionary();
+    }
+}
