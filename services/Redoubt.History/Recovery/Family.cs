@@ -1,0 +1,54 @@
+using Npgsql;
+using Redoubt.History.Rows;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Recovery;
+
+/// <summary>A table with its partitions or inheritance children: all that a query of it reads.</summary>
+/// <param name="Root">The table.</param>
+/// <param name="Members">With the table, which is the first.</param>
+internal sealed record Family(Table Root, IReadOnlyList<Table> Members)
+{
+    /// <summary>The catalog and OID of each object that is a part of the tables $1.</summary>
+    public const string Parts = """
+        SELECT tableoid, oid FROM pg_class WHERE oid = ANY ($1::oid[])
+        UNION SELECT 'pg_class'::regclass::oid, indexrelid FROM pg_index WHERE indrelid = ANY ($1::oid[])
+        UNION SELECT classid, objid FROM pg_depend JOIN pg_class s ON s.oid = objid AND classid = s.tableoid AND relkind = 'S'
+          WHERE refclassid = classid AND refobjid = ANY ($1::oid[]) AND deptype IN ('a', 'i')
+        UNION SELECT tableoid, oid FROM pg_constraint WHERE conrelid = ANY ($1::oid[])
+        UNION SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = ANY ($1::oid[])
+        UNION SELECT tableoid, oid FROM pg_trigger WHERE tgrelid = ANY ($1::oid[]) AND NOT tgisinternal
+        UNION SELECT tableoid, oid FROM pg_rewrite WHERE ev_class = ANY ($1::oid[])
+        UNION SELECT tableoid, oid FROM pg_policy WHERE polrelid = ANY ($1::oid[])
+        UNION SELECT tableoid, oid FROM pg_statistic_ext WHERE stxrelid = ANY ($1::oid[])
+        """;
+
+    /// <summary>The members, as an argument.</summary>
+    public string Oids => Statements.Oids(Members.Select(table => table.Oid));
+
+    public static async Task<Family> ReadAsync(NpgsqlConnection connection, uint root, CancellationToken cancellation)
+    {
+        var oids = await connection.RowsAsync(
+            """
+            WITH RECURSIVE family (oid) AS (SELECT $1::oid UNION SELECT inhrelid FROM family JOIN pg_inherits ON inhparent = family.oid)
+            SELECT oid FROM family
+            """,
+            row => row.GetFieldValue<uint>(0), cancellation, (long)root);
+        var tables = await TableCatalog.ReadAsync(connection, oids, cancellation);
+        return new Family(tables[root], [.. tables.Values.OrderBy(table => table.Oid != root).ThenBy(table => table.Oid)]);
+    }
+
+    public bool Has(uint oid) => Members.Any(table => table.Oid == oid);
+
+    public async Task<HashSet<CatalogObject>> PartsAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        [.. await connection.RowsAsync(Parts, CatalogObject.Read, cancellation, Oids)];
+
+    /// <summary>The members, and the tables that their parts refer to.</summary>
+    public async Task<List<uint>> RelatedAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+    [
+        .. Members.Select(table => table.Oid),
+        .. await connection.RowsAsync(
+            $"SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND (classid, objid) IN ({Parts})",
+            row => row.GetFieldValue<uint>(0), cancellation, Oids),
+    ];
+}

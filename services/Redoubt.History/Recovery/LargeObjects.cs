@@ -1,0 +1,87 @@
+using Redoubt.History.Rows;
+using Redoubt.Migration.Servers;
+using Redoubt.Processes;
+
+namespace Redoubt.History.Recovery;
+
+/// <summary>Brings back the large objects that a table's <c>oid</c> and <c>lo</c> columns name, and that have been unlinked.</summary>
+internal static class LargeObjects
+{
+    private const int ChunkBytes = 4 << 20;
+
+    private const string Digests = """
+        SELECT oid, coalesce((
+          SELECT encode(sha256(string_agg(sha256(int4send(pageno) || data), '' ORDER BY pageno)), 'hex') FROM pg_largeobject WHERE loid = m.oid), '')
+        FROM pg_largeobject_metadata m WHERE oid = ANY ($1::oid[])
+        """;
+
+    /// <summary>The missing ones. Call it before the live transaction takes locks.</summary>
+    public static async Task<List<uint>> FindAsync(Sessions sessions, Family family, RecoveryReport report, CancellationToken cancellation)
+    {
+        if (!await sessions.Past.ScalarAsync<bool>("SELECT EXISTS (SELECT FROM pg_largeobject_metadata)", cancellation))
+        {
+            return [];
+        }
+
+        HashSet<uint> named = [];
+        foreach (var table in family.Members.Where(table => table.HasRows))
+        {
+            foreach (var (column, shape) in await ColumnShapes.ReadAsync(sessions.Past, table.Oid, cancellation))
+            {
+                string name = SqlText.Name(column);
+                if (shape is "oid" or "array of oid")
+                {
+                    named.UnionWith(await sessions.Past.RowsAsync(
+                        "SELECT oid FROM pg_largeobject_metadata WHERE oid IN "
+                        + $"(SELECT {(shape == "oid" ? $"t.{name}" : $"unnest(t.{name})")}::oid FROM ONLY {table.Sql} t)",
+                        row => row.GetFieldValue<uint>(0), cancellation));
+                }
+                else if ((shape + ",").Contains(" oid,", StringComparison.Ordinal))
+                {
+                    report.Notes.Add($"Large objects that are named within column {name} of {table.Display} were not recovered.");
+                }
+            }
+        }
+
+        var now = await sessions.Live.RowsAsync(Digests, Read, cancellation, Statements.Oids(named));
+        var then = await sessions.Past.RowsAsync(Digests, Read, cancellation, Statements.Oids(now.Select(item => item.Oid)));
+        if (now.Except(then).Select(item => item.Oid).ToList() is [var first, ..] changed)
+        {
+            report.Notes.Add(
+                $"The contents of {Plural.Of(changed.Count, "large object")} that the rows name, such as {first}, have changed since, "
+                + "and were left as they are.");
+        }
+
+        return [.. named.Except(now.Select(item => item.Oid)).Order()];
+
+        static (uint Oid, string Digest) Read(Npgsql.NpgsqlDataReader row) => (row.GetFieldValue<uint>(0), row.GetString(1));
+    }
+
+    /// <summary>Creates them with their OIDs, owners, privileges and comments.</summary>
+    public static async Task CopyAsync(Sessions sessions, List<uint> missing, RecoveryReport report, CancellationToken cancellation)
+    {
+        var (past, live) = (sessions.Past, sessions.Live);
+        await Renames.FollowRolesAsync(
+            sessions, missing.ConvertAll(oid => new CatalogObject(CatalogObject.LargeObjects, oid)), report, cancellation);
+        foreach (uint oid in missing)
+        {
+            // ALTER LARGE OBJECT … OWNER would keep a lock for each, and the server has only some thousands.
+            string owner = (await past.ScalarAsync<string>(
+                "SELECT lomowner::regrole::text FROM pg_largeobject_metadata WHERE oid = $1::oid", cancellation, (long)oid))!;
+            await live.ApplyAsync([$"SET LOCAL ROLE {owner}", $"SELECT lo_create('{oid}')", "RESET ROLE"], cancellation);
+            for (long at = 0, length = ChunkBytes; length == ChunkBytes; at += length)
+            {
+                byte[] chunk = (await past.ScalarAsync<byte[]>("SELECT lo_get($1::oid, $2, $3)", cancellation, (long)oid, at, ChunkBytes))!;
+                await live.ExecuteAsync("SELECT lo_put($1::oid, $2, $3)", cancellation, (long)oid, at, chunk);
+                length = chunk.Length;
+            }
+
+            await Privileges.CopyAsync(sessions, new CatalogObject(CatalogObject.LargeObjects, oid), oid, cancellation);
+        }
+
+        if (missing.Count > 0)
+        {
+            report.Recreated.Add(Plural.Of(missing.Count, "large object"));
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Recovery;
+
+/// <summary>Takes from a new live object what <c>ALTER DEFAULT PRIVILEGES</c> has given it, and gives back what that has withheld.</summary>
+internal static class Privileges
+{
+    private const string Grantee = "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END";
+
+    /// <summary>Gives it PostgreSQL's built-in privileges, which the grants of a dump start from.</summary>
+    public static async Task ResetAsync(NpgsqlConnection live, CatalogObject item, CancellationToken cancellation)
+    {
+        if (Source(item.Catalog) is { } source
+            && await live.ScalarAsync<bool>($"SELECT acl IS NOT NULL FROM {source}", cancellation, (long)item.Oid))
+        {
+            await live.ApplyResultsAsync(
+                $"SELECT DISTINCT format('REVOKE ALL ON %s FROM %s', name, {Grantee}) FROM {source}, {Items("acl")}", cancellation,
+                (long)item.Oid);
+            await live.ApplyResultsAsync(Grants(source, "builtin"), cancellation, (long)item.Oid);
+        }
+    }
+
+    /// <summary>Gives it the privileges and the comment that it has in the past state, with its owner as the grantor.</summary>
+    public static async Task CopyAsync(Sessions sessions, CatalogObject past, uint liveOid, CancellationToken cancellation)
+    {
+        string source = Source(past.Catalog)!;
+        await ResetAsync(sessions.Live, past with { Oid = liveOid }, cancellation);
+        string statements = $"""
+            SELECT format('REVOKE ALL ON %s FROM %s', name, {Grantee}) FROM {source}, aclexplode(builtin) WHERE acl IS NOT NULL
+            UNION ALL {Grants(source, "acl")}
+            UNION ALL SELECT format('COMMENT ON %s IS %L', name, description) FROM {source}, pg_description
+              WHERE (classoid, objoid) = ($2::oid, $1::oid)
+            """;
+        await sessions.Live.ApplyAsync(
+            await sessions.Past.TextsAsync(statements, cancellation, (long)past.Oid, (long)past.Catalog), cancellation);
+    }
+
+    /// <summary><c>aclexplode</c> refuses an empty array.</summary>
+    private static string Items(string list) => $"aclexplode(CASE WHEN cardinality({list}) > 0 THEN {list} END)";
+
+    private static string Grants(string source, string list) => $"""
+        SELECT format('GRANT %s ON %s TO %s%s', privilege_type, name, {Grantee}, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
+        FROM {source}, {Items(list)}
+        """;
+
+    /// <summary>The name in a grant, the privileges and the built-in ones of the object $1; null if that catalog has none.</summary>
+    private static string? Source(uint catalog) => catalog switch
+    {
+        CatalogObject.Relations => "CASE relkind WHEN 'S' THEN 'SEQUENCE ' ELSE 'TABLE ' END || oid::regclass, relacl, "
+            + "acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::\"char\", relowner) FROM pg_class",
+        CatalogObject.Functions => "'ROUTINE ' || oid::regprocedure, proacl, acldefault('f', proowner) FROM pg_proc",
+        CatalogObject.Types => "'TYPE ' || oid::regtype, typacl, acldefault('T', typowner) FROM pg_type",
+        CatalogObject.Schemas => "'SCHEMA ' || oid::regnamespace, nspacl, acldefault('n', nspowner) FROM pg_namespace",
+        CatalogObject.LargeObjects => "'LARGE OBJECT ' || oid, lomacl, acldefault('L', lomowner) FROM pg_largeobject_metadata",
+        _ => null,
+    } is { } columns ? $"(SELECT {columns} WHERE oid = $1::oid) o (name, acl, builtin)" : null;
+}

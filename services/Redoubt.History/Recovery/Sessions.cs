@@ -1,0 +1,81 @@
+using System.Text;
+using Npgsql;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Recovery;
+
+/// <summary>
+/// The two sessions of a recovery. A SQL_ASCII database may have any bytes in its names and definitions, so there a character of a string
+/// stands for one byte.
+/// </summary>
+internal sealed class Sessions : IAsyncDisposable
+{
+    private Sessions(Database pastDatabase, NpgsqlConnection past, NpgsqlConnection live, bool isBytes) =>
+        (PastDatabase, Past, Live, IsBytes) = (pastDatabase, past, live, isBytes);
+
+    public Database PastDatabase { get; }
+
+    /// <summary>In a state that is thrown away afterwards, so it may be changed.</summary>
+    public NpgsqlConnection Past { get; }
+
+    public NpgsqlConnection Live { get; }
+
+    /// <summary>Strings are bytes.</summary>
+    public bool IsBytes { get; }
+
+    public static async Task<Sessions> OpenAsync(Database past, Database live, CancellationToken cancellation)
+    {
+        var earlier = await past.OpenAsync(cancellation);
+        try
+        {
+            // Npgsql can name only an ASCII database in another encoding than UTF-8.
+            bool isBytes = earlier.PostgresParameters["server_encoding"] == "SQL_ASCII" && Ascii.IsValid(past.Name + live.Name);
+            if (isBytes)
+            {
+                await earlier.DisposeAsync();
+                earlier = await AsBytes(past).OpenAsync(cancellation);
+            }
+
+            return new Sessions(past, earlier, await (isBytes ? AsBytes(live) : live).OpenAsync(cancellation), isBytes);
+        }
+        catch
+        {
+            await earlier.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>A user's text as these sessions take it.</summary>
+    public string FromUser(string text) => IsBytes ? Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text)) : text;
+
+    /// <summary>Their text as a user reads it.</summary>
+    public string ToUser(string text) => IsBytes ? Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(text)) : text;
+
+    /// <summary>Rolls back what the live session has not committed.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            await Live.DisposeAsync();
+        }
+        finally
+        {
+            await Past.DisposeAsync();
+        }
+    }
+
+    /// <summary>Other sessions queue behind a request for a lock, so the wait is short. A killed client's backend ends soon.</summary>
+    public Task ConfigureAsync(CancellationToken cancellation) => Live.ExecuteAsync(
+        """
+        SET lock_timeout = '10s'; SET client_connection_check_interval = '1s'; SET check_function_bodies = off;
+        SET default_tablespace = ''; SET session_replication_role = origin
+        """,
+        cancellation);
+
+    private static Database AsBytes(Database database) => database with
+    {
+        ConnectionString = new NpgsqlConnectionStringBuilder(database.ConnectionString) { Encoding = "latin1", ClientEncoding = "SQL_ASCII" }
+            .ConnectionString,
+    };
+}

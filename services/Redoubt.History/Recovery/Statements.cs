@@ -1,0 +1,50 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Recovery;
+
+/// <summary>Runs statements that hold a user's names and definitions.</summary>
+internal static class Statements
+{
+    /// <summary>OIDs as an argument that SQL reads with <c>$1::oid[]</c>.</summary>
+    public static string Oids(IEnumerable<uint> oids) => $"{{{string.Join(',', oids)}}}";
+
+    /// <summary>Runs one statement as it is. Without an argument Npgsql would split it at the semicolons of a function's body.</summary>
+    public static Task ApplyAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
+        connection.ExecuteAsync(sql, cancellation, 0);
+
+    public static async Task ApplyAsync(this NpgsqlConnection connection, IEnumerable<string> statements, CancellationToken cancellation)
+    {
+        foreach (string statement in statements)
+        {
+            await connection.ApplyAsync(statement, cancellation);
+        }
+    }
+
+    /// <summary>Runs the statements that a query returns, and tells whether there were any.</summary>
+    public static async Task<bool> ApplyResultsAsync(
+        this NpgsqlConnection connection, string query, CancellationToken cancellation, params object[] arguments)
+    {
+        var statements = await connection.TextsAsync(query, cancellation, arguments);
+        await connection.ApplyAsync(statements, cancellation);
+        return statements.Count > 0;
+    }
+
+    /// <summary>Within a transaction, runs all or none. The result is the server's refusal, or null.</summary>
+    public static async Task<PostgresException?> TryAsync(
+        this NpgsqlConnection connection, IEnumerable<string> statements, CancellationToken cancellation)
+    {
+        await connection.ExecuteAsync("SAVEPOINT attempt", cancellation);
+        try
+        {
+            await connection.ApplyAsync(statements, cancellation);
+            await connection.ExecuteAsync("RELEASE attempt", cancellation);
+            return null;
+        }
+        catch (PostgresException e) when (!e.IsTransient)
+        {
+            await connection.ExecuteAsync("ROLLBACK TO attempt; RELEASE attempt", cancellation);
+            return e;
+        }
+    }
+}

@@ -1,0 +1,231 @@
+using Npgsql;
+using Redoubt.History.Rows;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Recovery;
+
+/// <summary>
+/// Creates a past table in the live database. The past state is changed until its dump fits the live database, so no definition is ever
+/// edited as text. Then come the tables, the rows, the indexes, and last what locks other tables.
+/// </summary>
+internal sealed class TableCreation(Sessions sessions, RecoveryReport report, CancellationToken cancellation)
+{
+    private readonly NpgsqlConnection _live = sessions.Live;
+    private readonly HashSet<int> _leftOut = [];
+
+    /// <summary>Leaves the live transaction open.</summary>
+    /// <param name="family">In the past state.</param>
+    /// <param name="schema">Of the new table.</param>
+    /// <param name="name">A free one.</param>
+    /// <param name="isCopy">It must not affect other tables.</param>
+    public async Task RunAsync(Family family, string schema, string name, bool isCopy)
+    {
+        string oldSchema = family.Root.Schema;
+        if (!isCopy)
+        {
+            await Ties.CutSurvivingSequencesAsync(sessions, family, cancellation);
+        }
+
+        await NewNames.GiveAsync(sessions, family, schema, name, report, cancellation);
+        string? attach = await Ties.CutParentsAsync(sessions, family, isCopy, report, cancellation);
+        if (isCopy)
+        {
+            await Ties.CutSharedSequencesAsync(sessions, family, report, cancellation);
+        }
+
+        var definition = await Definition.ReadAsync(sessions, family, isCopy, report, cancellation);
+        family = await Family.ReadAsync(sessions.Past, family.Root.Oid, cancellation);
+        report.Table = family.Root.Display;
+        foreach (var entry in definition.Omitted)
+        {
+            await LeaveOutAsync(entry, entry.Kind == "FK CONSTRAINT" ? "it would block changes of that table" : "it could change other tables");
+        }
+
+        await _live.ExecuteAsync("BEGIN", cancellation);
+        await CreateSchemasAsync(definition.Schemas);
+
+        // An index is built with a fixed search path, in which a user's function may fail that works when a row is inserted.
+        var early = definition.Entries.FindAll(entry =>
+            entry.Section == ArchiveEntry.BeforeRows || (entry.Kind == "INDEX" && definition.Needs(entry, "FUNCTION").Any()));
+        await CreateAsync(early);
+        await ResetPrivilegesAsync(early);
+        await LoadAsync(family, oldSchema);
+
+        var late = definition.Entries.Except(early).ToLookup(entry =>
+            entry.Section == ArchiveEntry.NoSection ? "" : entry.Kind is "POLICY" or "RULE" or "FK CONSTRAINT" ? entry.Kind : "REQUIRED");
+        await CreateAsync(late["REQUIRED"]);
+        await ResetPrivilegesAsync(late["REQUIRED"]);
+        await _live.TryAsync([$"ANALYZE {string.Join(", ", family.Members.Where(t => t.Kind != 'f').Select(t => t.Sql))}"], cancellation);
+        await CreateOptionalAsync(late);
+        await CreateAsync(late[""].Where(entry => !entry.AddsTo(_leftOut)));
+        await FinishRecreatedAsync(definition.Recreated);
+        if (attach is not null && await _live.TryAsync([attach], cancellation) is { } refusal)
+        {
+            throw new HistoryException(
+                $"Partition {report.Table} cannot be attached again ({refusal.MessageText}); recover it as a table with --as NAME.", refusal);
+        }
+    }
+
+    private async Task CreateSchemasAsync(List<CatalogObject> schemas)
+    {
+        foreach (var schema in schemas)
+        {
+            await _live.ApplyAsync(
+                await sessions.Past.TextsAsync(
+                    "SELECT format('CREATE SCHEMA %I AUTHORIZATION %s', nspname, nspowner::regrole) FROM pg_namespace WHERE oid = $1::oid",
+                    cancellation, (long)schema.Oid),
+                cancellation);
+            await Privileges.CopyAsync(sessions, schema, (await schema.FindByNameAsync(sessions, cancellation))!.Value, cancellation);
+            report.Recreated.Add((await schema.DescribeAsync(sessions.Past, cancellation))!);
+        }
+    }
+
+    private async Task CreateAsync(IEnumerable<ArchiveEntry> entries)
+    {
+        foreach (var entry in entries)
+        {
+            try
+            {
+                await PlaceAsync(entry);
+                await _live.ApplyAsync(entry.Statements, cancellation);
+                if (entry.AccessMethod.Length > 0 && entry.Kind == "TABLE")
+                {
+                    // A partitioned table does not take the session's default.
+                    await _live.ApplyResultsAsync(
+                        "SELECT format('ALTER TABLE %s SET ACCESS METHOD %I', oid::regclass, $2) FROM pg_class "
+                        + "WHERE oid = to_regclass($1) AND relkind = 'p'",
+                        cancellation, entry.Drop.TrimEnd('\n', ';')["DROP TABLE ".Length..], entry.AccessMethod);
+                }
+            }
+            catch (PostgresException e) when (!e.IsTransient)
+            {
+                throw new HistoryException(
+                    $"Table {report.Source} cannot be recovered, because {entry.Kind} {entry.Tag} cannot be created ({e.MessageText}); "
+                    + "recover or create what it needs first, or read the rows in a branch at that point.",
+                    e);
+            }
+        }
+    }
+
+    private async Task PlaceAsync(ArchiveEntry entry)
+    {
+        if (entry.Kind is not ("TABLE" or "INDEX" or "CONSTRAINT"))
+        {
+            return;
+        }
+
+        string? tablespace = await _live.ScalarAsync<string>(
+            """
+            SELECT set_config('default_tablespace', coalesce((SELECT spcname FROM pg_tablespace WHERE spcname = $1), ''), true),
+              set_config('default_table_access_method', coalesce(nullif($2, ''), 'heap'), true)
+            """,
+            cancellation, entry.Tablespace, entry.AccessMethod);
+        if (tablespace != entry.Tablespace)
+        {
+            report.Notes.Add($"Tablespace {SqlText.Name(entry.Tablespace)} no longer exists, so {entry.Tag} is in the default one.");
+        }
+    }
+
+    private async Task ResetPrivilegesAsync(IEnumerable<ArchiveEntry> entries)
+    {
+        if (await _live.ScalarAsync<bool>("SELECT EXISTS (SELECT FROM pg_default_acl)", cancellation))
+        {
+            foreach (var item in entries.Select(entry => entry.Object)
+                .Where(item => item.Catalog is CatalogObject.Relations or CatalogObject.Functions or CatalogObject.Types))
+            {
+                await Privileges.ResetAsync(_live, item with { Oid = (await item.FindByNameAsync(sessions, cancellation))!.Value }, cancellation);
+            }
+        }
+    }
+
+    private async Task LoadAsync(Family family, string oldSchema)
+    {
+        var root = await Relation.FindAsync(_live, family.Root.Schema, family.Root.Name, cancellation);
+        var created = await Family.ReadAsync(_live, root!.Oid, cancellation);
+        var targets = created.Members.ToDictionary(table => table.Sql);
+        var publications = await _live.TextsAsync(
+            """
+            SELECT quote_ident(pubname) FROM pg_publication p WHERE puballtables OR EXISTS (
+              SELECT FROM pg_publication_namespace JOIN pg_class c ON relnamespace = pnnspid WHERE pnpubid = p.oid AND c.oid = ANY ($1::oid[]))
+            ORDER BY 1
+            """,
+            cancellation, created.Oids);
+        var checks = await UnvalidatedChecks.DropAsync(_live, created, cancellation);
+        await RowLoad.UseOwnersPathAsync(sessions, created.Root, oldSchema, cancellation);
+        foreach (var table in family.Members)
+        {
+            var load = await RowLoad.PlanAsync(sessions, table, targets[table.Sql], cancellation);
+            if (table.HasRows)
+            {
+                // A subscriber still has a dropped table's rows, and lacks a copy's table: either way the rows would stop it.
+                await _live.ApplyAsync(publications.Take(1).Select(_ => $"ALTER TABLE {table.Sql} SET UNLOGGED"), cancellation);
+                report.Rows += await load.RunAsync(sessions, table, freeze: true, cancellation);
+                await _live.ApplyAsync(publications.Take(1).Select(_ => $"ALTER TABLE {table.Sql} SET LOGGED"), cancellation);
+            }
+
+            await Sequences.AdvanceAsync(sessions, load, report, cancellation);
+        }
+
+        await _live.ExecuteAsync("RESET search_path", cancellation);
+        await _live.ApplyAsync(checks, cancellation);
+        if (publications.Count > 0)
+        {
+            report.Notes.Add(
+                $"Publication {string.Join(" and ", publications)} includes the table: later changes are published, but the recovered rows "
+                + "were not.");
+        }
+    }
+
+    /// <summary>These may name other tables that are gone, which must not keep the rows from coming back.</summary>
+    private async Task CreateOptionalAsync(ILookup<string, ArchiveEntry> late)
+    {
+        // All or none: without one restrictive policy the others would show more rows than they did.
+        if (await _live.TryAsync(late["POLICY"].SelectMany(entry => entry.Statements), cancellation) is { } failure)
+        {
+            foreach (var entry in late["POLICY"])
+            {
+                await LeaveOutAsync(entry, $"one of the policies fails ({failure.MessageText}), so row security hides every row");
+            }
+        }
+
+        foreach (var entry in late["RULE"].Concat(late["FK CONSTRAINT"]))
+        {
+            if (await _live.TryAsync(entry.Statements, cancellation) is not { } refusal)
+            {
+                continue;
+            }
+
+            if (refusal.SqlState == PostgresErrorCodes.ForeignKeyViolation
+                && await _live.TryAsync([entry.Statements[0] + " NOT VALID"], cancellation) is null)
+            {
+                report.Notes.Add(
+                    $"Foreign key {SqlText.Name(refusal.ConstraintName ?? entry.Tag)} is NOT VALID, because recovered rows violate it "
+                    + $"({refusal.Detail?.TrimEnd('.')}); fix them, and run ALTER TABLE … VALIDATE CONSTRAINT.");
+            }
+            else
+            {
+                await LeaveOutAsync(entry, refusal.MessageText);
+            }
+        }
+    }
+
+    private async Task FinishRecreatedAsync(List<ArchiveEntry> recreated)
+    {
+        foreach (var entry in recreated)
+        {
+            report.Recreated.Add((await entry.Object.DescribeAsync(sessions.Past, cancellation))!);
+            if (entry.Kind == "SEQUENCE")
+            {
+                uint oid = (await entry.Object.FindByNameAsync(sessions, cancellation))!.Value;
+                await Sequences.AdvanceAsync(sessions, entry.Object.Oid, oid, report, cancellation);
+            }
+        }
+    }
+
+    private async Task LeaveOutAsync(ArchiveEntry entry, string reason)
+    {
+        _leftOut.Add(entry.Id);
+        report.LeftOut.Add(new Leftover((await entry.Object.DescribeAsync(sessions.Past, cancellation))!, entry.Script, reason));
+    }
+}

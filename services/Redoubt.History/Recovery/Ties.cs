@@ -1,0 +1,96 @@
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Recovery;
+
+/// <summary>Cuts, in the past state, those ties of a table to its parents and to shared sequences that its definition must not have.</summary>
+internal static class Ties
+{
+    private const string Parents = """
+        SELECT inhrelid::regclass::text, inhparent, pg_get_expr(relpartbound, c.oid) FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid
+        WHERE inhrelid = ANY ($1::oid[]) AND inhparent <> ALL ($1::oid[])
+        """;
+
+    /// <summary>They would prevent the detach.</summary>
+    private const string DropForeignKeys = """
+        SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM pg_constraint
+        WHERE confrelid IN (SELECT relid::oid FROM pg_partition_ancestors($1::oid)) AND conparentid = 0 AND conrelid <> ALL ($2::oid[])
+        """;
+
+    private const string SharedDefaults = $"""
+        SELECT DISTINCT format('default of %s.%I', adrelid::regclass, attname),
+          format('ALTER TABLE ONLY %s ALTER %I', adrelid::regclass, attname), pg_get_expr(adbin, adrelid)
+        FROM pg_attrdef d JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) JOIN pg_depend ON (classid, objid) = (d.tableoid, d.oid)
+          JOIN pg_class s ON (s.tableoid, s.oid) = (refclassid, refobjid) AND relkind = 'S'
+        WHERE adrelid = ANY ($1::oid[]) AND attgenerated = '' AND (s.tableoid, s.oid) NOT IN ({Family.Parts})
+        """;
+
+    /// <summary>
+    /// A partition is always detached, and attached again after its indexes are built. An inheritance child keeps a parent that exists.
+    /// </summary>
+    /// <returns>The statement that attaches it to its live parent, or null.</returns>
+    public static async Task<string?> CutParentsAsync(
+        Sessions sessions, Family family, bool isCopy, RecoveryReport report, CancellationToken cancellation)
+    {
+        var links = await sessions.Past.RowsAsync(
+            Parents, row => (row.GetString(0), row.GetFieldValue<uint>(1), row.GetValue(2) as string), cancellation, family.Oids);
+        string? attach = null;
+        foreach (var (child, oid, bound) in links)
+        {
+            var parent = (await Relation.FindAsync(sessions.Past, oid, cancellation))!;
+            var live = await parent.SuccessorAsync(sessions.Live, cancellation);
+            string link = bound is null
+                ? $"ALTER TABLE {child} INHERIT {(live ?? parent).Display}"
+                : $"ALTER TABLE {(live ?? parent).Display} ATTACH PARTITION {child} {bound}";
+            if (isCopy || live is null)
+            {
+                report.LeftOut.Add(new Leftover(
+                    $"link of {child} to its parent {parent.Display}", link + ";",
+                    isCopy ? "the parent would show the rows of the copy" : "the parent no longer exists"));
+            }
+            else if (bound is null)
+            {
+                continue;
+            }
+            else
+            {
+                attach = link;
+            }
+
+            if (bound is not null)
+            {
+                await sessions.Past.ApplyResultsAsync(DropForeignKeys, cancellation, (long)oid, family.Oids);
+            }
+
+            await sessions.Past.ApplyAsync(
+                bound is null ? $"ALTER TABLE {child} NO INHERIT {parent.Sql}" : $"ALTER TABLE {parent.Sql} DETACH PARTITION {child}",
+                cancellation);
+        }
+
+        return attach;
+    }
+
+    /// <summary>A copy's default would use up a live sequence, and keep its table from being dropped.</summary>
+    public static async Task CutSharedSequencesAsync(Sessions sessions, Family family, RecoveryReport report, CancellationToken cancellation)
+    {
+        foreach (var (name, alter, expression) in await sessions.Past.RowsAsync(
+            SharedDefaults, row => (row.GetString(0), row.GetString(1), row.GetString(2)), cancellation, family.Oids))
+        {
+            await sessions.Past.ApplyAsync($"{alter} DROP DEFAULT", cancellation);
+            report.LeftOut.Add(new Leftover(name, $"{alter} SET DEFAULT {expression};", "a copy shares no sequence with other tables"));
+        }
+    }
+
+    /// <summary>A serial column's sequence that was saved from the drop with <c>OWNED BY NONE</c> is used, and not created again.</summary>
+    public static async Task CutSurvivingSequencesAsync(Sessions sessions, Family family, CancellationToken cancellation)
+    {
+        var owned = (await family.PartsAsync(sessions.Past, cancellation)).Where(part => part.Catalog == CatalogObject.Relations);
+        var survivors = await sessions.Live.RowsAsync(
+            """
+            SELECT seqrelid FROM pg_sequence WHERE seqrelid = ANY ($1::oid[])
+              AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = seqrelid AND refclassid = classid)
+            """,
+            row => row.GetFieldValue<uint>(0), cancellation, Statements.Oids(owned.Select(part => part.Oid)));
+        await sessions.Past.ApplyResultsAsync(
+            "SELECT format('ALTER SEQUENCE %s OWNED BY NONE', s::regclass) FROM unnest($1::oid[]) s", cancellation, Statements.Oids(survivors));
+    }
+}

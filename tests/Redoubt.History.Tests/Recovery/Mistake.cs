@@ -1,0 +1,83 @@
+using System.Diagnostics;
+using System.Text;
+using Redoubt.Control.History;
+using Redoubt.History.Recovery;
+using Redoubt.History.Servers;
+
+namespace Redoubt.History.Tests.Recovery;
+
+/// <summary>A live database after a mistake, and its state before.</summary>
+internal sealed class Mistake(Database before, Database live) : IAsyncDisposable
+{
+    public Database Before => before;
+
+    public Database Live => live;
+
+    /// <summary>Runs where the command takes its snapshot.</summary>
+    public Func<Task> AtSnapshot { get; set; } = () => Task.CompletedTask;
+
+    public static async Task<Mistake> MakeAsync(
+        StockServers servers, string setup, string mistake, int major = 17, string options = "ENCODING 'UTF8'")
+    {
+        var live = await servers.CreateAsync(setup, major, options);
+        var made = new Mistake(await StockServers.CopyAsync(live), live);
+        await live.RunAsync(mistake);
+        return made;
+    }
+
+    /// <summary>A role of the test's own.</summary>
+    public static string Role() => $"r{Guid.NewGuid():N}";
+
+    /// <summary>All of a database, byte for byte.</summary>
+    public static async Task<string> DumpAsync(Database database)
+    {
+        var start = database.Client("pg_dump", []);
+        (start.RedirectStandardOutput, start.StandardOutputEncoding) = (true, Encoding.Latin1);
+        using var process = Process.Start(start)!;
+        string dump = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        Assert.Equal(0, process.ExitCode);
+        return string.Join('\n', dump.Split('\n').Where(line => !line.Contains("restrict ", StringComparison.Ordinal)));
+    }
+
+    /// <summary>Each recovery gets a past state of its own, as it gets a branch.</summary>
+    public async Task<RecoveryReport> RecoverAsync(
+        string table, string? name = null, bool replace = false, CancellationToken cancellation = default)
+    {
+        var past = await StockServers.CopyAsync(before);
+        try
+        {
+            var request = new HistoryRequest(HistoryVerb.Recover) { Table = table, As = name, Replace = replace };
+            return await TableRecovery.RunAsync(past, live, request, KeepAsync, cancellation);
+        }
+        finally
+        {
+            await StockServers.DropAsync(past);
+        }
+
+        async Task<string> KeepAsync(CancellationToken _)
+        {
+            await AtSnapshot();
+            return "Kept.";
+        }
+    }
+
+    public async Task RefusedAsync(string words, string table, string? name = null, bool replace = false) => Assert.Contains(
+        words, (await Assert.ThrowsAsync<HistoryException>(() => RecoverAsync(table, name, replace))).Message, StringComparison.Ordinal);
+
+    public async Task AssertAsBeforeAsync()
+    {
+        var (then, now) = ((await DumpAsync(before)).Split('\n'), (await DumpAsync(live)).Split('\n'));
+        Assert.True(then.SequenceEqual(now), $"Missing:\n{string.Join('\n', then.Except(now))}\nExtra:\n{string.Join('\n', now.Except(then))}");
+    }
+
+    /// <summary>The values of a query's one column.</summary>
+    public async Task<string> ReadAsync(string query) =>
+        string.Join(' ', await live.TextsAsync($"WITH q (v) AS ({query}) SELECT coalesce(v::text, 'null') FROM q"));
+
+    public async ValueTask DisposeAsync()
+    {
+        await StockServers.DropAsync(before);
+        await StockServers.DropAsync(live);
+    }
+}
