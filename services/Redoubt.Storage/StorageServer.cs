@@ -177,6 +177,7 @@ public sealed class StorageServer : IAsyncDisposable
             app.MapGrpcService<SegmentGrpcService>();
             app.MapGrpcService<SnapshotGrpcService>();
             app.MapGrpcService<BranchGrpcService>();
+            app.MapGrpcService<HistoryGrpcService>();
             StatusEndpoints.Map(app, host, metrics, options, logger);
             if (seeding is not null)
             {

@@ -39,6 +39,11 @@ internal ref struct XactRecord
     /// <summary>Bytes of the dropped relations' <c>RelFileLocator</c>s.</summary>
     public ReadOnlySpan<byte> DroppedRels;
 
+    /// <summary><c>xl_xact_dbinfo.dbId</c>; 0: the record has none.</summary>
+    public uint Database;
+
+    public bool HasInvalidations;
+
     public bool HasOrigin;
 
     public Lsn OriginLsn;
@@ -66,7 +71,8 @@ internal ref struct XactRecord
         uint xinfo = (info & HasInfo) != 0 ? reader.UInt32() : 0;
         if ((xinfo & HasDbInfo) != 0)
         {
-            reader.Take(8);
+            result.Database = reader.UInt32();
+            reader.Take(4);
         }
 
         if ((xinfo & HasSubxacts) != 0)
@@ -87,6 +93,7 @@ internal ref struct XactRecord
 
         if ((xinfo & HasInvals) != 0 && IsCommit(info))
         {
+            result.HasInvalidations = true;
             reader.Take(reader.Count(16) * 16);
         }
 

@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Archive.Targets;
@@ -26,6 +27,13 @@ public sealed class TimeSearch(DateTimeOffset target)
 
     /// <summary>The first transaction that ended after the time; null until it has come.</summary>
     public (Lsn End, DateTimeOffset Time)? Next { get; private set; }
+
+    /// <summary>Takes the result that storage has found in its summaries, in place of all entries. It lacks <see cref="Time"/>.</summary>
+    public void Take(FindTimeReply found)
+    {
+        Point = new Lsn(found.Point);
+        Next = found.NextEnd == 0 ? null : (new Lsn(found.NextEnd), TransactionTime.ToMoment(found.NextTime));
+    }
 
     /// <summary>Takes the next entry of the log. The first one may be anywhere, also inside a long record.</summary>
     /// <returns>False when the search is over.</returns>

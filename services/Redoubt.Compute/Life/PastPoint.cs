@@ -1,9 +1,11 @@
+using Grpc.Core;
 using Redoubt.Archive.Targets;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Recovery;
+using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;
@@ -13,6 +15,8 @@ namespace Redoubt.Compute.Life;
 /// <param name="logger">For who reads log.</param>
 internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
 {
+    private static readonly TimeSpan SummariesTimeout = TimeSpan.FromSeconds(30);
+
     /// <summary>Where that is.</summary>
     /// <exception cref="NoSuchMomentException">Storage does not reach back so far, or that moment has not come.</exception>
     public async Task<ReplicaStart> FindAsync(Moment moment, CancellationToken cancellationToken)
@@ -83,10 +87,44 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
         };
     }
 
+    /// <returns>Null when the copy cannot tell: the volume is a branch or has no history window, or the copy runs release 0.2.0.</returns>
+    private async Task<FindTimeReply?> FindInSummariesAsync(DateTimeOffset time, Lsn from, Lsn to, CancellationToken cancellationToken)
+    {
+        FindTimeReply? found = null;
+        for (int tried = 0; found is null && tried < volume.Copies && volume.LogSource(0, tried) is { } copy; tried++)
+        {
+            long target = TransactionTime.Of(time);
+            var request = new FindTimeRequest { Root = copy.Id.Volume, Time = target, After = from.Value, UpTo = to.Value };
+            try
+            {
+                found = await copy.Process.History.FindTimeAsync(request, null, DateTime.UtcNow + SummariesTimeout, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (RpcException e) when (e.Refusal() == Refusal.Horizon)
+            {
+                // Another copy may keep more WAL.
+            }
+            catch (RpcException)
+            {
+                break;
+            }
+        }
+
+        // A copy that has not been heard for seconds counts as gone.
+        await volume.LookAsync(cancellationToken).ConfigureAwait(false);
+        return found;
+    }
+
     /// <summary>In the log between two positions: the point for a time, and the first transaction that ended after it.</summary>
     private async Task<(Lsn Last, (Lsn End, DateTimeOffset Time)? Next)> CommitsAroundAsync(DateTimeOffset time, Lsn from, Lsn to, CancellationToken cancellationToken)
     {
         var search = new TimeSearch(time);
+        if (await FindInSummariesAsync(time, from, to, cancellationToken).ConfigureAwait(false) is { } found)
+        {
+            search.Take(found);
+            return (search.Point, search.Next);
+        }
+
         using var tail = new LogTail(volume, from, logger);
         for (long lookedAt = Environment.TickCount64; tail.Position < to;)
         {

@@ -54,6 +54,9 @@ public sealed class StorageProcess : IDisposable
     /// <summary>For finding places in the log.</summary>
     public SnapshotService.SnapshotServiceClient Snapshots => _place.Snapshots;
 
+    /// <summary>For finding a time in the root's WAL.</summary>
+    public HistoryService.HistoryServiceClient History => new(_place.Channel);
+
     public string Host => _place.Address.Host;
 
     /// <summary>By which the processes know each other; null: no TLS.</summary>
@@ -110,7 +113,7 @@ public sealed class StorageProcess : IDisposable
     {
         var channel = Open(address, Identity);
         _channels.Add(channel);
-        return new Place(address, new SegmentService.SegmentServiceClient(channel), new SnapshotService.SnapshotServiceClient(channel));
+        return new Place(address, channel, new(channel), new(channel));
     }
 
     private static GrpcChannel Open(Uri address, TlsIdentity? identity) => GrpcChannel.ForAddress(address, new GrpcChannelOptions
@@ -134,7 +137,8 @@ public sealed class StorageProcess : IDisposable
         DisposeHttpClient = true,
     });
 
-    private sealed record Place(Uri Address, SegmentService.SegmentServiceClient Client, SnapshotService.SnapshotServiceClient Snapshots)
+    private sealed record Place(
+        Uri Address, GrpcChannel Channel, SegmentService.SegmentServiceClient Client, SnapshotService.SnapshotServiceClient Snapshots)
     {
         /// <summary>Where its name led last.</summary>
         public volatile IReadOnlyList<IPEndPoint> Found = [];

@@ -20,6 +20,9 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
     private readonly ConcurrentDictionary<string, GrpcChannel> _channels = [];
     private volatile string? _answered;
 
+    /// <summary>Those that run now.</summary>
+    public IEnumerable<(string Name, string Endpoint)> Processes => processes();
+
     /// <summary>Whether storage has refused a call, with a sentence for the user.</summary>
     public static bool IsRefusal(RpcException error) => error.Status is { DebugException: null, Detail.Length: > 0 } && error.StatusCode
         is StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.AlreadyExists or StatusCode.FailedPrecondition

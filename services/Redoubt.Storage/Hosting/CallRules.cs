@@ -89,6 +89,7 @@ internal static class CallRules
         GetBaseRequest r => r.Segment?.Volume,
         GetPinnedPagesRequest r => r.Segment?.Volume,
         FetchPinnedPagesRequest r => r.Segment?.Volume,
+        BranchBlocksRequest r => r.Volume,
         _ => null,
     };
 

@@ -4,6 +4,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.History;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
@@ -195,6 +196,9 @@ internal sealed partial class Segment : IDisposable
 
     /// <summary>Of a root: what the membership of its branches follows.</summary>
     public (SegmentContext Context, SegmentLedger Ledger) Core => (_context, _ledger);
+
+    /// <summary>The parts from which the volume's history is read.</summary>
+    public GroupParts ForHistory => new(_context, _ledger, _reads);
 
     /// <summary>The segment as others see it.</summary>
     public SegmentState State() => WithStore(_ledger.State());

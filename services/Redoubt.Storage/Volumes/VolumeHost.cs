@@ -1,6 +1,7 @@
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.History;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Snapshots;
@@ -37,6 +38,8 @@ internal sealed class VolumeHost : IDisposable
             Dispose();
             throw;
         }
+
+        History = new VolumeHistory([.. Segments.Select(s => s.ForHistory)], parts.Snapshots);
     }
 
     public VolumeParts Parts { get; }
@@ -54,6 +57,9 @@ internal sealed class VolumeHost : IDisposable
 
     /// <summary>By group.</summary>
     public List<Segment> Segments { get; } = [];
+
+    /// <summary>What its WAL tells.</summary>
+    public VolumeHistory History { get; }
 
     /// <summary>Of the computes' temporary files.</summary>
     public SpillFiles Spills { get; }
@@ -75,6 +81,11 @@ internal sealed class VolumeHost : IDisposable
     {
         _workers.Add(this);
         var stopping = _stopping.Token;
+        if (History.HasWindow)
+        {
+            _tasks.Add(OnThread(() => History.Summarize(VolumeWorkers.BackgroundNice, stopping)));
+        }
+
         foreach (var segment in Segments)
         {
             _tasks.Add(Task.Run(() => segment.RunGossipAsync(stopping)));

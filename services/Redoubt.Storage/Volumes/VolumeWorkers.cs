@@ -269,6 +269,7 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
             }
         }
 
+        volume.History.TrimSafely();
         volume.Upkeeps++;
         AfterUpkeep?.Invoke(volume);
         return false;

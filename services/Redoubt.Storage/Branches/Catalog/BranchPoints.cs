@@ -154,5 +154,8 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
 
     private VolumeArchive? ArchiveOf(string volume) => volume == context.Options.Volume ? archive : null;
 
-    private PastPoints PastOf(string volume) => new(volume, context.Options.Shape, SnapshotsOf(volume), ArchiveOf(volume), context.Time);
+    private PastPoints PastOf(string volume) => new(volume, context.Options.Shape, SnapshotsOf(volume), ArchiveOf(volume), context.Time)
+    {
+        HasSummaries = volume == context.Options.Volume && context.Options.HistoryWindow > TimeSpan.Zero,
+    };
 }

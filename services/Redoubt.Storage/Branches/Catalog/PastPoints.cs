@@ -6,6 +6,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Peers;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
@@ -26,6 +27,9 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LogTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>True when the copies keep summaries of the volume's WAL, in which a time is found without reading the WAL.</summary>
+    public bool HasSummaries { get; init; }
 
     /// <summary>The point that has all records which end at or below an LSN.</summary>
     /// <exception cref="SnapshotException">It is in the future or too far back, or too few copies answer.</exception>
@@ -196,6 +200,13 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
                 ulong from = lsn <= end.LogStart ? end.LogStart
                     : (await SnapshotMaker.LocateAsync(peer, id, reach.Epoch, lsn, false, cancellation).ConfigureAwait(false)).RecordEnd;
                 var search = new TimeSearch(moment);
+                var request = new FindTimeRequest { Root = volume, Time = TransactionTime.Of(moment), After = from, UpTo = reach.End };
+                if (HasSummaries && await FindInSummariesAsync(peer, request, cancellation).ConfigureAwait(false) is { } found)
+                {
+                    search.Take(found);
+                    return (search, from);
+                }
+
                 var frames = PeerLog.ReadAsync(peer, id, from, reach.GroupEnd, LogTimeout, cancellation);
                 await foreach (var frame in frames.ConfigureAwait(false))
                 {
@@ -215,6 +226,20 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         }
 
         throw TooFew(problem);
+    }
+
+    /// <returns>Null: the copy cannot tell, as one of release 0.2.0.</returns>
+    private static async Task<FindTimeReply?> FindInSummariesAsync(Peer peer, FindTimeRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await peer.History.FindTimeAsync(request, null, DateTime.UtcNow + LogTimeout, cancellation).ConfigureAwait(false);
+        }
+        catch (RpcException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return null;
+        }
     }
 
     private static bool Take(TimeSearch search, ReadOnlySpan<byte> frame, ulong end)

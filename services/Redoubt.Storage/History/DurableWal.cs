@@ -1,0 +1,131 @@
+using System.Numerics;
+using Redoubt.Protocol;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Segments;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.History;
+
+/// <summary>The durable WAL of all groups of this copy, as one log. No truncation can void what it reads.</summary>
+internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
+{
+    /// <summary>Runs are listed under the lock that acknowledgements take, so few at a time.</summary>
+    private const int BatchBytes = 256 << 10;
+
+    public PgVersion Version => groups[0].Context.Options.PgVersion;
+
+    /// <summary>Every group has the records that end above it.</summary>
+    public ulong Start => groups.Max(g => g.Ledger.LogStart);
+
+    /// <summary>Every group is complete and durable up to here.</summary>
+    public ulong End => groups.Min(g => g.Ledger.Durable().At);
+
+    /// <summary>At most <see cref="End"/>, and known without reading a frame.</summary>
+    public ulong Applied => groups.Min(g => g.Ledger.ReadPoint(g.Ledger.Applied).At);
+
+    /// <summary>The lowest end of a frame above a position; null: none is durable.</summary>
+    /// <exception cref="HorizonException">The WAL there is removed.</exception>
+    public ulong? FirstFrameEnd(ulong after) => groups
+        .SelectMany(g => g.Ledger.DurableRuns(Math.Max(after, SegmentCore.FirstRecordLsn), bytes: 1, out _))
+        .Min(run => (ulong?)run.To);
+
+    /// <summary>An XID above all that have records at or below a position.</summary>
+    /// <exception cref="SegmentNotReadyException">The WAL up to there is not applied.</exception>
+    public ulong XidAbove(ulong lsn)
+    {
+        bool isApplied = Applied >= lsn;
+        using var lease = groups[0].Reads.Acquire(0);
+        using var versions = lease.Store.NewIterator();
+        versions.Seek(StoreKeys.Versioned(StoreKeys.Control, [], lsn));
+        byte[]? counters = versions.Valid() && versions.GetKeySpan()[0] == StoreKeys.Control ? versions.GetValueSpan().ToArray() : null;
+        PageStore.Check(versions);
+        counters ??= isApplied ? lease.Store.Newest(StoreKeys.Control, [], ulong.MaxValue, out _) : null;
+        return counters is not null ? ControlState.Decode(counters).NextFullXid
+            : throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{groups[0].Context.Name} has not applied {new Lsn(lsn)}");
+    }
+
+    /// <summary>
+    /// Gives each record that ends in a range once, group by group. Group 0 comes last and has the ends of all transactions, so a
+    /// transaction's records come before its end.
+    /// </summary>
+    /// <exception cref="HorizonException">Some of the WAL is removed.</exception>
+    /// <exception cref="SegmentNotReadyException">Some is missing or corrupt here.</exception>
+    public void Read(ulong after, ulong upTo, IWalReader reader, CancellationToken cancellation)
+    {
+        for (int group = groups.Count - 1; group >= 0; group--)
+        {
+            for (ulong? from = Math.Max(after, SegmentCore.FirstRecordLsn); from < upTo;)
+            {
+                from = ReadGroup(group, from.Value, upTo, reader, cancellation);
+            }
+        }
+    }
+
+    /// <returns>Null, or the start of a long record inside which the range begins. Nothing was given then.</returns>
+    private ulong? ReadGroup(int group, ulong position, ulong upTo, IWalReader reader, CancellationToken cancellation)
+    {
+        var (context, ledger, _) = groups[group];
+        var records = new RecordAssembler();
+        byte[] buffer = [];
+        bool hasBegun = false;
+        while (position < upTo && ledger.DurableRuns(position, BatchBytes, out _) is [_, ..] runs)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            foreach (var run in runs)
+            {
+                if (!ledger.Log.TryRead(run.At, ref buffer, fromMemory: true))
+                {
+                    throw Unreadable(groups[group], run);
+                }
+
+                foreach (var entry in LogFrame.Checked(buffer).Entries)
+                {
+                    ulong end = entry.End.Value;
+                    if (end <= position || end <= run.From || end > run.To)
+                    {
+                        continue;
+                    }
+
+                    if (end > upTo)
+                    {
+                        return null;
+                    }
+
+                    if (!hasBegun && entry.Kind.IsPart() && entry.Start < entry.PrevEnd)
+                    {
+                        return entry.Start.Value;
+                    }
+
+                    hasBegun = true;
+                    if (entry.Kind == LogEntryKind.Import)
+                    {
+                        reader.TakeImport();
+                    }
+                    else if ((entry.GroupMask == 0 || BitOperations.TrailingZeroCount(entry.GroupMask) == group)
+                        && records.TryTake(entry, out var record))
+                    {
+                        reader.Take(record, isOfGroupZero: group == 0);
+                    }
+                }
+
+                position = run.To;
+            }
+        }
+
+        // Corruption that was found meanwhile has cut the chain short.
+        return position >= upTo || ledger.Durable().At >= upTo ? null
+            : throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"{context.Name} lacks the WAL behind {new Lsn(position)}");
+    }
+
+    private static Exception Unreadable(GroupParts group, LogRun run)
+    {
+        if (run.To <= group.Ledger.LogStart)
+        {
+            return new HorizonException($"{group.Context.Name} has just removed the WAL at {new Lsn(run.From)}");
+        }
+
+        group.Ledger.FoundBadFrame(run);
+        return new SegmentNotReadyException(NotReadyReason.Incomplete, $"the WAL at {new Lsn(run.From)} is corrupt and being repaired");
+    }
+}

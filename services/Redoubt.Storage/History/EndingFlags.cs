@@ -1,0 +1,18 @@
+namespace Redoubt.Storage.History;
+
+/// <summary>What an entry of a summary is. Without <see cref="Commit"/> and <see cref="Prepare"/>, it is an abort.</summary>
+[Flags]
+internal enum EndingFlags
+{
+    None = 0,
+    Commit = 1,
+    Prepare = 2,
+
+    /// <summary>It may have records that were not read.</summary>
+    Partial = 4,
+
+    ChangesCatalog = 8,
+
+    /// <summary>Lists of subtransactions, drops, locks and undone transactions follow.</summary>
+    HasLists = 16,
+}

@@ -1,0 +1,157 @@
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Segments;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.History;
+
+/// <summary>
+/// The summaries of the WAL that this copy keeps, one for each 16 MiB of LSNs (docs/decisions/0205). Each is made from its WAL and the open
+/// transactions of the one before. Thread-safe; no lock is held while one is made, so a query never waits for the background thread.
+/// </summary>
+internal sealed class Summaries(DurableWal wal, SummaryFiles files)
+{
+    private const ulong Stride = WalAddress.SegmentSize;
+    private const int MostLosses = 64;
+    private readonly Lock _gate = new();
+    private Summary[]? _finished;
+
+    /// <summary>Of the WAL behind the last finished one, as far as the last query needed it.</summary>
+    private volatile Summary? _tail;
+
+    private Summary[] Finished
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _finished ??= [.. files.Load()];
+            }
+        }
+    }
+
+    /// <summary>Runs a query on summaries that cover the kept WAL up to a durable LSN. The first and the last may reach further.</summary>
+    /// <exception cref="HorizonException">The WAL is being removed.</exception>
+    /// <exception cref="SegmentNotReadyException">Some WAL is missing or corrupt here.</exception>
+    public T Query<T>(ulong upTo, Func<List<Summary>, T> query, CancellationToken cancellation)
+    {
+        for (int losses = 0; ; losses++)
+        {
+            ulong start = wal.Start;
+            try
+            {
+                return query(Cover(start, upTo, withTail: true, cancellation));
+            }
+            catch (Exception e) when (losses < MostLosses && (e is SummaryLostException || (e is HorizonException && wal.Start > start)))
+            {
+                // Made again by the next turn.
+            }
+        }
+    }
+
+    /// <summary>Makes the finished ones that are missing up to a durable LSN. Throws as <see cref="Query"/>.</summary>
+    public void Extend(ulong upTo, CancellationToken cancellation) => Cover(wal.Start, upTo, withTail: false, cancellation);
+
+    /// <summary>Removes those whose WAL is gone.</summary>
+    public void Trim()
+    {
+        ulong start = wal.Start;
+        if (Finished is [var first, ..] && first.To < start)
+        {
+            Forget(summary => summary.To < start);
+        }
+
+        _tail = _tail is { } tail && tail.To >= start ? tail : null;
+    }
+
+    /// <exception cref="SummaryLostException">Its file is missing or corrupt.</exception>
+    public byte[] Read(Summary summary, SummarySection section)
+    {
+        if ((summary.Sections?[(int)section] ?? files.Read(summary, section)) is { } bytes)
+        {
+            return bytes;
+        }
+
+        Forget(other => other == summary || (other.Sections is null && !files.Exists(other)));
+        throw new SummaryLostException($"the summary of the WAL behind {new Lsn(summary.From)} does not read back");
+    }
+
+    /// <inheritdoc cref="Read"/>
+    public EndingReader EndingsOf(Summary summary) => new(summary, Read(summary, SummarySection.Endings));
+
+    /// <inheritdoc cref="Read"/>
+    public OpenTransactions OpenAfter(Summary summary) => OpenTransactions.Read(Read(summary, SummarySection.Open));
+
+    private List<Summary> Cover(ulong start, ulong upTo, bool withTail, CancellationToken cancellation)
+    {
+        var chain = new List<Summary>();
+        var known = Finished;
+        int next = 0;
+        for (ulong at = start; at < upTo; at = chain[^1].To)
+        {
+            // Another thread may have made more meanwhile.
+            (known, next) = next == known.Length && Finished is var newer && newer != known ? (newer, 0) : (known, next);
+            while (next < known.Length && known[next].To <= at)
+            {
+                next++;
+            }
+
+            if (next < known.Length && known[next].From <= at)
+            {
+                chain.Add(known[next]);
+                continue;
+            }
+
+            var before = chain.Count > 0 ? chain[^1] : Array.Find(known, summary => summary.To == at);
+            ulong to = wal.FirstFrameEnd(at) is { } end ? (end + Stride - 1) / Stride * Stride : ulong.MaxValue;
+            to = next < known.Length ? Math.Min(to, known[next].From) : to;
+            if (to <= upTo)
+            {
+                chain.Add(Keep(Make(at, to, before, cancellation)));
+            }
+            else if (withTail)
+            {
+                chain.Add(_tail = _tail is { } tail && tail.From == at && tail.To >= upTo ? tail : Make(at, upTo, before, cancellation));
+            }
+            else
+            {
+                break;
+            }
+        }
+
+        return chain;
+    }
+
+    private Summary Make(ulong from, ulong to, Summary? before, CancellationToken cancellation)
+    {
+        var open = before is null ? new OpenTransactions { NextXid = wal.XidAbove(from), CatalogEnd = from } : OpenAfter(before);
+        open.WholeFrom = before is null ? open.NextXid : open.WholeFrom;
+        var builder = new SummaryBuilder(wal.Version, from, to, open);
+        wal.Read(from, to, builder, cancellation);
+        return builder.Finish();
+    }
+
+    /// <summary>One that the disk does not take stays in memory.</summary>
+    private Summary Keep(Summary made)
+    {
+        lock (_gate)
+        {
+            if (!Array.Exists(Finished, other => other.Overlaps(made.From, made.To)))
+            {
+                made.Sections = files.TryWrite(made, made.Sections!) ? null : made.Sections;
+                _finished = [.. Finished.Append(made).OrderBy(summary => summary.From)];
+            }
+        }
+
+        return made;
+    }
+
+    private void Forget(Predicate<Summary> isGone)
+    {
+        lock (_gate)
+        {
+            var gone = Array.FindAll(Finished, isGone);
+            _finished = [.. Finished.Except(gone)];
+            Array.ForEach(gone, files.Delete);
+        }
+    }
+}

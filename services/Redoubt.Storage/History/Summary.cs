@@ -1,0 +1,109 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.History;
+
+/// <summary>
+/// The head of the summary of a range of WAL: enough to tell that a query need not read the rest. It does not change once it is made.
+/// </summary>
+/// <param name="from">It has the transactions that end above this LSN.</param>
+/// <param name="to">And at or below this one.</param>
+internal sealed class Summary(ulong from, ulong to)
+{
+    public ulong From => from;
+
+    public ulong To => to;
+
+    /// <summary>Lower XIDs may have ended before it.</summary>
+    public ulong FirstNewXid { get; init; }
+
+    /// <summary><see cref="OpenTransactions.CatalogEnd"/> at its beginning.</summary>
+    public ulong CatalogEnd { get; init; }
+
+    public ulong MinXid { get; set; } = ulong.MaxValue;
+
+    public ulong MaxXid { get; set; }
+
+    public long MinTime { get; set; } = long.MaxValue;
+
+    public long MaxTime { get; set; } = long.MinValue;
+
+    /// <summary>Of one transaction.</summary>
+    public long MaxRows { get; set; }
+
+    public bool HasDrops { get; set; }
+
+    public bool HasUndos { get; set; }
+
+    public bool HasCatalogChanges { get; set; }
+
+    /// <summary>The files that its commits changed or dropped, with the most rows that one changed there.</summary>
+    public List<(RelFileLocator File, long MaxRows)> Files { get; } = [];
+
+    /// <summary>By database, the end of its last commit.</summary>
+    public Dictionary<uint, ulong> LastCommits { get; } = [];
+
+    /// <summary>By <see cref="SummarySection"/>; null: they are in its file.</summary>
+    public byte[][]? Sections { get; set; }
+
+    public static Summary Read(byte[] bytes)
+    {
+        var head = new NumberReader(bytes);
+        var summary = new Summary(head.Next(), head.Next())
+        {
+            FirstNewXid = head.Next(),
+            CatalogEnd = head.Next(),
+            MinXid = head.Next(),
+            MaxXid = head.Next(),
+            MinTime = head.NextSigned(),
+            MaxTime = head.NextSigned(),
+            MaxRows = head.NextSigned(),
+            HasDrops = head.NextFlag(),
+            HasUndos = head.NextFlag(),
+            HasCatalogChanges = head.NextFlag(),
+        };
+        for (int left = head.NextCount(); left > 0; left--)
+        {
+            summary.Files.Add((head.NextFile(), head.NextSigned()));
+        }
+
+        while (!head.IsAtEnd)
+        {
+            summary.LastCommits.Add((uint)head.Next(), head.Next());
+        }
+
+        return summary;
+    }
+
+    public bool Overlaps(ulong after, ulong upTo) => To > after && From < upTo;
+
+    public byte[] Encode()
+    {
+        var head = new NumberWriter();
+        head.Add(From);
+        head.Add(To);
+        head.Add(FirstNewXid);
+        head.Add(CatalogEnd);
+        head.Add(MinXid);
+        head.Add(MaxXid);
+        head.AddSigned(MinTime);
+        head.AddSigned(MaxTime);
+        head.AddSigned(MaxRows);
+        head.AddFlag(HasDrops);
+        head.AddFlag(HasUndos);
+        head.AddFlag(HasCatalogChanges);
+        head.AddCount(Files.Count);
+        foreach (var (file, rows) in Files)
+        {
+            head.AddFile(file);
+            head.AddSigned(rows);
+        }
+
+        foreach (var (database, end) in LastCommits)
+        {
+            head.Add(database);
+            head.Add(end);
+        }
+
+        return head.Bytes.ToArray();
+    }
+}
