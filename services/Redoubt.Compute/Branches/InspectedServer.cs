@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Branches;
 
-/// <summary>PostgreSQL on a history command's temporary branch. It keeps the cluster's libraries and limits, which the data may need.</summary>
+/// <summary>PostgreSQL on a history command's temporary branch. It keeps the cluster's libraries, which the data may need.</summary>
 internal static class InspectedServer
 {
     private static readonly string[] Parameters =

@@ -52,7 +52,8 @@ internal sealed class Inspector : IBranchServer
     /// <param name="branch">A temporary one.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="HistoryException">PostgreSQL does not start there.</exception>
-    public static async Task<IBranchServer> StartAsync(ComputeOptions root, OsAccount account, Branch branch, CancellationToken cancellation)
+    public static async Task<IBranchServer> StartAsync(
+        ComputeOptions root, OsAccount account, Branch branch, CancellationToken cancellation)
     {
         string folder = Path.Combine(root.DataDir, branch.Volume[..8]);
         bool isNew = !Directory.Exists(root.DataDir);
@@ -109,7 +110,7 @@ internal sealed class Inspector : IBranchServer
         {
             string reason = _running.Exception?.InnerException?.Message ?? _status.Message;
             throw new HistoryException(
-                $"PostgreSQL does not start on the state at {at} ({reason.TrimEnd('.')}); check the cluster's status, or name another point.");
+                $"PostgreSQL does not start on the state at {at} ({reason.TrimEnd('.')}); check the status, or name another point.");
         }
 
         ConnectionString = login.ConnectionString(login.Role, login.Database);

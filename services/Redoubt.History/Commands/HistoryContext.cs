@@ -43,8 +43,8 @@ internal sealed class HistoryContext : IAsyncDisposable
     /// <exception cref="HistoryException">Storage refuses, or does not answer.</exception>
     public async Task<string> KeepPresentAsync(CancellationToken cancellation)
     {
-        string name = string.Create(
-            CultureInfo.InvariantCulture, $"before-recover-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, true)}");
+        string suffix = RandomNumberGenerator.GetHexString(4, lowercase: true);
+        string name = string.Create(CultureInfo.InvariantCulture, $"before-recover-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{suffix}");
         try
         {
             await _host.Storage.CallAsync(_host.Root, new StorageCall.TakeSnapshot(_host.Root, name, ""), cancellation);
@@ -52,7 +52,7 @@ internal sealed class HistoryContext : IAsyncDisposable
         catch (RpcException e)
         {
             throw new HistoryException(
-                $"The present state cannot be kept in a snapshot ({e.Reason().TrimEnd('.')}), so nothing was replaced; use --as instead.", e);
+                $"No snapshot of the present can be taken ({e.Reason().TrimEnd('.')}), so nothing was replaced; use --as instead.", e);
         }
 
         return $"Snapshot {name} keeps the replaced rows until you delete it; --at {name} --replace brings them back.";

@@ -108,8 +108,8 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
         };
         await using var session = new NpgsqlConnection(settings.ConnectionString);
         await session.OpenAsync(cancellation);
-        const string IsLocked =
-            "SELECT setting = 'on' AND source NOT IN ('user', 'database user') FROM pg_settings WHERE name = 'default_transaction_read_only'";
+        const string IsLocked = "SELECT setting = 'on' AND source NOT IN ('user', 'database user') "
+            + "FROM pg_settings WHERE name = 'default_transaction_read_only'";
         if (await session.ScalarAsync<bool>(IsLocked, cancellation))
         {
             throw new HistoryException($"Database {UserText.Quote(database.Name)} is read-only, as during an import or after an export; "

@@ -36,7 +36,7 @@ internal static class HistoryBench
         await (sizes.Parts.Contains(Window)
             ? new WindowBench(options, sizes.FillSeconds, cancellation).RunAsync(report)
             : Task.CompletedTask);
-        report.Notes.Add($"Storage has {Plural.Of(options.Copies, "copy", "copies")}. A command's time includes the start of its programs.");
+        report.Notes.Add($"Storage has {Plural.Of(options.Copies, "copy", "copies")}. A command's time includes its start.");
         return report;
     }
 

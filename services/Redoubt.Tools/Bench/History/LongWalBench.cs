@@ -26,7 +26,8 @@ internal sealed class LongWalBench(BenchOptions options, int mib, CancellationTo
     {
         RequireFree((3L * mib * options.Copies) + (2 * CacheMiB), "--wal-mib");
         options.Say($"writing {mib} MiB of WAL into a window");
-        await using var cluster = await BenchCluster.StartAsync(options with { History = Unlimited }, cancellation, CacheMiB, hasGateway: true);
+        await using var cluster = await BenchCluster.StartAsync(
+            options with { History = Unlimited }, cancellation, CacheMiB, hasGateway: true);
         await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
         string server = cluster.ConnectionString;
         await BenchSql.ExecuteAsync(server, Schema, cancellation);

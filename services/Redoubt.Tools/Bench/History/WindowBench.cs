@@ -27,7 +27,7 @@ internal sealed class WindowBench(BenchOptions options, int fillSeconds, Cancell
         if ((await with.StatusAsync()).History is { Bytes: { } bytes, FromLsn: { } from })
         {
             long wal = await BenchSql.LogEndAsync(with.ConnectionString, cancellation) - (long)Redoubt.Wal.Lsn.Parse(from).Value;
-            report.Add("stored per byte of WAL, pgbench", "bytes", (double)bytes / wal, label: "status.history.bytes per byte of WAL, pgbench");
+            report.Add("stored per byte of WAL, pgbench", "bytes", (double)bytes / wal, label: "reported per byte of WAL, pgbench");
         }
 
         options.Say("commits and cold reads, in turns");
