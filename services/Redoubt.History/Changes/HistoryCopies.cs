@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using Grpc.Core;
+using Redoubt.History.Servers;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.History.Changes;
+
+/// <summary>Asks one storage process about the history: first the one that reaches back furthest, and after a failure the next.</summary>
+internal sealed class HistoryCopies(StorageClient storage, string root)
+{
+    /// <summary>A call may have to read much WAL. A copy that hangs is asked last.</summary>
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan StateTimeout = TimeSpan.FromSeconds(5), StragglerTimeout = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
+    private (string Name, string Endpoint)[]? _order;
+
+    /// <summary>The cluster's volume.</summary>
+    public string Root => root;
+
+    /// <exception cref="PastGoneException">A copy says so, and no other one knows better.</exception>
+    /// <exception cref="HistoryException">No copy answers.</exception>
+    public async Task<T> AskAsync<T>(
+        Func<HistoryService.HistoryServiceClient, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellation)
+    {
+        var copies = _order ??= await RankAsync(cancellation);
+        var clock = Stopwatch.StartNew();
+        string? gone = null, problem = null;
+        foreach (var copy in copies.TakeWhile((_, i) => i < 3 || clock.Elapsed < Deadline))
+        {
+            try
+            {
+                var options = new CallOptions(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation);
+                return await call(new(storage.ChannelTo(copy.Endpoint)), options);
+            }
+            catch (RpcException e) when (e.Refusal() == Refusal.Horizon)
+            {
+                gone ??= e.Reason();
+            }
+            catch (RpcException e)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                problem ??= e.StatusCode == StatusCode.Unimplemented ? null : $"{copy.Name}: {e.Reason().TrimEnd('.')}";
+                _order = e.Refusal() == Refusal.Partition ? _order : [.. _order.Where(other => other != copy), copy];
+            }
+        }
+
+        throw gone is not null ? new PastGoneException(gone)
+            : new HistoryException(problem is null && copies.Length > 0
+                ? "Storage runs a release that cannot read its history; upgrade the storage first."
+                : $"Storage cannot read its history now ({problem ?? "no process runs"}); check the cluster's status, and try again.");
+    }
+
+    private async Task<(string Name, string Endpoint)[]> RankAsync(CancellationToken cancellation)
+    {
+        (string Name, string Endpoint)[] all = [.. storage.Processes];
+        if (all.Length < 2)
+        {
+            return all;
+        }
+
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        over.CancelAfter(StateTimeout);
+        ulong[] starts = await Task.WhenAll(all.Select(async copy =>
+        {
+            try
+            {
+                var client = new SegmentService.SegmentServiceClient(storage.ChannelTo(copy.Endpoint));
+                var state = await client.GetProcessStateAsync(new ProcessStateRequest(), cancellationToken: over.Token);
+                over.CancelAfter(StragglerTimeout);
+                return state.Segments.Max(segment => segment.Joined ? Math.Max(segment.LogStart, segment.Horizon) : ulong.MaxValue - 1);
+            }
+            catch (RpcException)
+            {
+                return ulong.MaxValue;
+            }
+        }));
+        cancellation.ThrowIfCancellationRequested();
+        return [.. all.Index().OrderBy(copy => starts[copy.Index]).Select(copy => copy.Item)];
+    }
+}

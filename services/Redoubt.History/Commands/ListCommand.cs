@@ -1,0 +1,70 @@
+using Redoubt.Control.History;
+using Redoubt.History.Changes;
+using Redoubt.History.Listing;
+using Redoubt.History.Servers;
+using Redoubt.Processes;
+
+namespace Redoubt.History.Commands;
+
+/// <summary><c>history</c>. It asks only storage, so it starts no PostgreSQL and wakes none.</summary>
+internal static class ListCommand
+{
+    private const int UsualLimit = 100, Batch = 1000;
+
+    public static Task<int> RunAsync(HistoryContext context, CancellationToken cancellation) =>
+        RunAsync(context.Log, context.Request, context.Terminal, cancellation);
+
+    /// <exception cref="HistoryException">The history has no such table or database, or storage does not answer.</exception>
+    public static async Task<int> RunAsync(ChangeLog log, HistoryRequest request, Terminal terminal, CancellationToken cancellation)
+    {
+        if (request.Output == HistoryOutput.Sql)
+        {
+            throw new HistoryException("history has no SQL form; use -o table or -o json.");
+        }
+
+        try
+        {
+            var copies = log.Copies;
+            var reach = await copies.AskAsync((to, with) => to.GetReachAsync(new() { Root = copies.Root }, with), cancellation);
+            await PrintAsync(new HistoryList(copies, request, reach), request, terminal, cancellation);
+            return 0;
+        }
+        catch (PastGoneException e)
+        {
+            throw new HistoryException($"The history moved on while it was read ({e.Message}); try again.", e);
+        }
+    }
+
+    private static async Task PrintAsync(HistoryList list, HistoryRequest request, Terminal terminal, CancellationToken cancellation)
+    {
+        using var writer = new ListWriter(terminal.Output, asJson: request.Output == HistoryOutput.Json);
+        long limit = request.Limit switch { null => UsualLimit, 0 => long.MaxValue, int given => given }, count = 0;
+        var batch = new List<HistoryEntry>();
+        await foreach (var entry in list.EntriesAsync(cancellation))
+        {
+            if (++count > limit)
+            {
+                break;
+            }
+
+            batch.Add(entry);
+            if (batch.Count == Batch)
+            {
+                await writer.WriteAsync(batch, isLast: false, cancellation);
+                batch.Clear();
+            }
+        }
+
+        await writer.WriteAsync(batch, isLast: true, cancellation);
+        if (count > limit)
+        {
+            await terminal.Notes.WriteLineAsync(
+                $"The list ends after the newest {Plural.Of(limit, "transaction")}; use --until for older ones, or --limit 0 for all.");
+        }
+        else if (count == 0)
+        {
+            await terminal.Notes.WriteLineAsync(
+                $"The history has no such transaction; `{request.Advice("status")}` says how far back it reaches.");
+        }
+    }
+}

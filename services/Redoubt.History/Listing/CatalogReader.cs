@@ -1,0 +1,71 @@
+using Redoubt.History.Changes;
+using Redoubt.Wal;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>Reads one database's <see cref="PastCatalog"/> at any LSN from storage's pages, without PostgreSQL.</summary>
+/// <param name="copies">Its exceptions pass through.</param>
+/// <param name="version">The volume's.</param>
+/// <param name="database">Its OID; 0: only the names of databases are wanted.</param>
+internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uint database)
+{
+    // OIDs, and offsets of columns (catalog/pg_class.h, pg_database.h, pg_inherits.h, pg_largeobject.h, pg_namespace.h).
+    private const uint Class = 1259, Databases = 1262, Inherits = 2611, LargeObjects = 2613, Namespaces = 2615, FirstNormalOid = 16384;
+    private const int DatTablespace = 92, InhParent = 4, RelNamespace = 68, RelFilenode = 88, RelTablespace = 92;
+
+    private readonly PastFiles _files = new(copies);
+
+    /// <summary>Since 18, <c>relallfrozen</c> stands before these.</summary>
+    private readonly (int Persistence, int Kind, int IsPartition) _class = version >= PgVersion.Pg18 ? (118, 119, 131) : (114, 115, 127);
+    private uint _databaseXmin;
+
+    public async Task<PastCatalog> ReadAsync(ulong lsn, CancellationToken cancellation)
+    {
+        await _files.MoveToAsync(lsn, cancellation);
+        var global = new DatabaseId(RelPath.GlobalSpace, 0);
+        var shared = await _files.MapAsync(RelPath.RelationMap(version, global), cancellation);
+        var databases = await _files.RowsAsync(new RelFileLocator(global, shared.GetValueOrDefault(Databases)), cancellation);
+        if (!databases.TryGetValue(database, out var row))
+        {
+            return new PastCatalog(databases, database, []);
+        }
+
+        if (row.Xmin != _databaseXmin)
+        {
+            _files.ForgetPages(database);
+            _databaseXmin = row.Xmin;
+        }
+
+        return new PastCatalog(databases, database, await TablesAsync(new DatabaseId(row.UInt32(DatTablespace), database), cancellation));
+    }
+
+    private async Task<List<PastTable>> TablesAsync(DatabaseId home, CancellationToken cancellation)
+    {
+        // DROP DATABASE removes the files before it commits.
+        var map = await _files.MapAsync(RelPath.RelationMap(version, home), cancellation);
+        var classes = map.TryGetValue(Class, out uint own) ? await _files.RowsAsync(new RelFileLocator(home, own), cancellation) : [];
+        if (!classes.TryGetValue(Namespaces, out var namespaces) || !classes.TryGetValue(Inherits, out var inherits))
+        {
+            return [];
+        }
+
+        var schemas = await _files.RowsAsync(FileOf(namespaces), cancellation);
+        var parents = await _files.RowsAsync(FileOf(inherits), cancellation);
+        return
+        [
+            .. classes.Values
+                .Where(row => (char)row.Byte(_class.Kind) is 'r' or 'p' or 'm' or 't' && row.Byte(_class.Persistence) != 't')
+                .Select(row => new PastTable(
+                    row,
+                    schemas.TryGetValue(row.UInt32(RelNamespace), out var schema) ? schema : null,
+                    FileOf(row),
+                    row.Byte(_class.IsPartition) != 0 && parents.TryGetValue(row.Oid, out var link) ? link.UInt32(InhParent) : 0,
+                    IsListed: row.Byte(_class.Kind) != 't' && row.Oid is >= FirstNormalOid or LargeObjects)),
+        ];
+
+        RelFileLocator FileOf(HeapRow row) => new(
+            row.UInt32(RelTablespace) is > 0 and var space ? space : home.SpcOid,
+            database,
+            row.UInt32(RelFilenode) is > 0 and var number ? number : map.GetValueOrDefault(row.Oid));
+    }
+}

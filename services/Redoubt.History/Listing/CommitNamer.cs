@@ -1,0 +1,106 @@
+using Redoubt.History.Changes;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>Names what commits did, by the catalogs just before and just after each. It is cheapest for the newest commit first.</summary>
+internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
+{
+    private readonly Dictionary<uint, CatalogReader> _readers = [];
+
+    /// <summary>By database: the catalog that was read last, and the last change of any catalog before it.</summary>
+    private readonly Dictionary<uint, (ulong Since, PastCatalog Catalog)> _last = [];
+
+    /// <summary>Files that have turned out to be TOAST tables or catalogs, whose rows storage need not count.</summary>
+    public HashSet<RelFileLocator> Unlisted { get; } = [];
+
+    public CatalogReader ReaderOf(uint database) =>
+        _readers.TryGetValue(database, out var reader) ? reader : _readers[database] = new CatalogReader(copies, version, database);
+
+    public async Task<HistoryEntry> NameAsync(CommittedTransaction commit, CancellationToken cancellation)
+    {
+        // Files come and go only in commits that change a catalog.
+        bool isKnown = _last.TryGetValue(commit.Database, out var last) && last.Since == commit.End;
+        var after = isKnown ? last.Catalog : null;
+        var before = await AtAsync(commit.Database, commit.CatalogEnd, commit.End - 1, cancellation);
+        if (commit.Dropped.Count + commit.DroppedDatabases.Count > 0 || commit.Files.Any(f => before.WithFile(f.File.ToLocator()) is null))
+        {
+            after ??= await ReaderOf(commit.Database).ReadAsync(commit.End, cancellation);
+        }
+
+        after ??= before;
+        var entry = new HistoryEntry(commit, before.DatabaseName(commit.Database) ?? $"(database {commit.Database})");
+        entry.DroppedDatabases.AddRange(
+            commit.DroppedDatabases.Distinct().Where(oid => after.DatabaseName(oid) is null).Select(before.DatabaseName).OfType<string>());
+        AddRows(entry, before, after, copied: AddLosses(entry, before, after));
+        return entry;
+    }
+
+    /// <returns>The new files of rewritten tables.</returns>
+    private static HashSet<RelFileLocator> AddLosses(HistoryEntry entry, PastCatalog before, PastCatalog after)
+    {
+        var copied = new HashSet<RelFileLocator>();
+        foreach (var old in entry.Commit.Dropped.Select(file => before.WithFile(file.ToLocator())).OfType<PastTable>().Where(t => t.IsListed))
+        {
+            if (after.WithOid(old.Oid) is not { } now || now.File == old.File)
+            {
+                // A partitioned table has no file that would tell of its end.
+                entry.Dropped.AddRange(before.Lineage(old).Where(t => t == old || after.WithOid(t.Oid) is null).Select(before.NameOf));
+            }
+            else if (entry.Commit.Locked.Contains(now.File.RelNumber) || now.File.SpcOid != old.File.SpcOid)
+            {
+                // A rewrite fills a transient table, whose OID is the new file's number, and locks it. TRUNCATE makes only a file.
+                entry.Rewritten.Add(before.NameOf(old));
+                copied.Add(now.File);
+            }
+            else
+            {
+                entry.Truncated.Add(before.NameOf(old));
+            }
+        }
+
+        foreach (var names in (List<string>[])[entry.Dropped, entry.Truncated, entry.Rewritten])
+        {
+            string[] ordered = [.. names.Distinct().Order(StringComparer.Ordinal)];
+            names.Clear();
+            names.AddRange(ordered);
+        }
+
+        return copied;
+    }
+
+    private void AddRows(HistoryEntry entry, PastCatalog before, PastCatalog after, HashSet<RelFileLocator> copied)
+    {
+        var tables = new Dictionary<(uint Oid, RelFileLocator Unknown), TableRows>();
+        foreach (var rows in entry.Commit.Files)
+        {
+            var file = rows.File.ToLocator();
+            var table = before.WithFile(file) ?? after.WithFile(file);
+            long inserted = copied.Contains(file) ? 0 : rows.Inserted;
+            if (table is { IsListed: false })
+            {
+                Unlisted.Add(file);
+            }
+            else if (inserted + rows.Updated + rows.Deleted > 0 && (table is not null || !entry.Commit.Dropped.Contains(rows.File)))
+            {
+                var key = (table?.Oid ?? 0, table is null ? file : default);
+                var sum = tables.GetValueOrDefault(key) ?? (table is null ? new TableRows($"(file {file.RelNumber})", null, 0, 0, 0)
+                    : before.WithOid(table.Oid) is { } old ? NoRows(before, old)
+                    : NoRows(after, table));
+                tables[key] = new(sum.Name, sum.PartitionOf, sum.Inserted + inserted, sum.Updated + rows.Updated, sum.Deleted + rows.Deleted);
+            }
+        }
+
+        entry.Tables.AddRange(tables.Values.OrderBy(table => table.Name, StringComparer.Ordinal));
+    }
+
+    private static TableRows NoRows(PastCatalog catalog, PastTable table) =>
+        new(catalog.NameOf(table), table.Parent == 0 ? null : catalog.NameOf(catalog.Lineage(table).Last()), 0, 0, 0);
+
+    private async Task<PastCatalog> AtAsync(uint database, ulong since, ulong lsn, CancellationToken cancellation) =>
+        _last.TryGetValue(database, out var last) && last.Since == since
+            ? last.Catalog
+            : (_last[database] = (since, await ReaderOf(database).ReadAsync(lsn, cancellation))).Item2;
+}

@@ -1,0 +1,54 @@
+using System.Buffers.Binary;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>One version of a catalog's row (<c>HeapTupleHeaderData</c>, access/htup_details.h). It has the fixed-width columns.</summary>
+internal readonly struct HeapRow(ReadOnlyMemory<byte> tuple)
+{
+    private const int XmaxKeyShareLock = 0x0010, XmaxExclusiveLock = 0x0040, XmaxLockOnly = 0x0080;
+    private const int XminCommitted = 0x0100, XminInvalid = 0x0200, XmaxInvalid = 0x0800, XmaxIsMulti = 0x1000;
+    private const int PageHeaderLength = 24, NameLength = 64;
+
+    /// <summary>As it was written. Freezing leaves it.</summary>
+    public uint Xmin => BinaryPrimitives.ReadUInt32LittleEndian(tuple.Span);
+
+    /// <summary>The XID on whose commit it depends: 0 if that is known to have aborted, and 2 if it is known to have committed.</summary>
+    public uint Inserter => (Infomask & XminCommitted) != 0 ? 2 : (Infomask & XminInvalid) != 0 ? 0 : Xmin;
+
+    /// <summary>The XID whose commit removes it; 0: none does, or <see cref="MayBeDeleted"/>.</summary>
+    public uint Deleter => IsOnlyLocked || (Infomask & XmaxIsMulti) != 0 ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(tuple.Span[4..]);
+
+    /// <summary>A member of a multixact has updated or deleted it, and is not looked up.</summary>
+    public bool MayBeDeleted => !IsOnlyLocked && (Infomask & XmaxIsMulti) != 0;
+
+    /// <summary>The first column.</summary>
+    public uint Oid => UInt32(0);
+
+    /// <summary>The second column, in the database's encoding.</summary>
+    public ReadOnlySpan<byte> Name => Data.Slice(4, Data.Slice(4, NameLength).IndexOf((byte)0));
+
+    private ReadOnlySpan<byte> Data => tuple.Span[tuple.Span[22]..];
+
+    private int Infomask => BinaryPrimitives.ReadUInt16LittleEndian(tuple.Span[20..]);
+
+    private bool IsOnlyLocked => (Infomask & (XmaxInvalid | XmaxLockOnly)) != 0
+        || (Infomask & (XmaxIsMulti | XmaxKeyShareLock | XmaxExclusiveLock)) == XmaxExclusiveLock;
+
+    /// <summary>The tuples of a heap page (storage/bufpage.h, storage/itemid.h).</summary>
+    public static IEnumerable<HeapRow> Of(ReadOnlyMemory<byte> page)
+    {
+        int lower = BinaryPrimitives.ReadUInt16LittleEndian(page.Span[12..]);
+        for (int at = PageHeaderLength; at < lower; at += 4)
+        {
+            uint item = BinaryPrimitives.ReadUInt32LittleEndian(page.Span[at..]);
+            if (((item >> 15) & 3) == 1)
+            {
+                yield return new HeapRow(page.Slice((int)(item & 0x7FFF), (int)(item >> 17)));
+            }
+        }
+    }
+
+    public uint UInt32(int offset) => BinaryPrimitives.ReadUInt32LittleEndian(Data[offset..]);
+
+    public byte Byte(int offset) => Data[offset];
+}

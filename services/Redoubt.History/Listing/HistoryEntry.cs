@@ -1,0 +1,26 @@
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>One line of <c>history</c>: a committed transaction, with names in place of files.</summary>
+/// <param name="Commit">As storage tells it.</param>
+/// <param name="Database">Its name at that time.</param>
+internal sealed record HistoryEntry(CommittedTransaction Commit, string Database)
+{
+    public List<TableRows> Tables { get; } = [];
+
+    public List<string> Dropped { get; } = [];
+
+    public List<string> Truncated { get; } = [];
+
+    /// <summary>Tables whose rows were copied into a new file, as by <c>VACUUM FULL</c> or a change of a column's type.</summary>
+    public List<string> Rewritten { get; } = [];
+
+    public List<string> DroppedDatabases { get; } = [];
+
+    public long Rows => Tables.Sum(table => table.Inserted + table.Updated + table.Deleted);
+
+    /// <summary>False for one that changed only catalogs or indexes.</summary>
+    public bool IsWorthListing =>
+        Tables.Count + Dropped.Count + Truncated.Count + Rewritten.Count + DroppedDatabases.Count + Commit.Undoes.Count > 0;
+}

@@ -1,0 +1,62 @@
+using Redoubt.Wal;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>The names of one database's tables, except temporary ones, and of all databases in a past state.</summary>
+/// <param name="databases">The rows of <c>pg_database</c>.</param>
+/// <param name="database">OID of the one whose tables these are.</param>
+/// <param name="tables">Empty if that database does not exist.</param>
+internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint database, List<PastTable> tables)
+{
+    /// <summary>Offset of <c>pg_database.encoding</c>.</summary>
+    private const int EncodingAt = 72;
+
+    private readonly Dictionary<uint, PastTable> _byOid = tables.ToDictionary(table => table.Oid);
+    private readonly ILookup<RelFileLocator, PastTable> _byFile = tables.ToLookup(table => table.File);
+
+    public IReadOnlyList<PastTable> Tables => tables;
+
+    public IEnumerable<uint> Databases => databases.Keys;
+
+    /// <summary>
+    /// Equal for two states only if no name or file changed between them, except those of tables that came and went: every change of a row
+    /// gives it another xmin.
+    /// </summary>
+    public ulong Fingerprint => tables.Aggregate(
+        0UL, (sum, table) => sum + Mix(Mix(((ulong)table.Oid << 32) | table.Row.Xmin) ^ table.File.SpcOid) + Mix(table.Schema?.Xmin ?? 0));
+
+    private uint Encoding => databases.TryGetValue(database, out var row) ? row.UInt32(EncodingAt) : 0;
+
+    /// <summary>Null: there is no such database.</summary>
+    public string? DatabaseName(uint oid) => databases.TryGetValue(oid, out var row) ? SqlNames.Decode(row.Name, encoding: 0) : null;
+
+    public PastTable? WithOid(uint oid) => _byOid.GetValueOrDefault(oid);
+
+    public PastTable? WithFile(RelFileLocator file) => _byFile[file].FirstOrDefault();
+
+    /// <summary>A table, the one whose partition it is, and so on.</summary>
+    public IEnumerable<PastTable> Lineage(PastTable table)
+    {
+        for (var next = table; next is not null; next = WithOid(next.Parent))
+        {
+            yield return next;
+        }
+    }
+
+    /// <summary>As in SQL, with its schema.</summary>
+    public string NameOf(PastTable table) =>
+        (table.Schema is { } schema ? SqlNames.Quote(SqlNames.Decode(schema.Name, Encoding)) + "." : "")
+        + SqlNames.Quote(SqlNames.Decode(table.Row.Name, Encoding));
+
+    /// <summary>Whether a table has a name. Without a schema, it may be in any.</summary>
+    public bool IsNamed(PastTable table, (string? Schema, string Name) name) => SqlNames.Decode(table.Row.Name, Encoding) == name.Name
+        && (name.Schema is null || (table.Schema is { } schema && SqlNames.Decode(schema.Name, Encoding) == name.Schema));
+
+    /// <summary>The finalizer of SplitMix64.</summary>
+    private static ulong Mix(ulong x)
+    {
+        x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9;
+        x = (x ^ (x >> 27)) * 0x94D049BB133111EB;
+        return x ^ (x >> 31);
+    }
+}

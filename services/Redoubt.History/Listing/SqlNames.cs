@@ -1,0 +1,51 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Redoubt.History.Servers;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>Names as a catalog stores them, and as SQL writes them, without a server.</summary>
+internal static partial class SqlNames
+{
+    // mb/pg_wchar.h
+    private const uint SqlAscii = 0, Unicode = 6, Latin1 = 8;
+    private const int LongestName = 63;
+
+    /// <summary>A stored name. In an encoding that is not known here, bytes beyond ASCII are shown as <c>\xNN</c>.</summary>
+    public static string Decode(ReadOnlySpan<byte> name, uint encoding) =>
+        Ascii.IsValid(name) || (encoding is SqlAscii or Unicode && Utf8.IsValid(name)) ? Encoding.UTF8.GetString(name)
+        : encoding == Latin1 ? Encoding.Latin1.GetString(name)
+        : string.Concat(name.ToArray().Select(b => b < 0x80 ? $"{(char)b}" : $"\\x{b:x2}"));
+
+    public static string Quote(string name) =>
+        Bare().IsMatch(name) ? name : $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    /// <summary>For a terminal, which must not take a name for a command.</summary>
+    public static string Printable(string text) => string.Concat(text.Select(
+        c => char.IsControl(c) || char.GetUnicodeCategory(c) == UnicodeCategory.Format ? $"\\u{(int)c:x4}" : $"{c}"));
+
+    /// <summary>Reads <c>table</c> or <c>schema.table</c>.</summary>
+    /// <exception cref="HistoryException">It is neither.</exception>
+    public static (string? Schema, string Name) Parse(string text) => Qualified().Match(text).Groups["part"].Captures switch
+    {
+        [var name] => (null, Unquote(name.Value)),
+        [var schema, var name] => (Unquote(schema.Value), Unquote(name.Value)),
+        _ => throw new HistoryException($"'{Printable(text)}' is not a table's name; write it as in SQL, such as orders or sales.\"Orders\"."),
+    };
+
+    private static string Unquote(string part)
+    {
+        string name = part[0] == '"'
+            ? part[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal)
+            : string.Concat(part.Select(c => char.IsAsciiLetterUpper(c) ? char.ToLowerInvariant(c) : c));
+        return Ascii.IsValid(name) && name.Length > LongestName ? name[..LongestName] : name;
+    }
+
+    [GeneratedRegex(@"^[a-z_][a-z0-9_]*\z")]
+    private static partial Regex Bare();
+
+    [GeneratedRegex("""^\s*(?<part>"(?:[^"]|"")+"|[^\s".]+)\s*(?:\.\s*(?<part>"(?:[^"]|"")+"|[^\s".]+)\s*)?\z""")]
+    private static partial Regex Qualified();
+}

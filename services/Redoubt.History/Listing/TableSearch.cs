@@ -1,0 +1,81 @@
+using System.Runtime.CompilerServices;
+using Redoubt.History.Changes;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>
+/// Finds the files that a name stood for in one database, going back in time. A table that had the name is followed to its earlier names,
+/// and has the partitions of each time.
+/// </summary>
+internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (string? Schema, string Name) name)
+{
+    private readonly HashSet<uint> _followed = [];
+
+    /// <summary>True once a table of the name was seen.</summary>
+    public bool HasFound => _followed.Count > 0;
+
+    /// <summary>Ranges of commits, newest first, each with the files that such tables have before and after those commits.</summary>
+    public async IAsyncEnumerable<(ulong After, ulong UpTo, HashSet<RelFileLocator> Files)> RangesAsync(
+        CatalogChangesRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var changes = await copies.AskAsync((to, with) => to.ListCatalogChangesAsync(request, with), cancellation);
+
+        // Period i lies before change i, and is read at its last LSN. No period of a pair that is pending has been given yet.
+        int count = changes.Ends.Count;
+        var pending = new Stack<(int First, int Last, PastCatalog? AtFirst, PastCatalog? AtLast)>();
+        for (int first = 0, last = 0; last <= count; last++)
+        {
+            // A table that came and went between two equal states has dropped a file.
+            if (last == count || changes.Drops[last])
+            {
+                pending.Push((first, last, null, null));
+                first = last + 1;
+            }
+        }
+
+        HashSet<RelFileLocator> later = [];
+        while (pending.TryPop(out var periods))
+        {
+            var (first, last) = (periods.First, periods.Last);
+            var atLast = periods.AtLast ?? await ReadAsync(last);
+            var atFirst = first == last ? atLast : periods.AtFirst ?? await ReadAsync(first);
+            if (atFirst.Fingerprint != atLast.Fingerprint)
+            {
+                int middle = (first + last) / 2;
+                pending.Push((first, middle, atFirst, middle == first ? atFirst : null));
+                pending.Push((middle + 1, last, null, atLast));
+                continue;
+            }
+
+            var files = FilesOf(atLast);
+            ulong after = first == 0 ? changes.After : changes.Ends[first - 1], upTo = last == count ? request.UpTo : changes.Ends[last];
+            if (last < count && !later.IsSubsetOf(files))
+            {
+                // The commit that ends the period may have written into files that only the next one knows.
+                yield return (upTo - 1, upTo, [.. files, .. later]);
+                upTo--;
+            }
+
+            if (files.Count > 0 && after < upTo)
+            {
+                yield return (after, upTo, files);
+            }
+
+            later = files;
+        }
+
+        Task<PastCatalog> ReadAsync(int period) => reader.ReadAsync(period == count ? request.UpTo : changes.Ends[period] - 1, cancellation);
+    }
+
+    private HashSet<RelFileLocator> FilesOf(PastCatalog catalog)
+    {
+        _followed.UnionWith(catalog.Tables.Where(table => table.IsListed && catalog.IsNamed(table, name)).Select(table => table.Oid));
+        return
+        [
+            .. catalog.Tables.Where(table => table.File.RelNumber != 0 && catalog.Lineage(table).Any(t => _followed.Contains(t.Oid)))
+                .Select(table => table.File),
+        ];
+    }
+}
