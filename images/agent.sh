@@ -2,7 +2,7 @@
 # The agent in an image that somebody else has built (spec.postgres.image), beside its PostgreSQL.
 #   agent.sh copy FOLDER   in our image, as init container: puts the agent, its C library, CA roots and pgshim there
 #   agent.sh old FOLDER    in the image of an earlier major version, as init container: puts its PostgreSQL there, for pg_upgrade
-#   FOLDER/agent.sh        in the other one: finds PostgreSQL and becomes the agent, or says in a sentence why it cannot
+#   FOLDER/agent.sh [ARG]  in the other one: finds PostgreSQL and becomes the agent, or says in a sentence why it cannot
 here=${0%/*}
 if [ "$1" = copy ]; then
   cp -R "$here/." "$2/" || exit
@@ -67,6 +67,6 @@ fi
 
 # Where the image's glibc is older than the agent needs, the agent runs on ours. PostgreSQL stays on the image's: nothing of this is inherited.
 case $(LD_TRACE_LOADED_OBJECTS=1 "$here/Redoubt.Compute" 2>&1) in
-  *"not found"*) exec "$here/glibc/ld.so" --library-path "$here/glibc" "$here/Redoubt.Compute" ;;
+  *"not found"*) exec "$here/glibc/ld.so" --library-path "$here/glibc" "$here/Redoubt.Compute" "$@" ;;
 esac
-exec "$here/Redoubt.Compute"
+exec "$here/Redoubt.Compute" "$@"

@@ -99,7 +99,7 @@ image redoubt '"/redoubt/Redoubt.Storage"'
 cp -a "$programs/Redoubt.Compute" "$work/redoubt-agent"
 "$here/glibc.sh" "$work/redoubt-agent/glibc"
 "$here/pgshim.sh" "$work/redoubt-agent/pgshim.so"
-cp "$here/agent.sh" "$work/redoubt-agent/"
+cp "$here/agent.sh" "$here/history.sh" "$work/redoubt-agent/"
 for major in "${majors[@]}"; do
   root=$work/redoubt-compute-pg$major/rootfs
   base "$root"
