@@ -16,7 +16,9 @@ namespace Redoubt.Operator.Planning;
 /// </summary>
 public static class ClusterPlanner
 {
-    public static ClusterPlan Plan(ClusterSnapshot snapshot)
+    public static ClusterPlan Plan(ClusterSnapshot snapshot) => HistoryPodPlan.AddTo(PlanCluster(snapshot), snapshot);
+
+    private static ClusterPlan PlanCluster(ClusterSnapshot snapshot)
     {
         snapshot = VolumeView.Of(snapshot);
         var draft = new PlanDraft(snapshot);

@@ -20,6 +20,9 @@ public static class Names
 
     /// <summary>On the claims of an upgraded volume that still lacks pages: <c>status.restore</c>, for a status that is lost.</summary>
     public const string RestoreAnnotation = "redoubt.dev/restore";
+
+    /// <summary>On the pod of a history command, in place of <see cref="ClusterLabel"/>.</summary>
+    public const string HistoryOfLabel = "redoubt.dev/history-of";
     public const string ShapeLabel = "redoubt.dev/shape";
     public const string PodLabel = "redoubt.dev/pod";
     public const string ManagedByLabel = "app.kubernetes.io/managed-by";
@@ -91,6 +94,9 @@ public static class Names
     /// <summary>Role of a change stream's pod, which has no <see cref="ClusterLabel"/>; also the container that publishes.</summary>
     public const string Stream = "stream";
 
+    /// <summary>Role of the pod in which the plugin runs a history command.</summary>
+    public const string History = "history";
+
     /// <summary>Role of a pod that holds clients' sessions in front of the primary.</summary>
     public const string Gateway = "gateway";
 
@@ -147,9 +153,9 @@ public static class Names
     }
 
     /// <summary>Begins the name, in storage, of each snapshot that an operator has asked for.</summary>
-    public const string StoredSnapshotPrefix = "k8s-";
+    public const string StoredSnapshotPrefix = Control.Resources.DatabaseSnapshot.StoredPrefix;
 
-    public static string StoredSnapshot(Control.Resources.DatabaseSnapshot snapshot) => StoredSnapshotPrefix + snapshot.Metadata.Uid;
+    public static string StoredSnapshot(Control.Resources.DatabaseSnapshot snapshot) => snapshot.StoredName();
 
     public static string StorageService(string cluster) => cluster + "-storage";
     public static string ReadWriteService(string cluster) => cluster + "-rw";

@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using k8s;
 using k8s.Models;
+using Redoubt.Control.History;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
@@ -21,6 +23,11 @@ internal static class ParametersPlan
         config.Metadata.Annotations = isLogical ? new Dictionary<string, string> { [StreamNames.LogicalAnnotation] = "yes" } : null;
         draft.ConfigHash = PostgresConfigBuilder.HashOf(config);
         draft.ParametersFileHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(config.Data[PostgresConfigBuilder.ParametersKey])));
+
+        // After the hash: no compute reads it. The image follows an upgrade only when that has worked for the primary.
+        config.Data[HistoryPod.TemplateKey] = KubernetesJson.Serialize(HistoryPodBuilder.Build(
+            draft.Cluster, draft.Snapshot.Options.RunAsUser, draft.VolumeId, draft.LastGoodComputeImages ?? draft.ComputeImages,
+            knowsAuthority: draft.Authorities.Length > 0));
         draft.Import.Hand(draft, config);
         if (PostgresConfigBuilder.CacheMb(draft.Spec) < PostgresConfigBuilder.LeastCacheMb)
         {

@@ -1,10 +1,12 @@
 using k8s.Models;
+using Redoubt.Control.History;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Operator.Planning.Health;
 using Redoubt.Operator.Planning.Imports;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Processes;
@@ -100,6 +102,8 @@ internal static class StatusPlan
                 stop?.Message ?? $"The cluster changes from PostgreSQL {draft.Spec.Postgres.Version} to {version}");
         }
 
+        var window = HistoryWindowPlan.Of(draft);
+        conditions.SetWindow(window);
         conditions.All.AddRange(cutOver);
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
@@ -155,6 +159,7 @@ internal static class StatusPlan
             PageLayout = pages,
             SegmentsReady = $"{complete}/{segments.Count}",
             Segments = segments,
+            History = window?.Status,
         };
         return new ClusterPlan(draft.Steps, status, [.. draft.Events, .. conditions.Events], draft.CheckAgainAfter)
         {
@@ -420,6 +425,22 @@ internal static class StatusPlan
                         Events.Add(new PlannedEvent(true, reason, told ?? message));
                         break;
                 }
+            }
+        }
+
+        public void SetWindow(WindowSummary? window)
+        {
+            if (window is null)
+            {
+                return;
+            }
+
+            var old = draft.OldStatus.Conditions;
+            All.Add(new ConditionBuilder(old, draft.Cluster.Metadata.Generation, draft.Snapshot.Now)
+                .Build(ConditionTypes.HistoryWindow, window.IsKept, window.Reason, window.Message));
+            if (window.IsKept == false && old?.Any(c => c.Type == ConditionTypes.HistoryWindow && c.Reason == window.Reason) != true)
+            {
+                Events.Add(new PlannedEvent(true, "HistoryShortened", window.Message));
             }
         }
 

@@ -65,7 +65,7 @@ internal static class VolumeChange
         status.StorageGeneration = draft.StorageGeneration + 1;
         status.VolumeId = NextVolumeId(draft);
         (status.Restore, status.Restoring) = (decided, null);
-        (status.Epoch, status.Vdl, status.Archive) = (null, null, null);
+        (status.Epoch, status.Vdl, status.Archive, status.History) = (null, null, null, null);
         (status.Segments, status.SegmentsReady, status.StorageSize) = (null, null, null);
 
         // Storage that is new is not storage that was lost.

@@ -96,6 +96,7 @@ public sealed class ClusterReconciler(
             },
             Pods = pods,
             DependentPods = cluster.Spec.Storage.PageCopies is null ? [] : caches.DependentPods(key),
+            HistoryPods = caches.Pods.OwnedBy(ObjectCaches.HistoryPartsKey(key)),
             Claims = caches.Claims.OwnedBy(key),
             Secrets = caches.Secrets.OwnedBy(key),
             Nodes = [.. caches.Nodes.All],

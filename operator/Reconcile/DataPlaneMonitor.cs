@@ -374,13 +374,16 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     {
         null => "",
         { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {c.DisabledFeatures?.Count} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.ScriptError} {c.Upgrade?.Stage} {c.Slots?.Count} {c.LastWords} {string.Join(',', report.Lagging())}",
-        { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Disk?.Total} {DiskPressure.Of(report)} {DiskPressure.Causes(report)} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
+        { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Disk?.Total} {DiskPressure.Of(report)} {DiskPressure.Causes(report)} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} {Essence(s.History)} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
         _ => report.IsReachable ? "reachable" : "unreachable",
     };
 
     private static string? Essence(Control.Imports.ImportReport? import) => import is null ? null
         : $"{import.Id} {import.Request} {import.Phase} {import.Refusal} {import.Problem} {import.Verification?.Request} "
             + $"{import.Warnings?.Count} {import.Leftovers?.Count}";
+
+    private static string? Essence(HistoryReport? history) => history is null ? null
+        : $"{history.WindowMs} {history.FromLsn is null} {history.FromTime is null} {history.LimitedBy}";
 
     private static string? Essence(ShardsReport? shards) => shards is null ? null
         : $"{string.Join(',', shards.Held)} {shards.IsIntact} {shards.IsCopying} {shards.HasLeftovers} {shards.Problem}";

@@ -38,7 +38,8 @@ public sealed class ObjectCaches
             new(api, watchNamespace, Ours, KeyOf, log, metrics);
 
         static ObjectKey? KeyOf(IMetadata<V1ObjectMeta> part) =>
-            OwnerOf(part) ?? (BranchOf(part) is { } branch ? PartsKey(branch) : StreamOf(part) is { } stream ? StreamPartsKey(stream) : null);
+            OwnerOf(part) ?? (BranchOf(part) is { } branch ? PartsKey(branch) : StreamOf(part) is { } stream ? StreamPartsKey(stream)
+                : HistoryOf(part) is { } cluster ? HistoryPartsKey(cluster) : null);
     }
 
     private readonly ConcurrentDictionary<ObjectKey, string> lost = new();
@@ -168,7 +169,7 @@ public sealed class ObjectCaches
                         clusterChanged(concerned);
                     }
                 }
-                else if (OwnerOf((now ?? old)!) is { } owner)
+                else if ((OwnerOf((now ?? old)!) ?? HistoryOf((now ?? old)!)) is { } owner)
                 {
                     clusterChanged(owner);
                 }
@@ -208,6 +209,9 @@ public sealed class ObjectCaches
 
     /// <summary>The same as <see cref="PartsKey"/> for a change stream.</summary>
     public static ObjectKey StreamPartsKey(ObjectKey stream) => stream with { Name = "stream/" + stream.Name };
+
+    /// <summary>The same as <see cref="PartsKey"/> for the pods of a cluster's history commands.</summary>
+    public static ObjectKey HistoryPartsKey(ObjectKey cluster) => cluster with { Name = "history/" + cluster.Name };
 
     /// <summary>The pods of a cluster's branches and streams.</summary>
     public IReadOnlyList<V1Pod> DependentPods(ObjectKey cluster) =>
@@ -254,6 +258,9 @@ public sealed class ObjectCaches
 
     private static ObjectKey? OwnerOf(IMetadata<V1ObjectMeta> value) =>
         value.Metadata.Label(Names.ClusterLabel) is { } cluster ? new ObjectKey(value.Metadata.NamespaceProperty, cluster) : null;
+
+    private static ObjectKey? HistoryOf(IMetadata<V1ObjectMeta> value) =>
+        value.Metadata.Label(Names.HistoryOfLabel) is { } cluster ? new ObjectKey(value.Metadata.NamespaceProperty, cluster) : null;
 
     private static bool SameTaints(V1Node a, V1Node b) =>
         (a.Spec?.Taints ?? []).Select(t => $"{t.Key}={t.Value}:{t.Effect}").ToHashSet().SetEquals((b.Spec?.Taints ?? []).Select(t => $"{t.Key}={t.Value}:{t.Effect}"));

@@ -8,11 +8,12 @@ namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
 /// Writes the status when it says something new. LSNs move with every commit; a status that differs in nothing else is
-/// written every ten seconds at most.
+/// written every ten seconds at most. The history window moves even without commits, and alone is written every minute at most.
 /// </summary>
 public sealed class StatusWriter(KubeApi api, TimeProvider time)
 {
     public static readonly TimeSpan LsnPeriod = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan WindowPeriod = TimeSpan.FromMinutes(1);
 
     /// <summary>A status that was refused is not written again before.</summary>
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMinutes(2);
@@ -32,10 +33,11 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
             return null;
         }
 
+        var period = wanted.ContainsKey("history") && JsonNode.DeepEquals(WithoutWindow(wanted), WithoutWindow(have)) ? WindowPeriod : LsnPeriod;
         if (JsonNode.DeepEquals(WithoutLsns(wanted), WithoutLsns(have))
-            && written.TryGetValue(key, out var last) && time.GetUtcNow() - last < LsnPeriod)
+            && written.TryGetValue(key, out var last) && time.GetUtcNow() - last < period)
         {
-            owed[key] = last + LsnPeriod;
+            owed[key] = last + period;
             return null;
         }
 
@@ -91,9 +93,24 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
         return json;
     }
 
-    private static JsonObject WithoutLsns(JsonObject status)
+    /// <summary>That a figure appears or goes is news.</summary>
+    private static JsonObject WithoutWindow(JsonObject status)
     {
         var copy = status.DeepClone().AsObject();
+        foreach (string moving in (string[])["fromTime", "fromLsn", "bytes", "maxBytes"])
+        {
+            if (copy["history"] is JsonObject history && history.ContainsKey(moving))
+            {
+                history[moving] = true;
+            }
+        }
+
+        return copy;
+    }
+
+    private static JsonObject WithoutLsns(JsonObject status)
+    {
+        var copy = WithoutWindow(status);
         copy.Remove("vdl");
         copy.Remove("archive");
         copy["follow"]?.AsObject().Remove("lagSeconds");

@@ -52,6 +52,7 @@ public static class PolicyBuilder
                 new V1NetworkPolicyPeer { PodSelector = new V1LabelSelector { MatchLabels = Names.Selector(cluster.Metadata.Name) } },
                 new V1NetworkPolicyPeer { PodSelector = new V1LabelSelector { MatchLabels = new Dictionary<string, string> { [Names.SourceLabel] = cluster.Metadata.Name } } },
                 Operator(operatorNamespace),
+                new() { PodSelector = new() { MatchLabels = new Dictionary<string, string> { [Names.HistoryOfLabel] = cluster.Name() } } },
             ],
             Ports = [Port(Ports.StorageGrpc)],
         });

@@ -86,6 +86,8 @@ public static class StoragePodBuilder
         DataDir = "/var/lib/redoubt/data",
         Listen = $"$(POD_IP):{Ports.StorageGrpc}",
         HttpListen = $"$(POD_IP):{Ports.StorageHttp}",
+        HistoryWindowMs = (long?)cluster.Spec.History?.Length().TotalMilliseconds,
+        HistoryMaxBytes = cluster.Spec.History?.MaxBytes(),
     }.WithStores(cluster);
 
     private static V1Affinity? Affinity(DatabaseCluster cluster, string? zone)

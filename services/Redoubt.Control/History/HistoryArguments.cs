@@ -140,7 +140,11 @@ public sealed record HistoryArguments(HistoryVerb Verb)
             return new HistoryPoint { Lsn = lsn.Value };
         }
 
-        string? snapshot = text.All(c => c == '-' || char.IsAsciiDigit(c) || char.IsAsciiLetterLower(c)) ? text : null;
+        // A DatabaseSnapshot's name may have dots, but 01.12.2026 is meant as a date.
+        bool mayHaveDots = text.Any(char.IsAsciiLetterLower);
+        string? snapshot = text.All(c => c == '-' || (c == '.' && mayHaveDots) || char.IsAsciiDigit(c) || char.IsAsciiLetterLower(c))
+            ? text
+            : null;
         try
         {
             var time = ReadTime(option, text, now);

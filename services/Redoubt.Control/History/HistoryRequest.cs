@@ -51,6 +51,12 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>Recover: the present table gets the old rows.</summary>
     public bool Replace { get; init; }
 
+    /// <summary>
+    /// Recover: the caller takes the snapshot of the present. The command asks for it with this line on standard error. The caller
+    /// answers with a line on standard input, the sentence that tells the user how to get back.
+    /// </summary>
+    public string? SnapshotPrompt { get; init; }
+
     /// <summary>Undo: the SQL is run instead of printed.</summary>
     public bool Apply { get; init; }
 

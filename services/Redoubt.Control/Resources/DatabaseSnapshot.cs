@@ -10,9 +10,15 @@ public sealed class DatabaseSnapshot : IKubernetesObject<V1ObjectMeta>
     public const string KindName = "DatabaseSnapshot";
     public const string Plural = "databasesnapshots";
 
+    /// <summary>Begins each <see cref="StoredName"/>.</summary>
+    public const string StoredPrefix = "k8s-";
+
     [JsonPropertyName("apiVersion")] public string ApiVersion { get; set; } = DatabaseCluster.Group + "/" + DatabaseCluster.Version;
     [JsonPropertyName("kind")] public string Kind { get; set; } = KindName;
     [JsonPropertyName("metadata")] public V1ObjectMeta Metadata { get; set; } = new();
     [JsonPropertyName("spec")] public DatabaseSnapshotSpec Spec { get; set; } = new();
     [JsonPropertyName("status")] public DatabaseSnapshotStatus? Status { get; set; }
+
+    /// <summary>Its name in storage.</summary>
+    public string StoredName() => StoredPrefix + Metadata.Uid;
 }

@@ -43,6 +43,12 @@ internal sealed class HistoryContext : IAsyncDisposable
     /// <exception cref="HistoryException">Storage refuses, or does not answer.</exception>
     public async Task<string> KeepPresentAsync(CancellationToken cancellation)
     {
+        if (Request.SnapshotPrompt is { } prompt)
+        {
+            await Terminal.Notes.WriteLineAsync(prompt);
+            return await (_host.SnapshotAnswer ?? throw new InvalidOperationException("nobody can answer")).WaitAsync(cancellation);
+        }
+
         string name = string.Create(
             CultureInfo.InvariantCulture, $"before-recover-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, true)}");
         try

@@ -12,4 +12,8 @@ namespace Redoubt.History.Commands;
 /// <param name="Live">Where the cluster takes writes.</param>
 /// <param name="Start">Starts a private PostgreSQL on a temporary branch; it fails with a <c>HistoryException</c>.</param>
 internal sealed record HistoryHost(
-    StorageClient Storage, string Root, string Bin, HistoryEnvironment Live, Func<Branch, CancellationToken, Task<IBranchServer>> Start);
+    StorageClient Storage, string Root, string Bin, HistoryEnvironment Live, Func<Branch, CancellationToken, Task<IBranchServer>> Start)
+{
+    /// <summary>The caller's answer to <c>HistoryRequest.SnapshotPrompt</c>; null: it cannot give one.</summary>
+    public Task<string>? SnapshotAnswer { get; init; }
+}

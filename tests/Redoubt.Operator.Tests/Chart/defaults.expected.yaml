@@ -138,6 +138,36 @@ rules:
     resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams]
     verbs: [create, update, patch, delete, deletecollection]
 ---
+# Source: redoubt/templates/roles.yaml
+# What kubectl redoubt history, recover, diff and undo need; edit and admin have all of it. Whoever may create a pod may mount every
+# Secret of the namespace, so this role amounts to the superuser's password of each cluster there. Nothing is bound to it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: redoubt-history
+  labels:
+    app.kubernetes.io/name: redoubt-operator
+    app.kubernetes.io/instance: redoubt
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: redoubt-0.2.0
+rules:
+  - apiGroups: [redoubt.dev]
+    resources: [databaseclusters, databasebranches]
+    verbs: [get, list]
+  - apiGroups: [redoubt.dev]
+    resources: [databasesnapshots]
+    verbs: [get, create]
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, create, delete]
+  - apiGroups: [""]
+    resources: [pods/exec]
+    verbs: [get, create]
+---
 # Source: redoubt/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

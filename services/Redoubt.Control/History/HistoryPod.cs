@@ -1,0 +1,17 @@
+namespace Redoubt.Control.History;
+
+/// <summary>What the operator, which describes the pod of a history command, and the plugin, which makes it, agree on.</summary>
+public static class HistoryPod
+{
+    /// <summary>The key of the pod, as JSON without a name, in the cluster's ConfigMap <c>NAME-postgres</c>.</summary>
+    public const string TemplateKey = "history-pod.json";
+
+    /// <summary><c>images/history.sh</c>. Images of releases without these commands lack it.</summary>
+    public const string Script = "/redoubt/history.sh";
+
+    /// <summary>The argument by which the script's two processes find each other.</summary>
+    public const string Folder = "/tmp";
+
+    /// <summary>The exit status of the container in an image without <see cref="Script"/>.</summary>
+    public const int ImageTooOld = 5;
+}
