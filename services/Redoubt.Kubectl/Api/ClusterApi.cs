@@ -114,6 +114,27 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     public Task DeleteSecretAsync(string name) => SendAsync(t => client.CoreV1.DeleteNamespacedSecretAsync(name, ns, cancellationToken: t));
 
+    public Task<V1ConfigMap> ConfigMapAsync(string name) =>
+        SendAsync(t => client.CoreV1.ReadNamespacedConfigMapAsync(name, ns, cancellationToken: t));
+
+    public Task CreatePodAsync(V1Pod pod) =>
+        SendAsync(t => client.CoreV1.CreateNamespacedPodAsync(pod, ns, fieldManager: FieldManager, cancellationToken: t));
+
+    public Task DeletePodAsync(string name) => SendAsync(t => client.CoreV1.DeleteNamespacedPodAsync(name, ns, cancellationToken: t));
+
+    /// <returns>Null when there is no such pod.</returns>
+    public async Task<V1Pod?> FindPodAsync(string name)
+    {
+        try
+        {
+            return await SendAsync(t => client.CoreV1.ReadNamespacedPodAsync(name, ns, cancellationToken: t));
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
     public async Task<IList<V1Pod>> PodsAsync(string cluster) =>
         (await SendAsync(t => client.CoreV1.ListNamespacedPodAsync(ns, labelSelector: Selector(cluster), cancellationToken: t))).Items;
 

@@ -63,7 +63,8 @@ internal sealed class Completion(Grammar grammar, Signals signals)
         "--namespace" => (await (await invocation.ApiAsync()).NamespacesAsync()).Select(n => n.Name()),
         "--context" => (await invocation.Kubectl.CaptureAsync(["config", "get-contexts", "--output=name"], invocation.Deadline)).Output
             .Split('\n', StringSplitOptions.RemoveEmptyEntries),
-        "--snapshot" => await (await invocation.ApiAsync()).NamesAsync(DatabaseSnapshot.Plural),
+        _ when option.Name == "--snapshot" || option.HelpName == Options.Point =>
+            await (await invocation.ApiAsync()).NamesAsync(DatabaseSnapshot.Plural),
         "--branch" or "--from" => await (await invocation.ApiAsync()).NamesAsync(DatabaseBranch.Plural),
         "--cluster" => await (await invocation.ApiAsync()).NamesAsync(DatabaseCluster.Plural),
         "--to" => (await invocation.ClusterAsync()).Status?.ReplicaPods?.Select(r => r.Name) ?? [],

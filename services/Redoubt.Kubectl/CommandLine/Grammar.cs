@@ -71,6 +71,7 @@ internal sealed class Grammar
         {
             Name = words is [{ Length: > 0 } name, ..] ? name : null,
             SecondWord = words is [_, { Length: > 0 } second] ? second : null,
+            Words = words,
             Passed = passed,
         };
         WarnOfUnused(invocation, verb);
@@ -92,7 +93,7 @@ internal sealed class Grammar
         }
 
         return parsed.Errors is [var error, ..] ? error.Message.TrimEnd('.')
-            : words.Length > 2 ? $"Too many arguments after {verb.Name}"
+            : words.Length > verb.MostWords ? $"Too many arguments after {verb.Name}"
             : null;
     }
 

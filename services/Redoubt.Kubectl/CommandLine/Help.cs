@@ -45,7 +45,8 @@ internal static class Help
     public static string Usage(Verb verb)
     {
         string first = verb.Actions.Count > 0 ? string.Join('|', verb.Actions) : "[NAME]";
-        string syntax = $"{first}{(verb.SecondWord is { } word ? $" [{word}]" : "")} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
+        string words = verb.Syntax ?? $"{first}{(verb.SecondWord is { } word ? $" [{word}]" : "")}";
+        string syntax = $"{words} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
         return $"kubectl redoubt {verb.Name} {syntax}";
     }
 

@@ -17,6 +17,9 @@ internal sealed class Invocation(ParseResult parsed, TimeSpan timeout, Signals s
 
     public string? SecondWord { get; init; }
 
+    /// <summary>All arguments that are neither an option nor its value.</summary>
+    public IReadOnlyList<string> Words { get; init; } = [];
+
     /// <summary>What follows <c>--</c>.</summary>
     public IReadOnlyList<string> Passed { get; init; } = [];
 
@@ -29,6 +32,11 @@ internal sealed class Invocation(ParseResult parsed, TimeSpan timeout, Signals s
     public bool Has(Option option) => parsed.GetResult(option) is { Implicit: false };
 
     public string? Value(Option<string> option) => parsed.GetValue(option);
+
+    /// <summary>The cluster that an argument or <see cref="Options.Cluster"/> names; null: neither does.</summary>
+    public string? OrClusterOption(string? name) => Value(Options.Cluster) is not { } given ? name
+        : name is null || name == given ? given
+        : throw PluginException.Usage("The argument NAME and --cluster name different clusters; give one.");
 
     public async Task<ClusterApi> ApiAsync()
     {

@@ -7,6 +7,9 @@ namespace Redoubt.Kubectl.CommandLine;
 /// <summary>The options that every verb parses.</summary>
 internal static class Options
 {
+    /// <summary>Placeholder of a point in a cluster's history.</summary>
+    public const string Point = "TIME|LSN|SNAPSHOT";
+
     public static readonly Option<string> Namespace = Repeatable("--namespace", "NAMESPACE", "Namespace of the cluster.", "-n");
     public static readonly Option<string> Context = Repeatable("--context", "CONTEXT", "Context of the kubeconfig.");
     public static readonly Option<string> Kubeconfig = Repeatable("--kubeconfig", "FILE", "Path of the kubeconfig.");
@@ -23,6 +26,8 @@ internal static class Options
     public static readonly Option<string> ToLsn = Value("--to-lsn", "LSN", "Restore from the archive up to this LSN, such as 0/1A2B3C4.");
     public static readonly Option<string> ToTime = Value(
         "--to-time", "TIME", "Restore from the archive up to '2026-03-01 14:03:00+01' (UTC without a zone) or '10 minutes ago'.");
+
+    public static readonly Option<string> Cluster = Value("--cluster", "NAME", "The cluster, in place of the argument NAME.");
 
     /// <summary>Those that have an effect on every verb.</summary>
     public static readonly IReadOnlyList<Option> Common = [Namespace, Context, Kubeconfig, CacheDir, Timeout, Help];

@@ -27,6 +27,12 @@ internal abstract class Verb
     /// <summary>Placeholder of the word after NAME; null: there is none.</summary>
     public virtual string? SecondWord => null;
 
+    /// <summary>Its words in the usage line; null: they follow from the members above.</summary>
+    public virtual string? Syntax => null;
+
+    /// <summary>More words than these are wrong usage.</summary>
+    public virtual int MostWords => 2;
+
     /// <summary>Whether what follows <c>--</c> goes to another program.</summary>
     public virtual bool PassesArguments => false;
 

@@ -19,6 +19,9 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
     {
     }
 
+    /// <summary>Where progress is printed. An empty text is not.</summary>
+    public TextWriter Progress { get; init; } = Console.Out;
+
     /// <summary>
     /// Takes back a request that the operator has not begun, so that it does not take effect when nobody expects it any more.
     /// It has a deadline of its own.
@@ -86,12 +89,12 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
                 }
 
                 // "Ready" before the operator has seen the request would read like success.
-                if (said != last && said != "Ready")
+                if (said != last && said is not ("Ready" or ""))
                 {
-                    Console.WriteLine(said);
+                    await Progress.WriteLineAsync(said);
                 }
 
-                last = said;
+                last = said == "" ? null : said;
                 await Task.Delay(Interval, Deadline.Token);
             }
         }

@@ -1,4 +1,5 @@
 using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Verbs.History;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -7,8 +8,8 @@ internal static class AllVerbs
 {
     public static IReadOnlyList<Verb> Create() =>
     [
-        new StatusVerb(), new PsqlVerb(), new SwitchoverVerb(), new PromoteVerb(), new SnapshotVerb(), new RestoreVerb(), new BranchVerb(),
-        new StreamVerb(), new ImportVerb(), new ExportVerb(), new UpgradeVerb(), new BenchVerb(), new SleepVerb(), new WakeVerb(),
-        new RestartGatewaysVerb(), new LogsVerb(), new ReportVerb(),
+        new StatusVerb(), new PsqlVerb(), new SwitchoverVerb(), new PromoteVerb(), new SnapshotVerb(), new RestoreVerb(), new ListVerb(),
+        new RecoverVerb(), new DiffVerb(), new UndoVerb(), new BranchVerb(), new StreamVerb(), new ImportVerb(), new ExportVerb(),
+        new UpgradeVerb(), new BenchVerb(), new SleepVerb(), new WakeVerb(), new RestartGatewaysVerb(), new LogsVerb(), new ReportVerb(),
     ];
 }

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using k8s.Models;
@@ -20,14 +21,18 @@ internal sealed class StatusVerb : Verb
     public override string Summary => "List the clusters, or show one in detail.";
 
     public override string Details =>
-        "With NAME: the storage copies, the primary, replicas, gateways, branches, streams, archive and events.";
+        "With NAME: the storage copies, the primary, replicas, gateways, branches, streams, archive, history window and events.";
 
     public override IReadOnlyList<string> Examples => ["status shop"];
 
+    /// <summary>The history commands advise <c>status</c> with their own options.</summary>
+    public override IReadOnlyList<Option> OwnOptions => [Options.Cluster];
+
     public override async Task<int> RunAsync(Invocation invocation)
     {
+        string? named = invocation.OrClusterOption(invocation.Name);
         var api = await invocation.ApiAsync();
-        if (invocation.Name is null)
+        if (named is null)
         {
             // The columns are the server's. The first request gives the same errors as every other verb.
             await api.NamesAsync(DatabaseCluster.Plural);
@@ -37,7 +42,7 @@ internal sealed class StatusVerb : Verb
             return table.ExitCode;
         }
 
-        var cluster = await invocation.ClusterAsync();
+        var cluster = await api.ClusterAsync(named);
         string name = cluster.Name();
         var status = cluster.Status ?? new DatabaseClusterStatus();
         Console.WriteLine($"{name}: {status.Phase ?? "Unknown"}\n{status.Message ?? cluster.Progress()}");
@@ -90,6 +95,11 @@ internal sealed class StatusVerb : Verb
             Section($"Archived until {archived}");
         }
 
+        if (status.History is { } history)
+        {
+            Section(Window(history));
+        }
+
         if (UpgradeOperations.Describe(cluster).ToList() is [_, ..] upgrade)
         {
             Section(string.Join('\n', upgrade));
@@ -105,6 +115,12 @@ internal sealed class StatusVerb : Verb
     }
 
     private static void Section(string text) => Console.WriteLine($"\n{text}");
+
+    private static string Window(HistoryStatus history) =>
+        $"History window: {history.Window}"
+        + ((history.FromTime ?? history.FromLsn) is { } from ? $", reaches back to {from}" : "")
+        + (history is { Bytes: { } bytes, MaxBytes: { } most } ? $", {Number(bytes >> 20)} of {Number(most >> 20)} MiB" : "")
+        + (history.Message is { } message ? $"; {message}" : "");
 
     private static string Copies(DatabaseClusterStatus status) => Table.Format(
     [

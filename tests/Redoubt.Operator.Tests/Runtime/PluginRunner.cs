@@ -46,7 +46,7 @@ internal sealed class PluginRunner : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private async Task<(string Output, string Errors)> RunApartAsync(int expected, string[] arguments)
+    public async Task<(string Output, string Errors)> RunApartAsync(int expected, params string[] arguments)
     {
         var (exitCode, output, errors) = await Tools.RunAsync("env", Folder, null, [.. Command, .. arguments]);
         Assert.True(exitCode == expected, $"kubectl redoubt {string.Join(' ', arguments)}: {exitCode} {output}{errors}");

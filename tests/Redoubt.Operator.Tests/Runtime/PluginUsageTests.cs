@@ -4,7 +4,8 @@ namespace Redoubt.Operator.Tests.Runtime;
 public sealed class PluginUsageTests
 {
     private const string Verbs =
-        "status psql switchover promote snapshot restore branch stream import export upgrade bench sleep wake restart-gateways logs report";
+        "status psql switchover promote snapshot restore history recover diff undo branch stream import export upgrade bench sleep wake "
+        + "restart-gateways logs report";
 
     [Fact]
     public async Task Every_help_names_the_program_and_has_an_example()
@@ -61,6 +62,10 @@ public sealed class PluginUsageTests
     [InlineData("upgrade demo --rollback --postgres 17", 2, "leave out --postgres")]
     [InlineData("upgrade demo --postgres 18 --rehearse a --force", 2, "leave out --force")]
     [InlineData("upgrade demo --postgres 18 --rehearse A_1", 2, "is not a valid name")]
+    [InlineData("undo demo", 2, "is not a transaction ID")]
+    [InlineData("recover orders --before 9", 2, "Write recover table TABLE")]
+    [InlineData("diff demo --from 0/1 --cluster other", 2, "different clusters")]
+    [InlineData("history --memory 512", 2, "is not a quantity")]
     [InlineData("psql --at a --replica", 2, "leave out --replica")]
     [InlineData("psql --branch a --replica", 2, "not both")]
     [InlineData("status", 1, "set KUBECONFIG")]

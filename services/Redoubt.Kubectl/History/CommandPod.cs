@@ -1,0 +1,139 @@
+using System.Security.Cryptography;
+using k8s;
+using k8s.Models;
+using Redoubt.Control.History;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Operations;
+
+namespace Redoubt.Kubectl.History;
+
+/// <summary>The pod of one command, made from what the operator has published. Disposing deletes it.</summary>
+internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsyncDisposable
+{
+    /// <summary>Where the command runs.</summary>
+    public const string Container = "compute";
+
+    private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
+
+    /// <summary>The kubelet reports the end of a container a moment after its connections have ended.</summary>
+    private static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(3);
+
+    private bool _mayExist;
+
+    public string Name { get; } = $"{cluster.Name()}-history-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
+
+    /// <summary>Creates it, and waits until it runs.</summary>
+    /// <param name="sizes">Requests and limits that replace the operator's, by resource.</param>
+    /// <param name="deadline">When to give up.</param>
+    public async Task StartAsync(IReadOnlyDictionary<string, ResourceQuantity> sizes, Deadline deadline)
+    {
+        var pod = await TemplateAsync();
+        pod.Metadata.Name = Name;
+        foreach (var container in pod.Spec.Containers.Concat(pod.Spec.InitContainers ?? []).Where(c => c.Name is Container or "agent"))
+        {
+            foreach (var (resource, size) in sizes)
+            {
+                container.Resources.Requests[resource] = container.Resources.Limits[resource] = size;
+            }
+        }
+
+        try
+        {
+            _mayExist = true;
+            await api.CreatePodAsync(pod);
+        }
+        catch (ApiException e) when (!e.IsTransient)
+        {
+            _mayExist = false;
+            bool isSize = e.Message.Contains("quota", StringComparison.Ordinal) || e.Message.Contains(" per ", StringComparison.Ordinal);
+            throw isSize ? new PluginException($"{e.Message.TrimEnd('.')}; make room, or set --cpu, --memory or --disk.") : e;
+        }
+
+        var wait = new Wait(deadline, $"pod {Name} to start", "Nothing is changed.") { Progress = Console.Error };
+        var started = await wait.ForAsync(
+            () => api.FindPodAsync(Name), p => p is null || Ending(p) is not null || p.Status.Phase == "Running", Obstacle);
+        if (Ending(started) is { } ending)
+        {
+            throw new PluginException($"{ending}.");
+        }
+    }
+
+    /// <summary>Why the pod has ended, as a sentence without its full stop; null when it has not, or that cannot be found out.</summary>
+    public async Task<string?> EndingAsync()
+    {
+        using var limit = new Deadline(ReportDelay, CancellationToken.None);
+        try
+        {
+            while (true)
+            {
+                if (Ending(await api.Until(limit).FindPodAsync(Name)) is { } ending)
+                {
+                    return ending;
+                }
+
+                await Task.Delay(TimeSpan.FromMilliseconds(250), limit.Token);
+            }
+        }
+        catch (Exception e) when (e is ApiException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        using var limit = new Deadline(CleanupLimit, CancellationToken.None);
+        try
+        {
+            await (_mayExist ? api.Until(limit).DeletePodAsync(Name) : Task.CompletedTask);
+        }
+        catch (ApiException)
+        {
+            // It ends by itself, and then the operator deletes it.
+        }
+    }
+
+    /// <summary>Empty while it starts as usual.</summary>
+    private static string Obstacle(V1Pod? pod) =>
+        pod!.Status.Conditions?.FirstOrDefault(c => c is { Type: "PodScheduled", Status: "False" }) is { } unscheduled
+            ? $"Pod {pod.Name()} cannot be scheduled: {unscheduled.Message}"
+            : States(pod).Select(s => s.State?.Waiting).FirstOrDefault(w => w?.Message is not null) is { } waiting
+                ? $"Pod {pod.Name()} waits ({waiting.Reason}): {waiting.Message}"
+                : "";
+
+    private static IEnumerable<V1ContainerStatus> States(V1Pod pod) =>
+        (pod.Status.InitContainerStatuses ?? []).Concat(pod.Status.ContainerStatuses ?? []);
+
+    private async Task<V1Pod> TemplateAsync()
+    {
+        var config = await api.ConfigMapAsync($"{cluster.Name()}-postgres");
+        var pod = config.Data?.TryGetValue(HistoryPod.TemplateKey, out string? json) == true
+            ? KubernetesJson.Deserialize<V1Pod>(json)
+            : throw new PluginException($"The operator of {cluster.Name()} is of a release without this command; upgrade Redoubt's chart.");
+
+        // A paused cluster's is not kept up to date.
+        return pod.GetLabel("redoubt.dev/volume") == cluster.Status?.VolumeId
+            ? pod
+            : throw new PluginException($"{cluster.Name()} is switching to another volume; try again when it is ready.");
+    }
+
+    private string? Ending(V1Pod? pod)
+    {
+        if (pod is null || pod.Metadata.DeletionTimestamp is not null)
+        {
+            return $"Pod {Name} was deleted";
+        }
+
+        var own = pod.Status.ContainerStatuses?.FirstOrDefault(s => s.Name == Container)?.State?.Terminated;
+        var failed = own ?? States(pod).Select(s => s.State?.Terminated).FirstOrDefault(t => t is { ExitCode: not 0 });
+        return own is null && pod.Status.Phase is not ("Failed" or "Succeeded") ? null
+            : own?.ExitCode == HistoryPod.ImageTooOld
+                ? $"{cluster.Name()} runs an image of a release without this command; remove or update spec.images.compute, and try "
+                    + "again when its primary runs the new one"
+            : pod.Status is { Reason: "Evicted", Message: { } why }
+                ? $"Pod {Name} was evicted ({why.Trim().TrimEnd('.')}); try again, with a larger --disk or --memory if it lacked that"
+            : failed?.Reason == "OOMKilled" ? $"Pod {Name} ran out of memory; try again with a larger --memory"
+            : $"Pod {Name} has ended ({(pod.Status.Message ?? failed?.Message ?? $"exit status {failed?.ExitCode}").Trim().TrimEnd('.')})";
+    }
+}

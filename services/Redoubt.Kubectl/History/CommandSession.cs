@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Redoubt.Control.History;
+using Redoubt.Kubectl.Tools;
+
+namespace Redoubt.Kubectl.History;
+
+/// <summary>
+/// One <c>kubectl exec</c> of <c>images/history.sh run</c>. kubectl's exit status is not believed: the result is whole only if both outputs
+/// end in the script's mark. The request goes through standard input, because the arguments are in the API server's audit log.
+/// </summary>
+internal sealed class CommandSession : IDisposable
+{
+    private const string End = "end ";
+
+    private readonly string _token = RandomNumberGenerator.GetHexString(32, lowercase: true);
+    private readonly Process _kubectl;
+    private readonly MarkedStream _output, _notes;
+
+    public CommandSession(KubectlProgram kubectl, string pod, string container)
+    {
+        var start = kubectl.Command(
+            ["exec", pod, "--container", container, "--stdin", "--", HistoryPod.Script, "run", HistoryPod.Folder, _token]);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        _kubectl = ChildProcess.Start(start);
+        (_output, _notes) = (new(_kubectl.StandardOutput.BaseStream, _token), new(_kubectl.StandardError.BaseStream, _token));
+    }
+
+    /// <summary>Waits until the script runs. Before that it has no request, so nothing can have been changed.</summary>
+    /// <returns>Null when it runs; otherwise why not, in kubectl's words.</returns>
+    public async Task<string?> BeginAsync(CancellationToken cancellation)
+    {
+        using var said = new MemoryStream();
+        if (await _notes.CopyToMarkAsync(said, cancellation) is not null)
+        {
+            return null;
+        }
+
+        await _kubectl.WaitForExitAsync(cancellation);
+        return new ProcessOutput(_kubectl.ExitCode, "", Encoding.UTF8.GetString(said.ToArray())).LastError;
+    }
+
+    /// <summary>Runs the command, and passes its outputs on.</summary>
+    /// <param name="request">What to do.</param>
+    /// <param name="keepPresent">Takes a snapshot when the command asks for one, and returns the sentence about it.</param>
+    /// <param name="cancellation">Gives up. The command stops when the session is disposed.</param>
+    /// <returns>Its exit status; null when the connection has ended first.</returns>
+    public async Task<int?> RunAsync(HistoryRequest request, Func<Task<string>> keepPresent, CancellationToken cancellation)
+    {
+        request = request with { SnapshotPrompt = request.Replace ? $"\0{_token} snapshot" : null };
+        await SendAsync(JsonSerializer.Serialize(request, HistoryJson.Default.HistoryRequest), cancellation);
+        await using var output = Console.OpenStandardOutput();
+        await using var errors = Console.OpenStandardError();
+        Task<string?>[] both = [Task.Run(() => _output.CopyToMarkAsync(output, cancellation), cancellation), NotesAsync()];
+
+        // When one fails, nobody reads its pipe any more, and the other would wait forever.
+        await await Task.WhenAny(both);
+        return await Task.WhenAll(both).WaitAsync(cancellation) is [{ } last, var same] && last == same
+            && last.StartsWith(End, StringComparison.Ordinal)
+            && int.TryParse(last.AsSpan(End.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int status) ? status : null;
+
+        async Task<string?> NotesAsync()
+        {
+            string? words;
+            while ((words = await _notes.CopyToMarkAsync(errors, cancellation)) == "snapshot")
+            {
+                await SendAsync(await keepPresent(), cancellation);
+            }
+
+            return words;
+        }
+    }
+
+    /// <summary>The end of its input stops the command, and ends the script.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            _kubectl.StandardInput.Close();
+        }
+        catch (IOException)
+        {
+            // kubectl has ended.
+        }
+
+        if (!_kubectl.WaitForExit(TimeSpan.FromSeconds(2)))
+        {
+            _kubectl.Kill(entireProcessTree: true);
+        }
+
+        _kubectl.Dispose();
+    }
+
+    private async Task SendAsync(string line, CancellationToken cancellation)
+    {
+        try
+        {
+            await _kubectl.StandardInput.BaseStream.WriteAsync(Encoding.UTF8.GetBytes(line + "\n"), cancellation);
+            await _kubectl.StandardInput.BaseStream.FlushAsync(cancellation);
+        }
+        catch (IOException)
+        {
+            // kubectl has ended, which its outputs tell.
+        }
+    }
+}

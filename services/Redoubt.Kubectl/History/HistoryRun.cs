@@ -1,0 +1,185 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using k8s.Models;
+using Redoubt.Control.History;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Values;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Operations;
+
+namespace Redoubt.Kubectl.History;
+
+/// <summary>Runs a history command in a pod of its own. Names of objects are resolved here, because it knows only storage's.</summary>
+internal sealed class HistoryRun(Invocation invocation, ClusterApi api, DatabaseCluster cluster)
+{
+    private const string Command = "kubectl redoubt";
+
+    /// <summary>The command may hold locks while it waits.</summary>
+    private static readonly TimeSpan SnapshotLimit = TimeSpan.FromMinutes(1);
+
+    /// <summary>The options that mean this namespace, for advice.</summary>
+    private string Place => $"-n {api.Namespace}" + (invocation.Kubectl.Context is { } context ? $" --context {context}" : "");
+
+    /// <param name="request">As the user has written it.</param>
+    /// <param name="sizes">See <see cref="CommandPod.StartAsync"/>.</param>
+    /// <returns>The command's exit status.</returns>
+    public async Task<int> RunAsync(HistoryRequest request, IReadOnlyDictionary<string, ResourceQuantity> sizes)
+    {
+        CheckCluster(request);
+        await CheckBranchAsync(request.Branch);
+        request = request with
+        {
+            Command = Command,
+            ClusterArguments = $"--cluster {cluster.Name()} {Place}",
+            From = await ResolveAsync(request.From),
+            To = await ResolveAsync(request.To),
+        };
+
+        await using var pod = new CommandPod(api, cluster);
+        await pod.StartAsync(sizes, invocation.Deadline);
+        using var session = new CommandSession(invocation.Kubectl, pod.Name, CommandPod.Container);
+        await BeginAsync(session, pod);
+
+        string aftermath = request.Apply || request.Verb == HistoryVerb.Recover
+            ? $"The change is made wholly or not at all; {request.Advice("history")} shows which."
+            : "The output is incomplete.";
+        int? status;
+        try
+        {
+            status = await session.RunAsync(request, KeepPresentAsync, invocation.Signals.Token);
+            invocation.Signals.Token.ThrowIfCancellationRequested();
+        }
+        catch (OperationCanceledException)
+        {
+            await Console.Error.WriteLineAsync($"Interrupted. {aftermath}");
+            throw;
+        }
+
+        if (status is 0 or PluginException.Failed or PluginException.WrongUsage)
+        {
+            return status.Value;
+        }
+
+        string cause = await pod.EndingAsync() ?? status switch
+        {
+            null => $"The connection to pod {pod.Name} broke",
+            137 => $"The command in pod {pod.Name} was killed, probably for lack of memory; try again with a larger --memory",
+            _ => $"The command in pod {pod.Name} ended with status {status}",
+        };
+        throw new PluginException($"{cause}. {aftermath}");
+    }
+
+    private async Task BeginAsync(CommandSession session, CommandPod pod)
+    {
+        try
+        {
+            if (await session.BeginAsync(invocation.Deadline.Token) is { } said)
+            {
+                throw new PluginException($"{await pod.EndingAsync() ?? $"kubectl exec in pod {pod.Name} failed: {said}"}.");
+            }
+        }
+        catch (OperationCanceledException) when (invocation.Deadline.HasPassed)
+        {
+            throw new PluginException($"{invocation.Deadline.Missed($"kubectl exec in pod {pod.Name}")}.");
+        }
+    }
+
+    private void CheckCluster(HistoryRequest request)
+    {
+        string name = cluster.Name();
+        if (cluster.Metadata.DeletionTimestamp is not null)
+        {
+            throw new PluginException($"{name} is being deleted.");
+        }
+
+        if (cluster.Status is not { Epoch: > 0, LastGoodComputeImage: not null })
+        {
+            throw new PluginException($"{name} has no database yet; see {Command} status {name}");
+        }
+
+        if (request.Verb is HistoryVerb.Undo or HistoryVerb.Recover && cluster.IsStandby())
+        {
+            throw new PluginException($"{name} is a read-only standby cluster; run this on the cluster that it follows.");
+        }
+
+        if (request.Replace)
+        {
+            cluster.RequireNotPaused();
+        }
+    }
+
+    private async Task CheckBranchAsync(string? name)
+    {
+        if (name is null)
+        {
+            return;
+        }
+
+        var branch = await api.BranchAsync(name);
+        if (branch.Spec.Cluster != cluster.Name())
+        {
+            throw new PluginException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster.Name()}; name that cluster.");
+        }
+
+        if (branch.Status?.VolumeId is null)
+        {
+            throw new PluginException($"Branch {name} has no data ({branch.Status?.Message ?? "not created yet"}); see kubectl get dbb.");
+        }
+    }
+
+    private async Task<HistoryPoint?> ResolveAsync(HistoryPoint? point)
+    {
+        if (point?.Snapshot is not { } name)
+        {
+            return point;
+        }
+
+        var snapshot = await api.FindSnapshotAsync(name);
+        if (snapshot?.Spec.Cluster != cluster.Name() && point.Time is not null)
+        {
+            return point with { Snapshot = null };
+        }
+
+        string? problem = snapshot switch
+        {
+            null => $"{UserText.Quote(name)} is no DatabaseSnapshot, time or LSN; write a time such as '10 minutes ago', or see "
+                + "kubectl get dbsnap",
+            _ when snapshot.Spec.Cluster != cluster.Name() =>
+                $"{name} is a snapshot of {snapshot.Spec.Cluster}, not of {cluster.Name()}; name that cluster",
+            { Status: not { Phase: "Ready" } } => $"Snapshot {name} is not ready: {snapshot.Status?.Message ?? "it is not taken yet"}",
+            _ when snapshot.Status.VolumeId != cluster.Status!.VolumeId =>
+                $"Snapshot {name} is from before an in-place restore or a major upgrade; restore it as a new cluster with {Command} "
+                + $"restore {cluster.Name()} --snapshot {name} --as NEW",
+            _ => null,
+        };
+        return problem is null ? new HistoryPoint { Snapshot = snapshot!.StoredName() } : throw new PluginException($"{problem}.");
+    }
+
+    /// <summary>As an object, so that the user sees the snapshot, and can restore or delete it.</summary>
+    private async Task<string> KeepPresentAsync()
+    {
+        string name = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{cluster.Name()}-before-recover-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, lowercase: true)}");
+        using var limit = new Deadline(SnapshotLimit, invocation.Signals.Token);
+        var limited = api.Until(limit);
+        await limited.CreateAsync(
+            DatabaseSnapshot.Plural, new DatabaseSnapshot { Metadata = new() { Name = name }, Spec = new() { Cluster = cluster.Name() } });
+        string removal = $"kubectl delete dbsnap {name} {Place}";
+        try
+        {
+            await new Wait(limit, $"snapshot {name}", $"To remove it: {removal}") { Progress = Console.Error }.ForAsync(
+                async () => await limited.FindSnapshotAsync(name) ?? throw new PluginException($"Somebody has deleted snapshot {name}."),
+                s => s.Status?.Lsn is not null,
+                s => s.Status?.Message ?? "");
+        }
+        catch (PluginException) when (limit.HasPassed)
+        {
+            throw new PluginException(
+                $"The operator has not taken snapshot {name} within a minute, so nothing was replaced; use --as, and run {removal}");
+        }
+
+        return $"DatabaseSnapshot {name} keeps the replaced rows until you delete it ({removal}); --at {name} --replace brings them back.";
+    }
+}
