@@ -1,9 +1,11 @@
+using Redoubt.Control.Environments;
 using Redoubt.Control.History;
 using Redoubt.Control.Values;
 using Redoubt.History.Changes;
 using Redoubt.History.Diff;
 using Redoubt.History.Past;
 using Redoubt.History.Servers;
+using Redoubt.Wal;
 
 namespace Redoubt.History.Commands;
 
@@ -44,16 +46,14 @@ internal static class DiffCommand
         }
 
         var databases = await PairAsync(request, before, after, changed, cancellation);
-        string? scratch = Environment.GetEnvironmentVariable("REDOUBT_DATA_DIR");
+        string? scratch = Environment.GetEnvironmentVariable(Variables.DataDir);
         var run = new DiffRun(request, context.Terminal, Directory.Exists(scratch) ? scratch : Path.GetTempPath())
         {
-            Lsns = (Lsn(before), Lsn(after)),
+            Lsns = (new Lsn(before.Lsn).ToString(), new Lsn(after.Lsn).ToString()),
         };
         await run.RunAsync([.. databases.Select(states => states with { AreUnrelated = areUnrelated })], cancellation);
         return 0;
     }
-
-    private static string Lsn(PastServer state) => $"{state.Lsn >> 32:X}/{(uint)state.Lsn:X}";
 
     private static async Task<List<StatePair>> PairAsync(
         HistoryRequest request, PastServer before, PastServer after, IReadOnlyDictionary<uint, ChangedBlocks>? changed,

@@ -39,7 +39,8 @@ internal sealed class TextReport(Stream output, int limit) : IDiffReport
             await TableAsync(pair, diff.RowsAsync(pair, cancellation));
         }
 
-        static string Position((long Value, bool IsCalled)? at) => at is null ? "new" : $"{at?.Value}{(at.Value.IsCalled ? "" : " (unused)")}";
+        static string Position((long Value, bool IsCalled)? at) =>
+            at is var (value, isCalled) ? $"{value}{(isCalled ? "" : " (unused)")}" : "new";
         await ListAsync(
             "Sequences", [.. diff.Sequences.Select(one => $"~ {one.Sequence.Display}: {Position(one.Before)} → {Position(one.After)}")]);
         await ListAsync("Large objects", [.. diff.LargeObjects.Select(one => $"{Sign(one.Change)} {one.Oid}")]);
