@@ -21,7 +21,7 @@ internal static class RecoverCommand
         var live = await context.LiveAsync(oid, cancellation);
         string lsn = $"{past.Lsn >> 32:X}/{(uint)past.Lsn:X}";
         await context.Terminal.Notes.WriteLineAsync($"Recovering {UserText.Quote(request.Table!)} as it was at {lsn}.");
-        var report = await TableRecovery.RunAsync(past.Database(name), live, request, context.KeepPresentAsync, cancellation);
+        var report = await TableRecovery.RunAsync(past.Database(name), live, request, new RecoveryHost(context, past, oid), cancellation);
 
         // It is committed, so it is reported even after an interrupt.
         await context.Terminal.Output.WriteAsync(

@@ -31,13 +31,15 @@ internal static partial class ColumnShapes
         SELECT name, string_agg(path || CASE WHEN typtype = 'e' THEN 'enum' WHEN t.oid < 16384 THEN format_type(t.oid, modifier)
           ELSE concat(typname, ' ', nullif(modifier, -1)) END, ', ' ORDER BY position)
         FROM within JOIN pg_type t ON t.oid = type
-        WHERE typtype = 'e' OR (typtype = 'b' AND NOT (typlen = -1 AND typelem <> 0)) OR (typtype IN ('r', 'm') AND t.oid < 16384) GROUP BY 1
+        WHERE typtype = 'e' OR (typtype = 'b' AND NOT (typlen = -1 AND typelem <> 0)) OR (typtype IN ('r', 'm') AND t.oid < 16384)
+        GROUP BY 1
         """;
 
     private static readonly string[] Integers = ["smallint", "integer", "bigint"];
 
     /// <summary>By the column's name. One of an empty composite type is absent.</summary>
-    public static async Task<Dictionary<string, string>> ReadAsync(NpgsqlConnection connection, uint table, CancellationToken cancellation) =>
+    public static async Task<Dictionary<string, string>> ReadAsync(
+        NpgsqlConnection connection, uint table, CancellationToken cancellation) =>
         (await connection.RowsAsync(Shapes, row => (row.GetString(0), row.GetString(1)), cancellation, Statements.Oids([table])))
             .ToDictionary();
 

@@ -77,7 +77,8 @@ internal sealed class Definition
             foreach (var need in entry.Needs.Where(seen.Add).Select(id => _archive.GetValueOrDefault(id)).OfType<ArchiveEntry>())
             {
                 bool recreatable = Recreatable.Contains(need.Kind);
-                if (!(recreatable || need.Kind is "TABLE" or "VIEW") || await need.Object.FindByNameAsync(sessions, cancellation) is not null)
+                if (!(recreatable || need.Kind is "TABLE" or "VIEW")
+                    || await need.Object.FindByNameAsync(sessions, cancellation) is not null)
                 {
                     continue;
                 }

@@ -2,7 +2,7 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Finds what else a <c>DROP … CASCADE</c> took: the objects that depended on the table, and that the live database lacks.</summary>
+/// <summary>Finds what else a <c>DROP … CASCADE</c> took: what depended on the table, and the live database lacks.</summary>
 internal static class Dependents
 {
     /// <summary>Follows <c>pg_depend</c> as a drop does: to what depends on an object, and from an internal part to its whole.</summary>

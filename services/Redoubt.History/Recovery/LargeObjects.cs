@@ -11,7 +11,8 @@ internal static class LargeObjects
 
     private const string Digests = """
         SELECT oid, coalesce((
-          SELECT encode(sha256(string_agg(sha256(int4send(pageno) || data), '' ORDER BY pageno)), 'hex') FROM pg_largeobject WHERE loid = m.oid), '')
+          SELECT encode(sha256(string_agg(sha256(int4send(pageno) || data), '' ORDER BY pageno)), 'hex')
+          FROM pg_largeobject WHERE loid = m.oid), '')
         FROM pg_largeobject_metadata m WHERE oid = ANY ($1::oid[])
         """;
 

@@ -30,7 +30,7 @@ internal static class NewNames
         await sessions.Live.RowsAsync(Holders, CatalogObject.Read, cancellation, schema, name, "r") is [var holder, ..]
             ? await holder.DescribeAsync(sessions.Live, cancellation) : null;
 
-    /// <summary>Gives the table its name, which is free. A copy's parts are named after it, and other parts keep their names if they can.</summary>
+    /// <summary>Gives the table its name, which is free. A copy's parts are named after it; others keep their names if they can.</summary>
     public static async Task GiveAsync(
         Sessions sessions, Family family, string schema, string name, RecoveryReport report, CancellationToken cancellation)
     {

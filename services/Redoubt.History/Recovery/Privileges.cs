@@ -3,7 +3,7 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Takes from a new live object what <c>ALTER DEFAULT PRIVILEGES</c> has given it, and gives back what that has withheld.</summary>
+/// <summary>Sets the privileges of a new live object, whatever <c>ALTER DEFAULT PRIVILEGES</c> has given it or withheld.</summary>
 internal static class Privileges
 {
     private const string Grantee = "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END";

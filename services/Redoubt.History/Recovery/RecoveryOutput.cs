@@ -27,7 +27,8 @@ internal static class RecoveryOutput
         return text.ToString();
 
         void Line(string line) =>
-            text.AppendJoin("", line.Select(c => c == '\n' ? "\\n" : char.IsControl(c) && c != '\t' ? $"\\x{(int)c:x2}" : $"{c}")).Append('\n');
+            text.AppendJoin("", line.Select(c => c == '\n' ? "\\n" : char.IsControl(c) && c != '\t' ? $"\\x{(int)c:x2}" : $"{c}"))
+                .Append('\n');
 
         void Section(string title, List<Leftover> items)
         {

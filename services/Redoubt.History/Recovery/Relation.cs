@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Control.Values;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
@@ -43,7 +44,7 @@ internal sealed record Relation(uint Oid, string Schema, string Name, string Kin
             [var name] => (null, name),
             [var schema, var name] => (schema, name),
             _ => throw new HistoryException(
-                $"{Control.Values.UserText.Quote(text)} is not a table's name; write it as in SQL, such as orders or sales.\"Order Lines\"."),
+                $"{UserText.Quote(text)} is not a table's name; write it as in SQL, such as orders or sales.\"Order Lines\"."),
         };
     }
 
@@ -63,7 +64,8 @@ internal sealed record Relation(uint Oid, string Schema, string Name, string Kin
                 $"The name {text} can mean {string.Join(" or ", found.Select(relation => relation.Display))}; give it with its schema."));
     }
 
-    public static async Task<Relation?> FindAsync(NpgsqlConnection connection, string schema, string name, CancellationToken cancellation) =>
+    public static async Task<Relation?> FindAsync(
+        NpgsqlConnection connection, string schema, string name, CancellationToken cancellation) =>
         (await ReadAsync(connection, "nspname = $1::name AND relname = $2::name", cancellation, schema, name)).FirstOrDefault();
 
     public static async Task<Relation?> FindAsync(NpgsqlConnection connection, uint oid, CancellationToken cancellation) =>

@@ -4,7 +4,7 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Gives objects of the past state the names that they have now, so that its definitions and values fit the live database.</summary>
+/// <summary>Gives objects of the past state their present names, so that its definitions and values fit the live database.</summary>
 internal static class Renames
 {
     private const string NameOf = """
@@ -73,7 +73,8 @@ internal static class Renames
             """
             SELECT refobjid::int8, pg_get_userbyid(refobjid)::text, min(pg_describe_object(classid, objid, 0)) FILTER (WHERE deptype = 'o')
             FROM pg_shdepend JOIN unnest($1::oid[], $2::oid[]) o (classid, objid) USING (classid, objid)
-            WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND refclassid = 'pg_authid'::regclass GROUP BY 1
+            WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND refclassid = 'pg_authid'::regclass
+            GROUP BY refobjid
             """,
             row => (Oid: row.GetInt64(0), Name: row.GetString(1), Owns: row.GetValue(2) as string), cancellation,
             Statements.Oids(objects.Select(item => item.Catalog)), Statements.Oids(objects.Select(item => item.Oid)));
@@ -86,7 +87,8 @@ internal static class Renames
             changed |= now != name;
             if (now is null && owns is not null)
             {
-                throw new HistoryException($"Role {role}, which owned {owns}, no longer exists; run CREATE ROLE {role}, and recover again.");
+                throw new HistoryException(
+                    $"Role {role}, which owned {owns}, no longer exists; run CREATE ROLE {role}, and recover again.");
             }
 
             if (now is null)

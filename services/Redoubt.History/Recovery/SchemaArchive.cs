@@ -86,7 +86,7 @@ internal sealed class SchemaArchive
         }
 
         _at += 9; // the offset of its data
-        return new ArchiveEntry(id, new CatalogObject(catalog, oid), tag, kind, section, definition, drop, tablespace, method, owner, needs);
+        return new(id, new CatalogObject(catalog, oid), tag, kind, section, definition, drop, tablespace, method, owner, needs);
     }
 
     private uint Oid() => uint.Parse(Text(), CultureInfo.InvariantCulture);

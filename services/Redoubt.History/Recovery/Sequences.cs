@@ -7,6 +7,8 @@ namespace Redoubt.History.Recovery;
 /// <summary>Keeps sequences from handing out the values of recovered rows. None is ever set back.</summary>
 internal static class Sequences
 {
+    private const string SetValue = "SELECT setval($1::oid, $2, $3)";
+
     /// <summary>The sequences that the table $1 owns or has in its defaults, by column.</summary>
     private const string OfColumns = """
         SELECT number::int4, s.oid FROM (
@@ -15,6 +17,34 @@ internal static class Sequences
               WHERE adrelid = $1::oid AND refclassid = 'pg_class'::regclass) used (number, oid)
           JOIN pg_class s ON s.oid = used.oid AND relkind = 'S'
         """;
+
+    /// <summary>Advances, in the past state, the tables' sequences that have been dropped to where they were when that happened.</summary>
+    public static async Task CatchUpAsync(
+        Sessions sessions, Family family, IRecoveryHost host, RecoveryReport report, CancellationToken cancellation)
+    {
+        HashSet<uint> dropped = [];
+        foreach (var table in family.Members)
+        {
+            dropped.UnionWith((await ReadAsync(sessions.Past, table, cancellation)).SelectMany(column => column));
+        }
+
+        dropped.ExceptWith((await TableCatalog.ReadAsync(sessions.Live, dropped, cancellation)).Keys);
+        foreach (var sequence in (await TableCatalog.ReadAsync(sessions.Past, dropped, cancellation)).Values)
+        {
+            var state = await host.BeforeDropAsync(sequence.File!.Value, cancellation);
+            await using var later = state is null ? null : await state.OpenAsync(cancellation);
+            if (later is null || await StateAsync(later, sequence.Oid, cancellation) is not { } last)
+            {
+                report.Notes.Add(
+                    $"The history does not tell how far sequence {sequence.Display} got after that point; advance it with setval() "
+                    + "if later values are still in use.");
+            }
+            else if (last.Used > (await StateAsync(sessions.Past, sequence.Oid, cancellation))!.Used)
+            {
+                await sessions.Past.ExecuteAsync(SetValue, cancellation, (long)sequence.Oid, last.Last, last.IsCalled);
+            }
+        }
+    }
 
     /// <summary>Advances the sequences of the loaded columns to where the past ones were, or have got to since.</summary>
     public static async Task AdvanceAsync(Sessions sessions, RowLoad load, RecoveryReport report, CancellationToken cancellation)
@@ -30,13 +60,14 @@ internal static class Sequences
 
             if (!then.Contains(old.Number) && now.Contains(column.Number))
             {
-                report.Notes.Add($"Column {column.Sql} of {load.Target.Display} had no sequence then; check that its own is past the rows.");
+                report.Notes.Add($"Column {column.Sql} of {load.Target.Display} had no sequence then; check its position.");
             }
         }
     }
 
     /// <summary>Advances a live sequence to a past one.</summary>
-    public static async Task AdvanceAsync(Sessions sessions, uint source, uint target, RecoveryReport report, CancellationToken cancellation)
+    public static async Task AdvanceAsync(
+        Sessions sessions, uint source, uint target, RecoveryReport report, CancellationToken cancellation)
     {
         var live = sessions.Live;
         var then = (await StateAsync(sessions.Past, source, cancellation))!;
@@ -54,14 +85,14 @@ internal static class Sequences
             await live.ApplyAsync(FormattableString.Invariant($"ALTER SEQUENCE {now.Name} INCREMENT BY {now.Increment}"), cancellation);
             if (wanted.Used > (await StateAsync(live, target, cancellation))!.Used)
             {
-                await live.ExecuteAsync("SELECT setval($1::oid, $2, $3)", cancellation, (long)target, wanted.Last, wanted.IsCalled);
+                await live.ExecuteAsync(SetValue, cancellation, (long)target, wanted.Last, wanted.IsCalled);
             }
         }
     }
 
     private static async Task<ILookup<int, uint>> ReadAsync(NpgsqlConnection connection, Table table, CancellationToken cancellation) =>
-        (await connection.RowsAsync(OfColumns, row => (Column: row.GetInt32(0), Oid: row.GetFieldValue<uint>(1)), cancellation, (long)table.Oid))
-            .ToLookup(use => use.Column, use => use.Oid);
+        (await connection.RowsAsync(OfColumns, row => (row.GetInt32(0), row.GetFieldValue<uint>(1)), cancellation, (long)table.Oid))
+            .ToLookup(use => use.Item1, use => use.Item2);
 
     private static async Task<State?> StateAsync(NpgsqlConnection connection, uint oid, CancellationToken cancellation) =>
         await Relation.FindAsync(connection, oid, cancellation) is not { } sequence ? null : (await connection.RowsAsync(

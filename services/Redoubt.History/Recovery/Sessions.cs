@@ -73,9 +73,6 @@ internal sealed class Sessions : IAsyncDisposable
         """,
         cancellation);
 
-    private static Database AsBytes(Database database) => database with
-    {
-        ConnectionString = new NpgsqlConnectionStringBuilder(database.ConnectionString) { Encoding = "latin1", ClientEncoding = "SQL_ASCII" }
-            .ConnectionString,
-    };
+    private static Database AsBytes(Database database) =>
+        database with { ConnectionString = $"{database.ConnectionString};Encoding=latin1;Client Encoding=SQL_ASCII" };
 }

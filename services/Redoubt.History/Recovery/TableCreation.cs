@@ -39,7 +39,8 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         report.Table = family.Root.Display;
         foreach (var entry in definition.Omitted)
         {
-            await LeaveOutAsync(entry, entry.Kind == "FK CONSTRAINT" ? "it would block changes of that table" : "it could change other tables");
+            await LeaveOutAsync(
+                entry, entry.Kind == "FK CONSTRAINT" ? "it would block changes of that table" : "it could change other tables");
         }
 
         await _live.ExecuteAsync("BEGIN", cancellation);
@@ -63,7 +64,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         if (attach is not null && await _live.TryAsync([attach], cancellation) is { } refusal)
         {
             throw new HistoryException(
-                $"Partition {report.Table} cannot be attached again ({refusal.MessageText}); recover it as a table with --as NAME.", refusal);
+                $"Partition {report.Table} cannot be attached again ({refusal.MessageText}); recover a copy with --as NAME.", refusal);
         }
     }
 
@@ -134,7 +135,8 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
             foreach (var item in entries.Select(entry => entry.Object)
                 .Where(item => item.Catalog is CatalogObject.Relations or CatalogObject.Functions or CatalogObject.Types))
             {
-                await Privileges.ResetAsync(_live, item with { Oid = (await item.FindByNameAsync(sessions, cancellation))!.Value }, cancellation);
+                uint oid = (await item.FindByNameAsync(sessions, cancellation))!.Value;
+                await Privileges.ResetAsync(_live, item with { Oid = oid }, cancellation);
             }
         }
     }
@@ -147,7 +149,8 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         var publications = await _live.TextsAsync(
             """
             SELECT quote_ident(pubname) FROM pg_publication p WHERE puballtables OR EXISTS (
-              SELECT FROM pg_publication_namespace JOIN pg_class c ON relnamespace = pnnspid WHERE pnpubid = p.oid AND c.oid = ANY ($1::oid[]))
+              SELECT FROM pg_publication_namespace JOIN pg_class c ON relnamespace = pnnspid
+              WHERE pnpubid = p.oid AND c.oid = ANY ($1::oid[]))
             ORDER BY 1
             """,
             cancellation, created.Oids);

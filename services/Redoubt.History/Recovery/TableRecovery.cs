@@ -21,17 +21,16 @@ internal sealed class TableRecovery(Sessions sessions, HistoryRequest request, C
     /// <param name="past">Is of no use afterwards.</param>
     /// <param name="live">The same database now.</param>
     /// <param name="request">Has the table, and <c>--as</c> or <c>--replace</c>.</param>
-    /// <param name="keepPresent">Saves the rows that <c>--replace</c> is about to commit the deletion of, and says where.</param>
+    /// <param name="host">The cluster.</param>
     /// <param name="cancellation">Rolls back.</param>
     /// <exception cref="HistoryException">It is refused, and the live database is unchanged.</exception>
     public static async Task<RecoveryReport> RunAsync(
-        Database past, Database live, HistoryRequest request, Func<CancellationToken, Task<string>> keepPresent,
-        CancellationToken cancellation)
+        Database past, Database live, HistoryRequest request, IRecoveryHost host, CancellationToken cancellation)
     {
         await using var sessions = await Sessions.OpenAsync(past, live, cancellation);
         try
         {
-            return await new TableRecovery(sessions, request, cancellation).RecoverAsync(keepPresent);
+            return await new TableRecovery(sessions, request, cancellation).RecoverAsync(host);
         }
         catch (HistoryException e) when (sessions.IsBytes)
         {
@@ -46,7 +45,8 @@ internal sealed class TableRecovery(Sessions sessions, HistoryRequest request, C
                 _ => "correct that, or read the rows in a branch at that point",
             };
             string detail = e.Detail is { Length: < 200 } text ? $": {text.TrimEnd('.')}" : "";
-            throw new HistoryException($"Table {request.Table} was not recovered ({sessions.ToUser(e.MessageText + detail)}); {advice}.", e);
+            throw new HistoryException(
+                $"Table {request.Table} was not recovered ({sessions.ToUser(e.MessageText + detail)}); {advice}.", e);
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class TableRecovery(Sessions sessions, HistoryRequest request, C
             cancellation, schema ?? "", name);
     }
 
-    private async Task<RecoveryReport> RecoverAsync(Func<CancellationToken, Task<string>> keepPresent)
+    private async Task<RecoveryReport> RecoverAsync(IRecoveryHost host)
     {
         await sessions.ConfigureAsync(cancellation);
         var (source, present) = await FindAsync();
@@ -92,6 +92,7 @@ internal sealed class TableRecovery(Sessions sessions, HistoryRequest request, C
         }
 
         await Renames.FollowLabelsAsync(sessions, cancellation);
+        await Sequences.CatchUpAsync(sessions, family, host, _report, cancellation);
         var unlinked = await LargeObjects.FindAsync(sessions, family, _report, cancellation);
         await (replaces
             ? new TableReplacement(sessions, _report, cancellation).RunAsync(family, present!)
@@ -101,7 +102,7 @@ internal sealed class TableRecovery(Sessions sessions, HistoryRequest request, C
         {
             // Under the lock, and after a flush for asynchronous commits, the saved state has every row that is being deleted.
             await sessions.Live.ExecuteAsync("SELECT pg_logical_emit_message(false, 'redoubt.recover', '', true)", cancellation);
-            _report.WayBack = await keepPresent(cancellation);
+            _report.WayBack = await host.KeepPresentAsync(cancellation);
         }
 
         await sessions.Live.ExecuteAsync("COMMIT", cancellation);
@@ -117,11 +118,12 @@ internal sealed class TableRecovery(Sessions sessions, HistoryRequest request, C
         var present = source is null
             ? await Relation.ResolveAsync(sessions.Live, text, cancellation)
             : await Relation.FindAsync(sessions.Live, source.Schema, source.Name, cancellation);
-        source ??= (present is null ? null : await Relation.FindAsync(sessions.Past, present.Oid, cancellation)) ?? throw new HistoryException(
-            $"Table {text} did not exist in database {SqlText.Name(sessions.PastDatabase.Name)} at that point; "
-            + $"{request.Advice("history")} shows when it was created or dropped.");
+        source ??= present is null ? null : await Relation.FindAsync(sessions.Past, present.Oid, cancellation);
         return source switch
         {
+            null => throw new HistoryException(
+                $"Table {text} did not exist in database {SqlText.Name(sessions.PastDatabase.Name)} at that point; "
+                + $"{request.Advice("history")} shows when it was created or dropped."),
             { IsTable: false } => throw new HistoryException(
                 $"{source.Display} was {(source.Kind == "index" ? "an" : "a")} {source.Kind}, and only tables can be recovered; "
                 + "name a table, or read its definition in a branch at that point."),

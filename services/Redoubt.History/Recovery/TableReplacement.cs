@@ -31,7 +31,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryReport report,
         if (written.Members.Concat(family.Members).FirstOrDefault(table => table.Kind == 'f') is { } foreign)
         {
             throw new HistoryException(
-                $"The rows of foreign table {foreign.Display} are on another server; recover each other partition, or a copy with --as NAME.");
+                $"The rows of foreign table {foreign.Display} are on another server; recover each other partition by itself.");
         }
 
         uint[] oids = [.. written.Members.Select(table => table.Oid)];
@@ -98,7 +98,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryReport report,
         foreach (var (load, _) in loads)
         {
             report.Notes.AddRange(load.Target.Columns.Where(column => column.Generated == 0 && load.Columns.All(pair => pair.Now != column))
-                .Select(column => $"Column {column.Sql} of {load.Target.Display} did not exist then, and now has its default in every row."));
+                .Select(column => $"Column {column.Sql} of {load.Target.Display} is newer, and now has its default in every row."));
         }
 
         return loads;
@@ -137,7 +137,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryReport report,
         {
             string advice = key.Children.Count > 0 ? $"recover {key.Parent.Table.Display} first" : "delete those rows first";
             throw new HistoryException(
-                $"Nothing was replaced, because {problem} would violate foreign key {key.Name}; {advice}, or recover a copy with --as NAME.");
+                $"Nothing was replaced, because {problem} would violate foreign key {key.Name}; {advice}, or use --as NAME.");
         }
     }
 
@@ -148,7 +148,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryReport report,
             if (await CountAsync(query) is > 0 and var rows)
             {
                 throw new HistoryException(
-                    $"Nothing was replaced, because {Plural.Of(rows, "row")} would violate constraint {name}; recover a copy with --as NAME.");
+                    $"Nothing was replaced, because {Plural.Of(rows, "row")} would violate constraint {name}; use --as NAME.");
             }
         }
     }

@@ -2,7 +2,7 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Cuts, in the past state, those ties of a table to its parents and to shared sequences that its definition must not have.</summary>
+/// <summary>Cuts, in the past state, the ties to parents and shared sequences that a table's definition must not have.</summary>
 internal static class Ties
 {
     private const string Parents = """
@@ -19,7 +19,8 @@ internal static class Ties
     private const string SharedDefaults = $"""
         SELECT DISTINCT format('default of %s.%I', adrelid::regclass, attname),
           format('ALTER TABLE ONLY %s ALTER %I', adrelid::regclass, attname), pg_get_expr(adbin, adrelid)
-        FROM pg_attrdef d JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) JOIN pg_depend ON (classid, objid) = (d.tableoid, d.oid)
+        FROM pg_attrdef d JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)
+          JOIN pg_depend ON (classid, objid) = (d.tableoid, d.oid)
           JOIN pg_class s ON (s.tableoid, s.oid) = (refclassid, refobjid) AND relkind = 'S'
         WHERE adrelid = ANY ($1::oid[]) AND attgenerated = '' AND (s.tableoid, s.oid) NOT IN ({Family.Parts})
         """;
@@ -70,7 +71,8 @@ internal static class Ties
     }
 
     /// <summary>A copy's default would use up a live sequence, and keep its table from being dropped.</summary>
-    public static async Task CutSharedSequencesAsync(Sessions sessions, Family family, RecoveryReport report, CancellationToken cancellation)
+    public static async Task CutSharedSequencesAsync(
+        Sessions sessions, Family family, RecoveryReport report, CancellationToken cancellation)
     {
         foreach (var (name, alter, expression) in await sessions.Past.RowsAsync(
             SharedDefaults, row => (row.GetString(0), row.GetString(1), row.GetString(2)), cancellation, family.Oids))
@@ -91,6 +93,7 @@ internal static class Ties
             """,
             row => row.GetFieldValue<uint>(0), cancellation, Statements.Oids(owned.Select(part => part.Oid)));
         await sessions.Past.ApplyResultsAsync(
-            "SELECT format('ALTER SEQUENCE %s OWNED BY NONE', s::regclass) FROM unnest($1::oid[]) s", cancellation, Statements.Oids(survivors));
+            "SELECT format('ALTER SEQUENCE %s OWNED BY NONE', s::regclass) FROM unnest($1::oid[]) s", cancellation,
+            Statements.Oids(survivors));
     }
 }

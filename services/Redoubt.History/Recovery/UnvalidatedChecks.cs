@@ -3,7 +3,7 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>A <c>NOT VALID</c> check of a table or domain allows old rows, but COPY would refuse them. It is dropped during a load.</summary>
+/// <summary>A <c>NOT VALID</c> check of a table or domain allows old rows, which COPY would refuse. A load drops it meanwhile.</summary>
 internal static class UnvalidatedChecks
 {
     private const string Checks = $"""
@@ -11,7 +11,8 @@ internal static class UnvalidatedChecks
         SELECT format('ALTER %s DROP CONSTRAINT %I', owner, conname),
           format('ALTER %s ADD CONSTRAINT %I %s', owner, conname, pg_get_constraintdef(oid)),
           format('COMMENT ON CONSTRAINT %I ON %s IS %L', conname, name, obj_description(oid, 'pg_constraint'))
-        FROM pg_constraint, LATERAL (SELECT CASE conrelid WHEN 0 THEN 'DOMAIN ' || contypid::regtype ELSE conrelid::regclass::text END) n (name),
+        FROM pg_constraint,
+          LATERAL (SELECT CASE conrelid WHEN 0 THEN 'DOMAIN ' || contypid::regtype ELSE conrelid::regclass::text END) n (name),
           LATERAL (SELECT CASE conrelid WHEN 0 THEN name ELSE 'TABLE ' || name END) o (owner)
         WHERE contype IN ('c', 'n') AND NOT convalidated AND coninhcount = 0 AND pg_get_constraintdef(oid) LIKE '%NOT VALID'
           AND (conrelid = ANY ($1::oid[]) OR contypid IN (SELECT type FROM within))

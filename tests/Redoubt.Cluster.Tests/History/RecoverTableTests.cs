@@ -15,7 +15,9 @@ public sealed partial class RecoverTableTests(HistoryCluster cluster)
     {
         string database = await cluster.CreateDatabaseAsync(Table("dropped") + "; CREATE VIEW recent AS TABLE dropped");
         string? sum = await cluster.SqlAsync(database, Sum + "dropped t");
-        string lsn = await cluster.LsnAsync(), xid = await cluster.CommitAsync(database, "DROP TABLE dropped CASCADE");
+        string lsn = await cluster.LsnAsync();
+        await cluster.CommitAsync(database, "SELECT setval('dropped_id_seq', 9000)");
+        string xid = await cluster.CommitAsync(database, "DROP TABLE dropped CASCADE");
 
         string output = await cluster.OnAsync("recover", "table", "dropped", "--before", xid);
         var copy = await cluster.JsonAsync("recover", "table", "dropped", "--at", lsn, "--as", "beside");
@@ -24,8 +26,9 @@ public sealed partial class RecoverTableTests(HistoryCluster cluster)
         Assert.Equal((database, 5000), (copy.GetProperty("database").GetString(), copy.GetProperty("rows").GetInt32()));
         Assert.Equal(sum, await cluster.SqlAsync(database, Sum + "dropped t"));
         Assert.Equal(sum, await cluster.SqlAsync(database, Sum + "beside t"));
-        Assert.Equal("true", await cluster.SqlAsync(database, "INSERT INTO dropped DEFAULT VALUES RETURNING (id > 5000)::text"));
-        Assert.Contains("--replace", await cluster.RefusedAsync(1, "recover", "table", "dropped", "--before", xid), StringComparison.Ordinal);
+        Assert.Equal("true", await cluster.SqlAsync(database, "INSERT INTO beside DEFAULT VALUES RETURNING (id > 9000)::text"));
+        Assert.Contains(
+            "--replace", await cluster.RefusedAsync(1, "recover", "table", "dropped", "--before", xid), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -63,7 +66,8 @@ public sealed partial class RecoverTableTests(HistoryCluster cluster)
         await Wait.ForAsync(
             "the recovery to wait for the foreign key's lock",
             () => cluster.SqlAsync(
-                database, "SELECT count(pg_terminate_backend(pid))::text FROM pg_locks WHERE relation = 'parent'::regclass AND NOT granted"),
+                database,
+                "SELECT count(pg_terminate_backend(pid))::text FROM pg_locks WHERE relation = 'parent'::regclass AND NOT granted"),
             ended => ended == "1" || recovering.IsCompleted);
         await recovering;
 

@@ -55,8 +55,10 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
         Assert.Contains("NOT VALID", Assert.Single(report.Notes), StringComparison.Ordinal);
         Assert.Equal(3, report.LeftOut.Count);
         Assert.Single((await mistake.RecoverAsync("p")).LeftOut);
-        Assert.Equal("t_a_fkeyfalse", await mistake.ReadAsync("SELECT conname::text || convalidated FROM pg_constraint WHERE contype = 'f'"));
-        Assert.Equal("true", await mistake.ReadAsync("SELECT relrowsecurity AND NOT EXISTS (TABLE pg_policy) FROM pg_class WHERE relname = 't'"));
+        Assert.Equal(
+            "t_a_fkeyfalse", await mistake.ReadAsync("SELECT conname::text || convalidated FROM pg_constraint WHERE contype = 'f'"));
+        Assert.Equal(
+            "true", await mistake.ReadAsync("SELECT relrowsecurity AND NOT EXISTS (TABLE pg_policy) FROM pg_class WHERE relname = 't'"));
     }
 
     [Fact]
@@ -96,6 +98,22 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
     }
 
     [Fact]
+    public async Task Sequence_skips_the_values_that_were_used_between_the_point_and_the_drop()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t (id serial); INSERT INTO t DEFAULT VALUES", "INSERT INTO t SELECT FROM generate_series(1, 9)");
+        var last = mistake.BeforeDrop = await StockServers.CopyAsync(mistake.Live);
+        await mistake.Live.RunAsync("DROP TABLE t");
+
+        Assert.Equal(1, (await mistake.RecoverAsync("t")).Rows);
+        Assert.Equal("11", await mistake.ReadAsync("INSERT INTO t DEFAULT VALUES RETURNING id"));
+
+        await StockServers.DropAsync(last);
+        mistake.BeforeDrop = null;
+        Assert.Contains("setval()", Assert.Single((await mistake.RecoverAsync("t", "copy")).Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Renamed_table_is_found_by_either_name()
     {
         await using var mistake = await Mistake.MakeAsync(
@@ -131,7 +149,8 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
         Assert.Equal(3, report.LeftOut.Count);
         Assert.Equal("0 1", await mistake.ReadAsync("SELECT count(*) FROM t UNION ALL SELECT count(*) FROM pg_publication_rel"));
         await mistake.Live.RunAsync("DELETE FROM parent; DROP TABLE t, parent; DROP SEQUENCE shared; INSERT INTO t_old (up) VALUES (1)");
-        Assert.Equal("1 2 1 1", await mistake.ReadAsync("SELECT id FROM t_old UNION ALL SELECT id FROM attic.t_1 UNION ALL SELECT id FROM part"));
+        Assert.Equal(
+            "1 2 1 1", await mistake.ReadAsync("SELECT id FROM t_old UNION ALL SELECT id FROM attic.t_1 UNION ALL SELECT id FROM part"));
         Assert.Equal(
             "t_old_by_parent t_old_pkey", await mistake.ReadAsync("SELECT indexname FROM pg_indexes WHERE tablename = 't_old' ORDER BY 1"));
         await Assert.ThrowsAsync<Npgsql.PostgresException>(() => mistake.Live.RunAsync("INSERT INTO t_old (up) VALUES (9)"));
@@ -164,14 +183,15 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
         await live.RunAsync("DROP TABLESPACE gone");
         await live.RunAsync("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
         Task<RecoveryReport> RecoverAsync(bool replace) => TableRecovery.RunAsync(
-            past, live, new HistoryRequest(HistoryVerb.Recover) { Table = "t", Replace = replace }, _ => Task.FromResult(""), default);
+            past, live, new HistoryRequest(HistoryVerb.Recover) { Table = "t", Replace = replace }, new Mistake(past, live), default);
         const string Changes = """
             SELECT chr(get_byte(data, 0)) FROM pg_logical_slot_get_binary_changes(
               'feed', NULL, NULL, 'proto_version', '1', 'publication_names', 'everything') WHERE chr(get_byte(data, 0)) IN ('I', 'D', 'T')
             """;
 
         Assert.Contains(
-            "CREATE ROLE \"boss\"", (await Assert.ThrowsAsync<HistoryException>(() => RecoverAsync(false))).Message, StringComparison.Ordinal);
+            "CREATE ROLE \"boss\"", (await Assert.ThrowsAsync<HistoryException>(() => RecoverAsync(false))).Message,
+            StringComparison.Ordinal);
         await live.RunAsync("CREATE ROLE boss");
         var report = await RecoverAsync(false);
 

@@ -30,7 +30,8 @@ public sealed class DroppedTableTests(StockServers servers)
             CREATE TYPE app.span AS RANGE (subtype = float8); CREATE COLLATION app.bytes (locale = 'C'); CREATE SEQUENCE app.shared START 7;
             CREATE FUNCTION app.stamp() RETURNS trigger SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$;
             REVOKE ALL ON FUNCTION app.stamp FROM PUBLIC; ALTER FUNCTION app.stamp OWNER TO {role};
-            CREATE TABLE app.t (id int DEFAULT nextval('app.shared'), p app.pair, s app.span, c citext, a app.amount, b text COLLATE app.bytes);
+            CREATE TABLE app.t (
+              id int DEFAULT nextval('app.shared'), p app.pair, s app.span, c citext, a app.amount, b text COLLATE app.bytes);
             INSERT INTO app.t (p, s, c, a, b) VALUES ((3, ARRAY['ok'::app.mood]), '[1,2)', 'Aa', 4, 'b');
             ALTER DOMAIN app.amount ADD CONSTRAINT large CHECK (VALUE > 10) NOT VALID;
             CREATE TRIGGER stamp BEFORE INSERT ON app.t FOR EACH ROW EXECUTE FUNCTION app.stamp();

@@ -1,20 +1,24 @@
 using System.Diagnostics;
 using System.Text;
 using Redoubt.Control.History;
+using Redoubt.History.Changes;
 using Redoubt.History.Recovery;
 using Redoubt.History.Servers;
 
 namespace Redoubt.History.Tests.Recovery;
 
 /// <summary>A live database after a mistake, and its state before.</summary>
-internal sealed class Mistake(Database before, Database live) : IAsyncDisposable
+internal sealed class Mistake(Database before, Database live) : IRecoveryHost, IAsyncDisposable
 {
-    public Database Before => before;
+    public Database Before { get; } = before;
 
     public Database Live => live;
 
     /// <summary>Runs where the command takes its snapshot.</summary>
     public Func<Task> AtSnapshot { get; set; } = () => Task.CompletedTask;
+
+    /// <summary>The last state before the drop; null if it is not known.</summary>
+    public Database? BeforeDrop { get; set; } = before;
 
     public static async Task<Mistake> MakeAsync(
         StockServers servers, string setup, string mistake, int major = 17, string options = "ENCODING 'UTF8'")
@@ -44,31 +48,34 @@ internal sealed class Mistake(Database before, Database live) : IAsyncDisposable
     public async Task<RecoveryReport> RecoverAsync(
         string table, string? name = null, bool replace = false, CancellationToken cancellation = default)
     {
-        var past = await StockServers.CopyAsync(before);
+        var past = await StockServers.CopyAsync(Before);
         try
         {
             var request = new HistoryRequest(HistoryVerb.Recover) { Table = table, As = name, Replace = replace };
-            return await TableRecovery.RunAsync(past, live, request, KeepAsync, cancellation);
+            return await TableRecovery.RunAsync(past, live, request, this, cancellation);
         }
         finally
         {
             await StockServers.DropAsync(past);
         }
-
-        async Task<string> KeepAsync(CancellationToken _)
-        {
-            await AtSnapshot();
-            return "Kept.";
-        }
     }
+
+    public async Task<string> KeepPresentAsync(CancellationToken cancellation)
+    {
+        await AtSnapshot();
+        return "Kept.";
+    }
+
+    public Task<Database?> BeforeDropAsync(FileId file, CancellationToken cancellation) => Task.FromResult(BeforeDrop);
 
     public async Task RefusedAsync(string words, string table, string? name = null, bool replace = false) => Assert.Contains(
         words, (await Assert.ThrowsAsync<HistoryException>(() => RecoverAsync(table, name, replace))).Message, StringComparison.Ordinal);
 
     public async Task AssertAsBeforeAsync()
     {
-        var (then, now) = ((await DumpAsync(before)).Split('\n'), (await DumpAsync(live)).Split('\n'));
-        Assert.True(then.SequenceEqual(now), $"Missing:\n{string.Join('\n', then.Except(now))}\nExtra:\n{string.Join('\n', now.Except(then))}");
+        var (then, now) = ((await DumpAsync(Before)).Split('\n'), (await DumpAsync(live)).Split('\n'));
+        Assert.True(
+            then.SequenceEqual(now), $"Missing:\n{string.Join('\n', then.Except(now))}\nExtra:\n{string.Join('\n', now.Except(then))}");
     }
 
     /// <summary>The values of a query's one column.</summary>
@@ -77,7 +84,7 @@ internal sealed class Mistake(Database before, Database live) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await StockServers.DropAsync(before);
+        await StockServers.DropAsync(Before);
         await StockServers.DropAsync(live);
     }
 }
