@@ -50,9 +50,9 @@ internal static class ChangeScript
         }
     }
 
-    /// <summary>Writes the statements that stage rows. Without rows it writes nothing, unless <paramref name="always"/>.</summary>
+    /// <summary>Writes the statements that stage rows. Without rows it writes nothing.</summary>
     public static async Task WriteRowsAsync(
-        TextWriter output, TableChanges changes, IAsyncEnumerable<StagedRow> rows, CancellationToken cancellation, bool always = false)
+        TextWriter output, TableChanges changes, IAsyncEnumerable<StagedRow> rows, CancellationToken cancellation)
     {
         string columns = string.Join(", ", changes.Target.Written.Select(column => column.Column.Name));
         string head = $"\n{SqlText.Comment($"{changes.Target.Table.Display} ({columns})")}\n{changes.Create(dropOnCommit: true)};\n";
@@ -62,7 +62,7 @@ internal static class ChangeScript
             head = "";
         }
 
-        await output.WriteAsync(always ? head : "");
+        await output.WriteAsync(head.Length == 0 ? $"{changes.Analyze};\n" : "");
     }
 
     /// <summary>The block that locks, locates, writes and checks.</summary>

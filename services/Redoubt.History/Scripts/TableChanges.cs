@@ -75,15 +75,20 @@ internal sealed class TableChanges
 
     /// <summary>Without a key: gives each row that is not at its place an equal row of its own. It reads the table only then.</summary>
     public string LocateByValue => $"""
-        WITH lost AS MATERIALIZED (
+        SET LOCAL enable_nestloop = off;
+          WITH lost AS MATERIALIZED (
             SELECT n, present, row_number() OVER (PARTITION BY present) AS k FROM {Stage} WHERE present IS NOT NULL AND tid IS NULL),
           free AS MATERIALIZED (
             SELECT tid, texts, row_number() OVER (PARTITION BY texts) AS k
             FROM (SELECT t.ctid, {Target.Texts("t")} FROM {Target.Rows} t WHERE EXISTS (SELECT FROM lost)) t (tid, texts)
             WHERE texts IN (SELECT present COLLATE "C" FROM lost)
               AND NOT EXISTS (SELECT FROM {Stage} o WHERE o.present IS NOT NULL AND o.tid = t.tid))
-          UPDATE {Stage} s SET tid = free.tid FROM lost JOIN free ON texts = lost.present AND free.k = lost.k WHERE s.n = lost.n
+          UPDATE {Stage} s SET tid = free.tid FROM lost JOIN free ON texts = lost.present AND free.k = lost.k WHERE s.n = lost.n;
+          SET LOCAL enable_nestloop = on
         """;
+
+    /// <summary>Tells the planner how many rows are staged.</summary>
+    public string Analyze => $"ANALYZE {Stage} (n, action, tid)";
 
     /// <summary>Fails for rows that were not located.</summary>
     public Check IsGone => new(this, "s.present IS NOT NULL AND s.tid IS NULL", "the row has been changed or deleted since");

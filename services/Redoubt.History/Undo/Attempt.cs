@@ -1,0 +1,69 @@
+using Npgsql;
+using Redoubt.History.Scripts;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Undo;
+
+/// <summary>
+/// Runs a plan's writes and checks once. PostgreSQL itself judges unique indexes, CHECK and NOT NULL constraints, domains and partition
+/// bounds: when it refuses a statement, that table is written row by row to learn which rows it refuses.
+/// </summary>
+internal static class Attempt
+{
+    /// <summary>The rows that fail, by their numbers. Unless there are none, the caller must roll the writes back.</summary>
+    /// <exception cref="HistoryException">A statement fails for another reason than its rows.</exception>
+    public static async Task<List<(TableChanges Changes, long[] Rows, string Reason)>> RunAsync(
+        NpgsqlConnection connection, ChangePlan plan, CancellationToken cancellation)
+    {
+        List<(TableChanges, long[], string)> failures = [];
+        foreach (var table in plan.Tables)
+        {
+            try
+            {
+                await connection.ExecuteAsync(
+                    string.Join(";\n", ["SAVEPOINT writes", .. table.Writes().Select(write => write.Sql), "RELEASE writes"]), cancellation);
+            }
+            catch (PostgresException e) when (e.SqlState[..2] is "22" or "23" or "P0" or "54")
+            {
+                await connection.ExecuteAsync($"ROLLBACK TO writes; RELEASE writes; {RowByRow(table)}", cancellation);
+                failures.AddRange(await connection.RowsAsync(
+                    "SELECT array_agg(refused), reason FROM pg_temp.redoubt_write() GROUP BY reason",
+                    row => (table, row.GetFieldValue<long[]>(0), row.GetString(1)), cancellation));
+            }
+            catch (PostgresException e)
+            {
+                throw new HistoryException(PlainText.Of(
+                    $"PostgreSQL refuses to write table {table.Target.Table.Display} ({e.MessageText}), so nothing was changed; "
+                    + "remove the cause and try again."), e);
+            }
+        }
+
+        // While some writes are missing, the checks would blame rows that are right.
+        foreach (var check in failures.Count == 0 ? plan.Checks : [])
+        {
+            if (await connection.ScalarAsync<long[]>(
+                $"SELECT array_agg(s.n) FROM {check.Changes.Stage} s WHERE {check.Condition}", cancellation) is { } rows)
+            {
+                failures.Add((check.Changes, rows, check.Reason));
+            }
+        }
+
+        return failures;
+    }
+
+    private static string RowByRow(TableChanges table)
+    {
+        var loops = table.Writes(oneRow: true).Select(write => $"""
+            FOR s IN SELECT * FROM {table.Stage} s WHERE {write.Condition} LOOP
+              BEGIN
+                {write.Sql};
+              EXCEPTION WHEN data_exception OR integrity_constraint_violation OR plpgsql_error OR program_limit_exceeded THEN
+                refused := s.n; reason := SQLERRM; RETURN NEXT;
+              END;
+            END LOOP;
+            """);
+        return "CREATE OR REPLACE FUNCTION pg_temp.redoubt_write() RETURNS TABLE (refused bigint, reason text) LANGUAGE plpgsql AS "
+            + ChangeScript.DollarQuoted($"#variable_conflict use_column\nDECLARE s record; BEGIN\n{string.Join('\n', loops)}\nEND");
+    }
+}

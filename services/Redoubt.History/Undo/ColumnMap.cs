@@ -1,0 +1,89 @@
+using Npgsql;
+using Redoubt.History.Rows;
+using Redoubt.History.Scripts;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Undo;
+
+/// <summary>
+/// Carries a row from the time of the transaction to the table's present columns, as the DDL since then would have. Columns are followed
+/// by number and enum labels by OID. What DDL would have made of a value must be certain, or the undo is refused.
+/// </summary>
+internal sealed class ColumnMap
+{
+    private const uint Text = 25, Varchar = 1043;
+
+    private readonly List<Func<string?[], string?>> _columns = [];
+
+    private ColumnMap()
+    {
+    }
+
+    /// <summary>Why rows cannot be carried over, as the end of a sentence; null if they can.</summary>
+    public string? Obstacle { get; private set; }
+
+    /// <summary>Compares a table's definitions.</summary>
+    /// <param name="past">The session of the state after the commit.</param>
+    /// <param name="pair">The table then.</param>
+    /// <param name="target">The session of the present.</param>
+    /// <param name="now">The table now.</param>
+    /// <param name="cancellation">Stops it.</param>
+    public static async Task<ColumnMap> ReadAsync(
+        NpgsqlConnection past, TablePair pair, NpgsqlConnection target, TargetTable now, CancellationToken cancellation)
+    {
+        var map = new ColumnMap();
+        bool isRewritten = pair.Table.File != now.Table.File;
+        foreach (var present in now.Columns.Where(column => column.Column.Generated != 'v'))
+        {
+            var column = present.Column;
+            string name = $"column {column.Name} of table {now.Table.Display}";
+            var (at, old) = pair.Columns.Index().FirstOrDefault(then => then.Item.Number == column.Number);
+            if (present.IsGenerated)
+            {
+                map._columns.Add(_ => null);
+            }
+            else if (old is null)
+            {
+                map._columns.Add(_ => column.Missing);
+                map.Obstacle ??= column.Missing is null && isRewritten
+                    ? $"{name} was added and the table rewritten since, so the column's value in the old rows is not known"
+                    : null;
+            }
+            else if ((old.TypeOid, old.TypeModifier) != (column.TypeOid, column.TypeModifier)
+                && (isRewritten || !(old.TypeOid == column.TypeOid || (old.TypeOid, column.TypeOid) is (Text or Varchar, Text or Varchar))))
+            {
+                map.Obstacle ??= $"{name} has changed its type from {old.Type} to {column.Type} since";
+            }
+            else if (old.TypeFacts.IsSubsetOf(column.TypeFacts))
+            {
+                map._columns.Add(values => values[at]);
+            }
+            else
+            {
+                var labels = await LabelsAsync(past, target, present.BaseType, cancellation);
+                map._columns.Add(values => values[at] is { } label ? labels[label] : null);
+                map.Obstacle ??= labels.Count == 0
+                    ? $"the labels or attributes within type {column.Type} of {name} have changed since"
+                    : null;
+            }
+        }
+
+        return map;
+    }
+
+    /// <summary>The texts of the present columns that are not virtual.</summary>
+    public string?[]? Of(Row? row) => row is null ? null : [.. _columns.Select(value => value(row.Values))];
+
+    /// <summary>The present label for each earlier one; none unless the type is an enum.</summary>
+    private static async Task<Dictionary<string, string>> LabelsAsync(
+        NpgsqlConnection past, NpgsqlConnection target, string type, CancellationToken cancellation)
+    {
+        static (uint Oid, string Text) Label(NpgsqlDataReader row) => (row.Oid(0), row.GetString(1));
+        var now = await target.RowsAsync(
+            "SELECT oid, enumlabel::text FROM pg_enum WHERE enumtypid = $1::text::regtype", Label, cancellation, type);
+        var then = await past.RowsAsync(
+            "SELECT oid, enumlabel::text FROM pg_enum WHERE oid = ANY ($1::text::oid[])", Label, cancellation,
+            CatalogRows.Oids(now.Select(label => label.Oid)));
+        return then.Join(now, label => label.Oid, label => label.Oid, (old, label) => (old.Text, label.Text)).ToDictionary();
+    }
+}

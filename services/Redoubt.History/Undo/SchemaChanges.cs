@@ -1,0 +1,146 @@
+using Npgsql;
+using Redoubt.History.Rows;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Undo;
+
+/// <summary>
+/// Refuses a transaction that changed more than rows. It compares the catalogs' rows in the two states, so that temporary objects,
+/// statistics, and DDL that the transaction itself took back do not count.
+/// </summary>
+internal static class SchemaChanges
+{
+    private const string Relations = "1259";
+
+    private const string Catalogs = """
+        SELECT oid, coalesce(nullif(reltablespace, 0), (SELECT dattablespace FROM pg_database WHERE datname = current_database())),
+          pg_relation_filenode(oid)
+        FROM pg_class WHERE relnamespace = 11 AND relkind = 'r' AND NOT relisshared
+          AND relname NOT IN ('pg_statistic', 'pg_statistic_ext_data', 'pg_subscription_rel', 'pg_aggregate', 'pg_range')
+        """;
+
+    private const string Identify = """
+        SELECT type, identity, coalesce(schema, identity) ~ '\mpg_(toast_)?temp_[0-9]+\M'
+        FROM unnest($1::text::oid[], $2::text::oid[]) WITH ORDINALITY o (class, id, i), pg_identify_object(class, id, 0) ORDER BY i
+        """;
+
+    /// <summary>A past state has passwords of its own, so only the transaction's own version of a role shows a new one.</summary>
+    private const string Shared = """
+        SELECT 'role ' || quote_ident(rolname), concat(to_jsonb(r) - 'rolpassword', r.xmin::text = $1) FROM pg_authid r
+        UNION ALL SELECT 'the members of role ' || roleid::regrole, to_jsonb(m)::text FROM pg_auth_members m
+        UNION ALL SELECT 'the settings of a role or database', to_jsonb(s)::text FROM pg_db_role_setting s
+        UNION ALL SELECT 'the privileges of parameter ' || parname, paracl::text FROM pg_parameter_acl
+        UNION ALL SELECT 'database ' || quote_ident(datname), concat(datdba, datacl, ' ', datconnlimit, datistemplate) FROM pg_database
+        """;
+
+    /// <summary>Catalogs whose rows describe another catalog's object: that catalog's OID, and the column that names the object.</summary>
+    private static readonly Dictionary<string, (string Class, string Column)> Parts = new()
+    {
+        ["pg_attribute"] = (Relations, "attrelid"),
+        ["pg_attrdef"] = (Relations, "adrelid"),
+        ["pg_index"] = (Relations, "indexrelid"),
+        ["pg_sequence"] = (Relations, "seqrelid"),
+        ["pg_inherits"] = (Relations, "inhrelid"),
+        ["pg_partitioned_table"] = (Relations, "partrelid"),
+        ["pg_foreign_table"] = (Relations, "ftrelid"),
+        ["pg_enum"] = ("1247", "enumtypid"),
+        ["pg_ts_config_map"] = ("3602", "mapcfg"),
+    };
+
+    /// <summary>What PostgreSQL keeps in <c>pg_class</c> as an estimate or a hint.</summary>
+    private static readonly HashSet<string> Hints =
+    [
+        "relpages", "reltuples", "relallvisible", "relallfrozen", "relfrozenxid", "relminmxid", "relhasindex", "relhasrules",
+        "relhastriggers", "relhassubclass",
+    ];
+
+    /// <exception cref="Servers.HistoryException">It did, and the message names an object.</exception>
+    public static async Task RefuseAsync(UndoOrder order, RowReader reader, CancellationToken cancellation)
+    {
+        var objects = await ChangedObjectsAsync(order, reader, cancellation);
+        if (objects.Count > 0)
+        {
+            var before = await IdentifyAsync(reader.Before, objects.Keys, cancellation);
+            var after = await IdentifyAsync(reader.After, objects.Keys, cancellation);
+            var changes = (
+                from change in objects.Values.Zip(before, after)
+                let known = change.Second ?? change.Third
+                where known is { IsTemporary: false }
+                let isOldTable = change.Second?.Type == "table"
+                let verb = change.Second is null ? "created" : change.Third is null ? "dropped" : change.First
+                orderby !isOldTable, verb == "altered", known!.Value.Type != "table", known.Value.Type == "type"
+                select (Text: $"{verb} {known.Value.Type} {known.Value.Name}", Table: isOldTable ? known.Value.Name : null)).ToList();
+            if (changes.Count > 0)
+            {
+                string[] tables = [.. changes.Where((change, i) => i == 0 || change.Table is not null).Select(change => change.Text)];
+                string more = tables.Length > 5 ? $" and changed {tables.Length - 5} more tables" : "";
+                throw order.Refusal($"it {string.Join(", ", tables.Take(5))}{more}", changes[0].Table);
+            }
+        }
+
+        // Two databases of one server share these.
+        if (order.Before.ConnectionString != order.After.ConnectionString)
+        {
+            Task<List<(string Name, string)>> ReadAsync(NpgsqlConnection connection) => connection.RowsAsync(
+                Shared, row => (row.GetString(0), row.GetString(1)), cancellation, $"{(uint)order.Commit.Xid}");
+            var both = await Task.WhenAll(ReadAsync(reader.Before), ReadAsync(reader.After));
+            if (both[0].Except(both[1]).Concat(both[1].Except(both[0])).FirstOrDefault().Name is { } name)
+            {
+                throw order.Refusal($"it changed {name}", null);
+            }
+        }
+    }
+
+    /// <summary>By catalog and OID, what happened to each object if it exists in both states.</summary>
+    private static async Task<Dictionary<(string Class, string Id), string>> ChangedObjectsAsync(
+        UndoOrder order, RowReader reader, CancellationToken cancellation)
+    {
+        var files = await reader.After.RowsAsync(
+            Catalogs,
+            row => (Oid: row.GetFieldValue<uint>(0), File: new Changes.FileId(row.GetFieldValue<uint>(1), row.GetFieldValue<uint>(2))),
+            cancellation);
+        uint[] written = [.. files.Where(catalog => order.Changed.Of(catalog.File) is not { Count: 0 }).Select(catalog => catalog.Oid)];
+        Dictionary<(string, string), string> objects = [];
+        if (written.Length == 0)
+        {
+            return objects;
+        }
+
+        var states = await Task.WhenAll(
+            TableCatalog.ReadAsync(reader.Before, written, cancellation), TableCatalog.ReadAsync(reader.After, written, cancellation));
+        foreach (var pair in TablePair.Of(states[0], states[1]))
+        {
+            await foreach (var change in reader.ReadAsync(pair, order.Changed, cancellation))
+            {
+                string[] columns =
+                [
+                    .. pair.Columns.Where((_, i) => change is not { Before: { } old, After: { } now } || old.Values[i] != now.Values[i])
+                        .Select(column => column.Name),
+                ];
+                string? Value(string name) => pair.Columns.Index().Where(column => column.Item.Name == name)
+                    .Select(column => (change.Before ?? change.After)!.Values[column.Index]).FirstOrDefault();
+                if (pair.Table.Oid is TableCatalog.LargeObjects or TableCatalog.LargeObjectPages)
+                {
+                    throw order.Refusal($"it changed large object {Value("loid") ?? Value("oid")}", null);
+                }
+
+                if (!columns.All(Hints.Contains))
+                {
+                    var id = Parts.TryGetValue(pair.Table.Name, out var part) ? (part.Class, Value(part.Column)!)
+                        : (Value("classoid") ?? Value("classid")) is { } catalog ? (catalog, Value("objoid") ?? Value("objid")!)
+                        : Value("oid") is { } oid ? ($"{pair.Table.Oid}", oid)
+                        : (Relations, $"{pair.Table.Oid}");
+                    objects[id] = columns.Contains("relfilenode") ? "truncated or rewrote" : objects.GetValueOrDefault(id, "altered");
+                }
+            }
+        }
+
+        return objects;
+    }
+
+    private static Task<List<(string Type, string Name, bool IsTemporary)?>> IdentifyAsync(
+        NpgsqlConnection connection, IReadOnlyCollection<(string Class, string Id)> objects, CancellationToken cancellation) =>
+        connection.RowsAsync<(string, string, bool)?>(
+            Identify, row => row.IsDBNull(1) ? null : (row.GetString(0), row.GetString(1), row.GetBoolean(2)), cancellation,
+            $"{{{string.Join(',', objects.Select(id => id.Class))}}}", $"{{{string.Join(',', objects.Select(id => id.Id))}}}");
+}

@@ -1,0 +1,182 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using Redoubt.Control.History;
+using Redoubt.History.Scripts;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Undo;
+
+/// <summary>Tells the user what a <see cref="Reversal"/> has found and done (docs/operating/undo.md).</summary>
+internal static class UndoReport
+{
+    private const int MostListed = 200;
+    private const int LongestValue = 60;
+
+    /// <returns>The exit status.</returns>
+    public static async Task<int> WriteAsync(Reversal reversal, Terminal terminal, CancellationToken cancellation)
+    {
+        var request = reversal.Order.Request;
+        ulong xid = reversal.Order.Commit.Xid;
+        var counts = await UndoScript.CountAsync(reversal, cancellation);
+        foreach (string note in reversal.Notes)
+        {
+            await terminal.Notes.WriteLineAsync(PlainText.Of(note));
+        }
+
+        await foreach (var (table, row, reason) in ConflictsAsync(reversal, MostListed, cancellation))
+        {
+            await terminal.Notes.WriteLineAsync(PlainText.Of($"conflict: {table.Target.Table.Display} {Describe(table, row)}: {reason}"));
+        }
+
+        if (reversal.ConflictCount > MostListed)
+        {
+            await terminal.Notes.WriteLineAsync($"There are {reversal.ConflictCount - MostListed} more conflicts; -o json lists all.");
+        }
+
+        await using (var output = new StreamWriter(terminal.Output, new UTF8Encoding(false), 1 << 16, leaveOpen: true))
+        {
+            if (request.Output == HistoryOutput.Json)
+            {
+                await WriteJsonAsync(reversal, counts, terminal.Output, cancellation);
+                await output.WriteLineAsync();
+            }
+            else if (!reversal.IsBlocked && (!request.Apply || request.Output == HistoryOutput.Sql))
+            {
+                await UndoScript.WriteAsync(output, reversal, counts, cancellation);
+            }
+            else if (reversal.AppliedAs is not null)
+            {
+                await output.WriteAsync(string.Concat(counts.Select(table => PlainText.Of(table.ToString()) + "\n")));
+            }
+        }
+
+        string conflicts = PlainText.Rows(reversal.ConflictCount), skip = request.SkipConflicts ? " --skip-conflicts" : "";
+        await terminal.Notes.WriteLineAsync(reversal switch
+        {
+            { IsBlocked: true } => $"Transaction {xid} has {conflicts} in conflict, so nothing was changed; resolve the conflicts, "
+                + $"or add --skip-conflicts to undo only the other {PlainText.Rows(reversal.RowCount)}.",
+            { RowCount: 0, ConflictCount: 0 } => $"Transaction {xid} changed no rows, so there is nothing to undo.",
+            { RowCount: 0 } => $"All rows of transaction {xid} are in conflict, so nothing was changed.",
+            { AppliedAs: { } undo } => $"Transaction {xid} is undone{(reversal.ConflictCount > 0 ? $" except for {conflicts}" : "")}; "
+                + $"\"{request.Advice($"undo {undo} --apply")}\" takes that back.",
+            _ => $"Nothing was changed; \"{request.Advice($"undo {xid} --apply{skip}")}\" runs this SQL.",
+        });
+        return reversal.IsBlocked ? 1 : 0;
+    }
+
+    private static async Task WriteJsonAsync(Reversal reversal, List<TableCounts> counts, Stream output, CancellationToken cancellation)
+    {
+        await using var json = new Utf8JsonWriter(output, new JsonWriterOptions { Indented = true });
+        json.WriteStartObject();
+        json.WriteNumber("xid", reversal.Order.Commit.Xid);
+        json.WriteString("time", reversal.Order.Commit.Time);
+        json.WriteString("database", reversal.Order.After.Name);
+        json.WriteBoolean("applied", reversal.AppliedAs is not null);
+        if (reversal.AppliedAs is { } undo)
+        {
+            json.WriteNumber("undoXid", undo);
+        }
+
+        json.WriteStartArray("notes");
+        reversal.Notes.ForEach(json.WriteStringValue);
+        json.WriteEndArray();
+        json.WriteStartArray("rows");
+        foreach (var table in counts)
+        {
+            await foreach (var row in UndoScript.RowsAsync(reversal.Session, table.Changes, cancellation))
+            {
+                await WriteRowAsync(json, table.Changes, row, null, cancellation);
+            }
+        }
+
+        json.WriteEndArray();
+        json.WriteStartArray("conflicts");
+        await foreach (var (table, row, reason) in ConflictsAsync(reversal, long.MaxValue, cancellation))
+        {
+            await WriteRowAsync(json, table, row, reason, cancellation);
+        }
+
+        json.WriteEndArray();
+        json.WritePropertyName("sql");
+        if (reversal.IsBlocked)
+        {
+            json.WriteNullValue();
+        }
+        else
+        {
+            await using var text = new JsonStringWriter(json);
+            await UndoScript.WriteAsync(text, reversal, counts, cancellation);
+            text.End();
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static Task WriteRowAsync(
+        Utf8JsonWriter json, TableChanges table, StagedRow row, string? reason, CancellationToken cancellation)
+    {
+        void Write(string name, string?[]? texts)
+        {
+            if (texts is null)
+            {
+                json.WriteNull(name);
+                return;
+            }
+
+            json.WriteStartObject(name);
+            foreach (var (column, text) in table.Target.Written.Zip(texts))
+            {
+                json.WriteString(column.Column.Name, text);
+            }
+
+            json.WriteEndObject();
+        }
+
+        json.WriteStartObject();
+        json.WriteString("table", table.Target.Table.Display);
+        json.WriteString("action", Action(row));
+        Write("present", row.Present);
+        Write("wanted", row.Wanted);
+        if (reason is not null)
+        {
+            json.WriteString("reason", reason);
+        }
+
+        json.WriteEndObject();
+        return json.BytesPending > 1 << 16 ? json.FlushAsync(cancellation) : Task.CompletedTask;
+    }
+
+    private static async IAsyncEnumerable<(TableChanges Table, StagedRow Row, string Reason)> ConflictsAsync(
+        Reversal reversal, long limit, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        if (reversal.ConflictCount == 0)
+        {
+            yield break;
+        }
+
+        var tables = reversal.Plan.Tables.ToDictionary(table => table.Number);
+        await using var command = reversal.Session.Command(
+            $"SELECT n, action, tid::text, present, wanted, stage, reason FROM {Conflicts.Table} ORDER BY stage, n LIMIT {limit}");
+        await using var reader = await command.ExecuteReaderAsync(cancellation);
+        while (await reader.ReadAsync(cancellation))
+        {
+            yield return (tables[reader.GetInt32(5)], UndoScript.RowOf(reader), reader.GetString(6));
+        }
+    }
+
+    private static string Action(StagedRow row) => row.Action == "replace" ? "update" : row.Action;
+
+    /// <summary>Such as <c>(id)=(7), to insert</c>. A row without a key shows its first columns.</summary>
+    private static string Describe(TableChanges table, StagedRow row)
+    {
+        var all = table.Target.Written.Select(column => column.Column).Zip((row.Present ?? row.Wanted)!).ToList();
+        var key = all.FindAll(column => table.Target.Table.Key.Contains(column.First.Number));
+        var shown = key.Count > 0 ? key : all[..Math.Min(all.Count, 8)];
+        var values = shown.Select(column => column.Second ?? "NULL")
+            .Select(text => text.Length > LongestValue ? $"{text[..LongestValue]}…" : text);
+        return $"({string.Join(", ", shown.Select(column => column.First.Name))})=({string.Join(", ", values)}), "
+            + $"to {Action(row)}";
+    }
+}

@@ -1,0 +1,106 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Npgsql;
+using Redoubt.History.Rows;
+using Redoubt.History.Scripts;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Undo;
+
+/// <summary>Prints the statements of a <see cref="Reversal"/>, with the rows that are left in its stages.</summary>
+internal static class UndoScript
+{
+    /// <summary>The rows of each table that are not in conflict.</summary>
+    public static async Task<List<TableCounts>> CountAsync(Reversal reversal, CancellationToken cancellation)
+    {
+        List<TableCounts> counts = [];
+        foreach (var table in reversal.Plan.Tables)
+        {
+            counts.AddRange(reversal.ConflictCount == 0
+                ? [new TableCounts(table, table.Inserts, table.Updates, table.Deletes)]
+                : await reversal.Session.RowsAsync(
+                    $"SELECT count(*) - count(present), count(*), count(*) - count(wanted) FROM {table.Stage} HAVING count(*) > 0",
+                    row => new TableCounts(table, row.GetInt64(0), row.GetInt64(1) - row.GetInt64(0) - row.GetInt64(2), row.GetInt64(2)),
+                    cancellation));
+        }
+
+        return counts;
+    }
+
+    /// <summary>Writes the script, which is only a comment if there is nothing to do.</summary>
+    public static async Task WriteAsync(
+        TextWriter output, Reversal reversal, IReadOnlyList<TableCounts> counts, CancellationToken cancellation)
+    {
+        var commit = reversal.Order.Commit;
+        string time = commit.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+        List<string> head =
+        [
+            $"Undo of transaction {commit.Xid}, which committed at {time} UTC in database {reversal.Order.After.Name}.",
+            .. counts.Select(table => $"  {table}"),
+            .. reversal.ConflictCount > 0 ? [$"It skips {PlainText.Rows(reversal.ConflictCount)} in conflict."] : (string[])[],
+            .. reversal.Notes,
+            counts.Count == 0 ? "There is nothing to undo." : "Run it as a superuser. It changes nothing unless each row is as listed "
+                + "under \"present\", and all constraints hold afterwards.",
+        ];
+        await output.WriteAsync(string.Concat(head.Select(line => SqlText.Comment(line) + "\n")));
+        if (counts.Count == 0)
+        {
+            return;
+        }
+
+        var plan = reversal.Plan with { Tables = [.. counts.Select(table => table.Changes)] };
+        await output.WriteAsync(ChangeScript.Begin);
+        foreach (var table in plan.Tables)
+        {
+            await ChangeScript.WriteRowsAsync(output, table, RowsAsync(reversal.Session, table, cancellation), cancellation);
+        }
+
+        // A search by value would find other rows when the script runs again. The tuple IDs are those of the present.
+        string[] guards = [reversal.Guard, .. await RepeatGuardAsync(reversal, counts, cancellation)];
+        await output.WriteAsync(ChangeScript.Block(plan, guards, [$"PERFORM {reversal.Mark}"], byValue: false) + "COMMIT;\n");
+    }
+
+    /// <summary>The rows of a stage, as a stream.</summary>
+    public static async IAsyncEnumerable<StagedRow> RowsAsync(
+        NpgsqlConnection session, TableChanges table, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await using var command = session.Command(
+            $"SELECT n, action, {(table.IsKeyed ? "NULL" : "tid")}::text, present, wanted FROM {table.Stage} ORDER BY n");
+        await using var reader = await command.ExecuteReaderAsync(cancellation);
+        while (await reader.ReadAsync(cancellation))
+        {
+            yield return RowOf(reader);
+        }
+    }
+
+    /// <summary>Reads a stage's columns.</summary>
+    public static StagedRow RowOf(NpgsqlDataReader row)
+    {
+        string?[]? Texts(int column) => row.IsDBNull(column) ? null : row.GetFieldValue<string?[]>(column);
+        return new StagedRow(row.GetInt64(0), row.GetString(1), row.Text(2), Texts(3), Texts(4));
+    }
+
+    /// <summary>
+    /// A script cannot read the log. Its second run fails on a missing row or on a key, unless it only inserts into tables without keys.
+    /// Then it looks for one of its rows among those written since it was printed.
+    /// </summary>
+    private static async Task<string[]> RepeatGuardAsync(
+        Reversal reversal, IReadOnlyList<TableCounts> counts, CancellationToken cancellation)
+    {
+        if (counts.Any(table => table.Changes.IsKeyed || table.Updates + table.Deletes > 0))
+        {
+            return [];
+        }
+
+        var table = counts[0].Changes;
+        uint printed = await reversal.Session.ScalarAsync<uint>(
+            "SELECT split_part(next_xid, ':', 2)::oid FROM pg_control_checkpoint()", cancellation);
+        uint next = (uint)(reversal.Order.Commit.Xid + 1), since = (int)(printed - next) > 0 ? printed : next;
+        return
+        [
+            $"IF (SELECT count(*) FROM {table.Target.Rows} t WHERE age(t.xmin) BETWEEN -1000000 AND age('{since}'::xid)\n"
+            + $"    AND {table.Target.Texts("t")} IN (SELECT wanted FROM {table.Stage})) > 0 THEN\n"
+            + "    RAISE 'Nothing was changed, because these rows seem to be back already; undo --apply knows for certain.';\n  END IF",
+        ];
+    }
+}
