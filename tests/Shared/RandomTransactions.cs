@@ -112,8 +112,9 @@ internal sealed class RandomTransactions
         while (!stop.IsCancellationRequested)
         {
             await session.ExecuteAsync(
-                $"LOCK audit IN ROW EXCLUSIVE MODE; UPDATE customers SET hits = hits + 1 WHERE id = {id}; "
-                + $"INSERT INTO events VALUES ({id}, {-id}); UPDATE orders SET hits = hits + 1 WHERE id = {id}; SELECT pg_sleep(0.02)",
+                $"BEGIN; LOCK audit IN ROW EXCLUSIVE MODE; UPDATE customers SET hits = hits + 1 WHERE id = {id}; "
+                + $"INSERT INTO events VALUES ({id}, {-id}); UPDATE orders SET hits = hits + 1 WHERE id = {id}; "
+                + "SELECT pg_sleep(0.005); COMMIT; SELECT pg_sleep(0.02)",
                 default);
             Interlocked.Increment(ref _hits);
         }

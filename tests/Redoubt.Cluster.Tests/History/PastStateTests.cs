@@ -21,7 +21,7 @@ public sealed class PastStateTests(HistoryCluster cluster)
         string diff = await cluster.OnAsync("diff", "--from", from, "--database", database);
         Assert.Contains("kept", diff, StringComparison.Ordinal);
         Assert.DoesNotContain("pending", diff, StringComparison.Ordinal);
-        Assert.Contains("ALLOW_CONNECTIONS", await cluster.RefusedAsync(1, "undo", xid), StringComparison.Ordinal);
+        Assert.Contains("ALLOW_CONNECTIONS", await cluster.RefusedAsync(1, "undo", xid, "--apply"), StringComparison.Ordinal);
 
         await cluster.SqlAsync("postgres", $"ALTER DATABASE {database} ALLOW_CONNECTIONS true");
         await cluster.SqlAsync(database, $"ROLLBACK PREPARED '{database}'");

@@ -68,7 +68,7 @@ public sealed class UndoTests(HistoryCluster cluster)
             string sql = workload.Next();
             await workload.WithWritersAsync(() => cluster.ConnectAsync(database), async () =>
             {
-                string xid = await cluster.CommitAsync(database, sql);
+                string xid = await cluster.CommitAsync(database, $"BEGIN; {sql}; COMMIT");
                 bool prints = i % 3 == 2;
                 string output = await (prints ? cluster.OnAsync("undo", xid) : cluster.OnAsync("undo", xid, "--apply"));
                 await session.ExecuteAsync(prints ? $"{output}SELECT" : "SELECT", default);

@@ -54,7 +54,7 @@ public sealed class LiveTableTests(StockServers servers)
         await using var writer = await mistake.Live.ConnectAsync();
         await writer.ExecuteAsync("BEGIN; INSERT INTO t VALUES (5)", default);
         var undo = mistake.UndoAsync();
-        await Wait.UntilAsync("the undo to wait", async () => (await mistake.Live.TextsAsync(
+        await Wait.UntilAsync("the undo to wait", async () => undo.IsCompleted || (await mistake.Live.TextsAsync(
             "SELECT '' FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'relation'")).Count > 0);
         await writer.ExecuteAsync("INSERT INTO a VALUES (5); COMMIT", default);
 

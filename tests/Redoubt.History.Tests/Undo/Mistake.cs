@@ -44,7 +44,8 @@ internal sealed class Mistake(Database live) : IAsyncDisposable
         await DropStatesAsync();
         await live.RunAsync($"BEGIN; {sql}; ROLLBACK");
         var before = await StockServers.CopyAsync(live);
-        ulong xid = ulong.Parse((await live.TextsAsync($"SELECT txid_current()::text; {sql}"))[0], CultureInfo.InvariantCulture);
+        ulong xid = ulong.Parse(
+            (await live.TextsAsync($"BEGIN; SELECT txid_current()::text; {sql}; COMMIT"))[0], CultureInfo.InvariantCulture);
         var after = await StockServers.CopyAsync(live);
         _order = new UndoOrder(
             new HistoryRequest(HistoryVerb.Undo), new Commit(xid, DateTimeOffset.UtcNow, 0, 0x1_0000_0100), before, after,
