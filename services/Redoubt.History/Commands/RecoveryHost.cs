@@ -3,6 +3,7 @@ using Redoubt.History.Past;
 using Redoubt.History.Recovery;
 using Redoubt.History.Servers;
 using Redoubt.Protocol.V1;
+using Database = Redoubt.History.Servers.Database;
 
 namespace Redoubt.History.Commands;
 

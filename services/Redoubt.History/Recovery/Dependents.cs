@@ -24,6 +24,7 @@ internal static class Dependents
             FROM pg_attrdef c JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE (c.tableoid, c.oid) = (catalog, t.oid))
         FROM taken t WHERE (catalog, oid) NOT IN (TABLE parts)
           AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, objsubid) = (catalog, t.oid, sub) AND deptype IN ('i', 'P'))
+          AND (catalog, oid) NOT IN (SELECT tableoid, oid FROM pg_class WHERE relnamespace = 'pg_toast'::regnamespace)
           AND (sub = 0 OR (catalog, oid, 0) NOT IN (TABLE taken))
         ORDER BY 2, 3
         """;

@@ -146,7 +146,7 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
         await mistake.RecoverAsync("t", "attic.t");
         await mistake.RecoverAsync("t_1", "part");
 
-        Assert.Equal(3, report.LeftOut.Count);
+        Assert.Equal(4, report.LeftOut.Count);
         Assert.Equal("0 1", await mistake.ReadAsync("SELECT count(*) FROM t UNION ALL SELECT count(*) FROM pg_publication_rel"));
         await mistake.Live.RunAsync("DELETE FROM parent; DROP TABLE t, parent; DROP SEQUENCE shared; INSERT INTO t_old (up) VALUES (1)");
         Assert.Equal(

@@ -24,15 +24,15 @@ public sealed class DroppedTableTests(StockServers servers)
             servers,
             $"""
             CREATE ROLE {role}; CREATE SCHEMA app AUTHORIZATION {role}; GRANT USAGE ON SCHEMA app TO PUBLIC; COMMENT ON SCHEMA app IS 'a';
-            CREATE EXTENSION citext; CREATE TYPE app.mood AS ENUM ('sad', 'ok'); ALTER TYPE app.mood OWNER TO {role};
+            CREATE TYPE app.mood AS ENUM ('sad', 'ok'); ALTER TYPE app.mood OWNER TO {role};
             CREATE FUNCTION app.positive(n int) RETURNS bool IMMUTABLE RETURN n > 0;
             CREATE DOMAIN app.amount AS int CHECK (app.positive(VALUE)); CREATE TYPE app.pair AS (a app.amount, m app.mood[]);
-            CREATE TYPE app.span AS RANGE (subtype = float8); CREATE COLLATION app.bytes (locale = 'C'); CREATE SEQUENCE app.shared START 7;
+            CREATE TYPE app.span AS RANGE (subtype = float8); CREATE COLLATION bytes (locale = 'C'); CREATE SEQUENCE app.shared START 7;
             CREATE FUNCTION app.stamp() RETURNS trigger SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$;
             REVOKE ALL ON FUNCTION app.stamp FROM PUBLIC; ALTER FUNCTION app.stamp OWNER TO {role};
             CREATE TABLE app.t (
-              id int DEFAULT nextval('app.shared'), p app.pair, s app.span, c citext, a app.amount, b text COLLATE app.bytes);
-            INSERT INTO app.t (p, s, c, a, b) VALUES ((3, ARRAY['ok'::app.mood]), '[1,2)', 'Aa', 4, 'b');
+              id int DEFAULT nextval('app.shared'), p app.pair, s app.span, a app.amount, b text COLLATE bytes);
+            INSERT INTO app.t (p, s, a, b) VALUES ((3, ARRAY['ok'::app.mood]), '[1,2)', 4, 'b');
             ALTER DOMAIN app.amount ADD CONSTRAINT large CHECK (VALUE > 10) NOT VALID;
             CREATE TRIGGER stamp BEFORE INSERT ON app.t FOR EACH ROW EXECUTE FUNCTION app.stamp();
             ALTER DEFAULT PRIVILEGES GRANT ALL ON SCHEMAS TO PUBLIC; ALTER DEFAULT PRIVILEGES REVOKE ALL ON FUNCTIONS FROM PUBLIC;
@@ -80,7 +80,7 @@ public sealed class DroppedTableTests(StockServers servers)
         await mistake.Live.RunAsync("DROP TABLE p1; CREATE TABLE newer PARTITION OF p FOR VALUES FROM (0) TO (2)");
         await mistake.RefusedAsync("cannot be attached again", "p1");
         await mistake.Live.RunAsync("DROP TABLE p");
-        Assert.Contains("parent public.p", Assert.Single((await mistake.RecoverAsync("p21")).LeftOut).Name, StringComparison.Ordinal);
+        Assert.Contains("parent other.p2", Assert.Single((await mistake.RecoverAsync("p21")).LeftOut).Name, StringComparison.Ordinal);
         Assert.Equal("5", await mistake.ReadAsync("SELECT count(*) FROM p21"));
     }
 
@@ -91,13 +91,14 @@ public sealed class DroppedTableTests(StockServers servers)
         await using var mistake = await Mistake.MakeAsync(
             servers,
             """
-            CREATE TABLE t (id serial PRIMARY KEY); INSERT INTO t DEFAULT VALUES; CREATE VIEW unrelated AS SELECT 1;
+            CREATE EXTENSION citext; CREATE VIEW unrelated AS SELECT 1;
+            CREATE TABLE t (id serial PRIMARY KEY, c citext); INSERT INTO t (c) VALUES ('Aa');
             CREATE TABLE lines (id int REFERENCES t, n int DEFAULT nextval('t_id_seq'));
             CREATE VIEW v WITH (security_invoker) AS SELECT id FROM t; GRANT SELECT ON v TO PUBLIC; CREATE VIEW above AS TABLE v;
             CREATE FUNCTION f(t) RETURNS int RETURN 1; CREATE POLICY known ON lines USING (id IN (SELECT id FROM t));
             CREATE PUBLICATION feed FOR TABLE t
             """,
-            "DROP TABLE t CASCADE");
+            "DROP TABLE t CASCADE; DROP EXTENSION citext");
 
         var report = await mistake.RecoverAsync("t");
 
