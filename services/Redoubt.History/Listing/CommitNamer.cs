@@ -42,7 +42,8 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
     private static HashSet<RelFileLocator> AddLosses(HistoryEntry entry, PastCatalog before, PastCatalog after)
     {
         var copied = new HashSet<RelFileLocator>();
-        foreach (var old in entry.Commit.Dropped.Select(file => before.WithFile(file.ToLocator())).OfType<PastTable>().Where(t => t.IsListed))
+        var tables = entry.Commit.Dropped.Select(file => before.WithFile(file.ToLocator())).OfType<PastTable>();
+        foreach (var old in tables.Where(table => table.IsListed))
         {
             if (after.WithOid(old.Oid) is not { } now || now.File == old.File)
             {
@@ -89,7 +90,8 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
                 var sum = tables.GetValueOrDefault(key) ?? (table is null ? new TableRows($"(file {file.RelNumber})", null, 0, 0, 0)
                     : before.WithOid(table.Oid) is { } old ? NoRows(before, old)
                     : NoRows(after, table));
-                tables[key] = new(sum.Name, sum.PartitionOf, sum.Inserted + inserted, sum.Updated + rows.Updated, sum.Deleted + rows.Deleted);
+                tables[key] = new(
+                    sum.Name, sum.PartitionOf, sum.Inserted + inserted, sum.Updated + rows.Updated, sum.Deleted + rows.Deleted);
             }
         }
 

@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Listing;
 
-/// <summary>The transactions that a request means, newest first. Storage filters by files, and names are read only for what passes.</summary>
+/// <summary>The transactions that a request means, newest first. Storage filters by files, and only what passes is named.</summary>
 internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, HistoryReach reach)
 {
     private const uint FirstPage = 128, LongestPage = 8192;
@@ -101,7 +101,8 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
         foreach (uint oid in databases.OrderByDescending(reach.LastCommits.ContainsKey)
             .Where(oid => reach.LastCommits.ContainsKey(oid) || !searches.Values.Any(search => search.HasFound)))
         {
-            await AdvanceAsync(WhileKept(InDatabaseAsync(filter.Clone(), oid, searches[oid], cancellation)).GetAsyncEnumerator(cancellation));
+            var entries = WhileKept(InDatabaseAsync(filter.Clone(), oid, searches[oid], cancellation));
+            await AdvanceAsync(entries.GetAsyncEnumerator(cancellation));
         }
 
         if (!_isCutShort && _since is null && !searches.Values.Any(search => search.HasFound))

@@ -121,7 +121,8 @@ internal sealed class PastFiles(HistoryCopies copies)
     }
 
     /// <summary>A call names the pages of one shard, which some copy holds.</summary>
-    private async Task<List<(PageKey Key, ReadOnlyMemory<byte> Bytes)>> PagesAsync(IEnumerable<PageKey> keys, CancellationToken cancellation)
+    private async Task<List<(PageKey Key, ReadOnlyMemory<byte> Bytes)>> PagesAsync(
+        IEnumerable<PageKey> keys, CancellationToken cancellation)
     {
         var pages = new List<(PageKey, ReadOnlyMemory<byte>)>();
         foreach (var part in keys.GroupBy(key => Partitions.Shards[0].Holds(key)).SelectMany(shard => shard.Chunk(PagesPerCall)))

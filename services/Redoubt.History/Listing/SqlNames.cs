@@ -32,7 +32,8 @@ internal static partial class SqlNames
     {
         [var name] => (null, Unquote(name.Value)),
         [var schema, var name] => (Unquote(schema.Value), Unquote(name.Value)),
-        _ => throw new HistoryException($"'{Printable(text)}' is not a table's name; write it as in SQL, such as orders or sales.\"Orders\"."),
+        _ => throw new HistoryException(
+            $"'{Printable(text)}' is not a table's name; write it as in SQL, such as orders or sales.\"Orders\"."),
     };
 
     private static string Unquote(string part)

@@ -66,7 +66,8 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
             later = files;
         }
 
-        Task<PastCatalog> ReadAsync(int period) => reader.ReadAsync(period == count ? request.UpTo : changes.Ends[period] - 1, cancellation);
+        Task<PastCatalog> ReadAsync(int period) =>
+            reader.ReadAsync(period == count ? request.UpTo : changes.Ends[period] - 1, cancellation);
     }
 
     private HashSet<RelFileLocator> FilesOf(PastCatalog catalog)

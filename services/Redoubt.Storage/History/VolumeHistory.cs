@@ -59,7 +59,8 @@ internal sealed class VolumeHistory
     {
         ulong end = await EndAsync(0, cancellation).ConfigureAwait(false);
         var chain = _summaries.Query(end, all => all, cancellation);
-        var reach = new HistoryReach { Oldest = Math.Min(Oldest, end), End = end, PgVersion = (uint)_wal.Version };
+        ulong oldest = Math.Min(Math.Max(Oldest, SegmentCore.FirstRecordLsn), end);
+        var reach = new HistoryReach { Oldest = oldest, End = end, PgVersion = (uint)_wal.Version };
         foreach (var (database, last) in chain.SelectMany(summary => summary.LastCommits).Where(commit => commit.Value > reach.Oldest))
         {
             reach.LastCommits[database] = Math.Min(last, end);
@@ -71,13 +72,15 @@ internal sealed class VolumeHistory
     public async Task<ListTransactionsReply> ListAsync(ListTransactionsRequest request, CancellationToken cancellation)
     {
         ulong end = await EndAsync(request.UpTo, cancellation).ConfigureAwait(false);
-        return Ask(request.After, end, queries => queries.List(request, end), cancellation);
+
+        // A list ends where the WAL does by now, but no undo may be missed.
+        return Ask(request.Undoes == 0 ? ulong.MaxValue : request.After, end, queries => queries.List(request, end), cancellation);
     }
 
     public async Task<CatalogChangesReply> CatalogChangesAsync(CatalogChangesRequest request, CancellationToken cancellation)
     {
         ulong end = await EndAsync(request.UpTo, cancellation).ConfigureAwait(false);
-        return Ask(request.After, end, queries => queries.CatalogChanges(request, end), cancellation);
+        return Ask(ulong.MaxValue, end, queries => queries.CatalogChanges(request, end), cancellation);
     }
 
     public async Task<FindTransactionReply> FindAsync(ulong xid, CancellationToken cancellation)

@@ -1,0 +1,24 @@
+using System.Globalization;
+
+namespace Redoubt.Cluster.Tests.History;
+
+[Collection<SharedHistoryCluster>]
+public sealed class ListTests(HistoryCluster cluster)
+{
+    [Fact]
+    public async Task History_lists_the_delete_and_the_drop_of_a_table_that_is_gone()
+    {
+        string database = await cluster.CreateDatabaseAsync("CREATE TABLE orders AS SELECT generate_series(1, 2000) AS id");
+        string deleted = await cluster.CommitAsync(database, "DELETE FROM orders WHERE id > 500");
+        string dropped = await cluster.CommitAsync(database, "DROP TABLE orders");
+
+        var list = await cluster.JsonAsync("history", "--database", database, "--table", "orders");
+        Assert.Equal(3, list.GetArrayLength());
+        Assert.Equal(dropped, list[0].GetProperty("xid").GetUInt64().ToString(CultureInfo.InvariantCulture));
+        Assert.Equal("public.orders", list[0].GetProperty("dropped")[0].GetString());
+        Assert.Equal(1500, list[1].GetProperty("tables")[0].GetProperty("deleted").GetInt32());
+        string table = await cluster.OnAsync("history", "--database", database, "--min-rows", "1000", "--limit", "1");
+        Assert.Matches($@"\b{deleted} +{database} +1500  public.orders: 1500 deleted", table);
+        Assert.Contains("no table", await cluster.RefusedAsync(1, "history", "--table", "no_such"), StringComparison.Ordinal);
+    }
+}
