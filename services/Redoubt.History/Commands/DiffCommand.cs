@@ -65,13 +65,11 @@ internal static class DiffCommand
         foreach (uint oid in earlier.Keys.Union(later.Keys))
         {
             var (then, now) = (earlier.GetValueOrDefault(oid), later.GetValueOrDefault(oid));
-            var blocks = changed is null ? ChangedBlocks.Any : changed.GetValueOrDefault(oid);
-            if (request.Database is null
-                ? then is null || now is null || blocks is not null || request.Table is not null
-                : request.Database == then || request.Database == now)
+            if (request.Database is null || request.Database == then || request.Database == now)
             {
-                pairs.Add(new StatePair(
-                    then is null ? null : before.Database(then), now is null ? null : after.Database(now), blocks ?? Unchanged));
+                // One without a changed heap block can still differ in a sequence.
+                var blocks = changed is null ? ChangedBlocks.Any : changed.GetValueOrDefault(oid, Unchanged);
+                pairs.Add(new StatePair(then is null ? null : before.Database(then), now is null ? null : after.Database(now), blocks));
             }
         }
 

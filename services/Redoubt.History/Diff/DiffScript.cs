@@ -121,7 +121,8 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
             await script.WriteAsync($"COMMIT;\n\n{ChangeScript.Begin}");
         }
 
-        await script.WriteAsync(string.Concat(SchemaSettings.Select(one => $"SET LOCAL {one.Name} = {SqlText.Literal(one.Value)};\n")) + "\n");
+        await script.WriteAsync(
+            string.Concat(SchemaSettings.Select(one => $"SET LOCAL {one.Name} = {SqlText.Literal(one.Value)};\n")) + "\n");
         await schema.BeforeRowsAsync();
     }
 
@@ -185,8 +186,8 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         bool shares = original.SharesTuples && copy.File == original.Table.File
             && copy.Columns.All(column => column.Missing == later[column.Name].Missing);
         var numbers = copy.Columns.ToDictionary(column => later[column.Name].Number, column => column.Number);
+        int[] key = [.. original.Table.Key.Select(number => numbers[number])];
         return new TablePair(
-            shares ? copy : copy with { File = null },
-            original.Table with { Oid = copy.Oid, Columns = copy.Columns, Key = [.. original.Table.Key.Select(number => numbers[number])] });
+            shares ? copy : copy with { File = null }, original.Table with { Oid = copy.Oid, Columns = copy.Columns, Key = key });
     }
 }

@@ -18,7 +18,8 @@ internal sealed class JsonReport : IDiffReport
     public JsonReport(Stream output, string from, string to)
     {
         _output = output;
-        _json = new Utf8JsonWriter(output, new JsonWriterOptions { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+        _json = new Utf8JsonWriter(
+            output, new JsonWriterOptions { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
         _json.WriteStartObject();
         _json.WriteString("fromLsn", from);
         _json.WriteString("toLsn", to);

@@ -24,7 +24,8 @@ internal sealed record LargeObjectChange(uint Oid, string Change)
         SortedDictionary<uint, LargeObjectChange> found = [];
         foreach (uint catalog in catalogs)
         {
-            await foreach (var (before, after) in reader.ReadAsync(new TablePair(both[0][catalog], both[1][catalog]), changed, cancellation))
+            var pair = new TablePair(both[0][catalog], both[1][catalog]);
+            await foreach (var (before, after) in reader.ReadAsync(pair, changed, cancellation))
             {
                 uint oid = uint.Parse((after ?? before)!.Values[0]!, CultureInfo.InvariantCulture);
                 found[oid] = catalog == TableCatalog.LargeObjectPages

@@ -110,7 +110,9 @@ internal sealed class TextReport(Stream output, int limit) : IDiffReport
 
         if (counts.All > 0)
         {
-            string more = limit > 0 && counts.All > limit ? $"    … and {Plural.Of(counts.All - limit, "more row")} (--limit 0 shows all)\n" : "";
+            string more = limit > 0 && counts.All > limit
+                ? $"    … and {Plural.Of(counts.All - limit, "more row")} (--limit 0 shows all)\n"
+                : "";
             await _text.WriteAsync($"{grid.Take()}{more}  {counts}\n");
         }
     }

@@ -65,7 +65,8 @@ internal static class DumpArchive
     {
         await using var session = await database.OpenAsync(cancellation);
         var versions = (await session.RowsAsync(
-            "SELECT oid, extversion FROM pg_extension", row => (row.GetFieldValue<uint>(0), row.GetString(1)), cancellation)).ToDictionary();
+            "SELECT oid, extversion FROM pg_extension", row => (row.GetFieldValue<uint>(0), row.GetString(1)), cancellation))
+            .ToDictionary();
         return entries.ConvertAll(entry => entry.Kind == "EXTENSION"
             ? entry with { Definition = $"{entry.Definition.TrimEnd().TrimEnd(';')} VERSION {Sql.Literal(versions[entry.Id.Oid])};\n" }
             : entry);

@@ -86,7 +86,8 @@ internal static class PropertyQueries
             UNION ALL SELECT format('%s %s %I', CASE state WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS'
                 WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE' END, kind, firing), NULL
               FROM (SELECT 'TRIGGER', tgname, tgenabled FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal
-                UNION ALL SELECT 'RULE', rulename, ev_enabled FROM pg_rewrite WHERE ev_class = c.oid AND ev_type <> '1') f (kind, firing, state)
+                UNION ALL SELECT 'RULE', rulename, ev_enabled FROM pg_rewrite WHERE ev_class = c.oid AND ev_type <> '1')
+                f (kind, firing, state)
           ) option (clause, reset) WHERE relkind IN ('r', 'p', 'm')
         UNION ALL SELECT subject, clause, format('ALTER SEQUENCE %s %s RESTART', name, clause), NULL
           FROM relations c JOIN pg_sequence ON seqrelid = c.oid, format(

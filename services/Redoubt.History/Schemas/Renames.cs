@@ -78,7 +78,8 @@ internal sealed class Renames(Rehearsal copy, CancellationToken cancellation)
         foreach (var (then, now) in moving.Where(move => move.Then.Scope != move.Now.Scope && move.Then.Kind != "INDEX"))
         {
             var step = await AlterAsync(then, $"SET SCHEMA {SqlText.Name(now.Place)}");
-            string needed = $"(pg_identify_object({then.Id.Catalog}, {then.Id.Oid}, 0)).schema <> quote_ident({SqlText.Literal(now.Place)})";
+            string needed =
+                $"(pg_identify_object({then.Id.Catalog}, {then.Id.Oid}, 0)).schema <> quote_ident({SqlText.Literal(now.Place)})";
             await copy.RunAsync([step with { Needed = needed }], cancellation);
         }
 
@@ -99,7 +100,8 @@ internal sealed class Renames(Rehearsal copy, CancellationToken cancellation)
     private async Task<Step> AlterAsync(Named one, string clause)
     {
         var (catalog, oid) = one.IsPart ? (Relations, one.Scope) : (one.Id.Catalog, one.Id.Oid);
-        string? identity = await copy.Session.ScalarAsync<string>($"SELECT (pg_identify_object({catalog}, {oid}, 0)).identity", cancellation);
+        string? identity = await copy.Session.ScalarAsync<string>(
+            $"SELECT (pg_identify_object({catalog}, {oid}, 0)).identity", cancellation);
         string kind = one.Kind == "ATTRIBUTE" ? "TYPE" : one.IsPart ? "TABLE" : one.Kind;
         return new Step($"{kind.ToLowerInvariant()} {identity}", $"ALTER {kind} {identity} {clause}");
     }

@@ -86,7 +86,8 @@ internal static class SchemaComparison
 
     /// <summary>The owner of a part, such as an index or a grant, is that of its table.</summary>
     private static bool HasNewOwner(DumpEntry then, DumpEntry now) => then.Owner != now.Owner && now.Id.Catalog != 0 && !now.IsIdentity
-        && now.Kind is not ("INDEX" or "CONSTRAINT" or "FK CONSTRAINT" or "CHECK CONSTRAINT" or "DEFAULT" or "TRIGGER" or "RULE" or "POLICY");
+        && now.Kind is not ("INDEX" or "CONSTRAINT" or "FK CONSTRAINT" or "CHECK CONSTRAINT" or "DEFAULT" or "TRIGGER"
+            or "RULE" or "POLICY");
 
     private static SchemaChange Change(string change, DumpEntry? then, DumpEntry? now)
     {

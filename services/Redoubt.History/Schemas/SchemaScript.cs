@@ -16,7 +16,8 @@ namespace Redoubt.History.Schemas;
 /// <param name="wanted">The later state's dump.</param>
 /// <param name="cancellation">Ends the present statement.</param>
 internal sealed class SchemaScript(
-    Rehearsal copy, Database database, NpgsqlConnection later, List<DumpEntry> earlier, List<DumpEntry> wanted, CancellationToken cancellation)
+    Rehearsal copy, Database database, NpgsqlConnection later, List<DumpEntry> earlier, List<DumpEntry> wanted,
+    CancellationToken cancellation)
 {
     private const string UsedRoles = """
         SELECT DISTINCT pg_get_userbyid(refobjid)::text FROM pg_shdepend JOIN pg_database d ON d.oid = dbid
@@ -26,7 +27,7 @@ internal sealed class SchemaScript(
     private readonly Dictionary<string, List<Property>> _laterProperties = [];
     private List<Property> _owners = [];
 
-    /// <summary>Roles belong to the cluster, so the script does not create them. The copy gets those it lacks, and they are returned.</summary>
+    /// <summary>Gives the copy the roles that it lacks, and returns them. They belong to the cluster, so no script has them.</summary>
     public async Task<List<string>> AddRolesAsync()
     {
         List<string> missing =
@@ -159,7 +160,8 @@ internal sealed class SchemaScript(
     private async Task UnsetAsync(string query)
     {
         var surplus = Property.Beyond(await Property.ReadAsync(copy.Session, query, cancellation), await LaterAsync(query));
-        await copy.RunAsync(surplus.Reverse().Where(one => one.Unset is not null).Select(one => new Step(one.Subject, one.Unset!)), cancellation);
+        await copy.RunAsync(
+            surplus.Reverse().Where(one => one.Unset is not null).Select(one => new Step(one.Subject, one.Unset!)), cancellation);
     }
 
     private async Task SetAsync(string query, List<Property>? present = null)

@@ -98,7 +98,8 @@ public sealed class DiffReportTests(StockServers servers)
             """);
 
         async Task<string> SummaryAsync(string name) => string.Join("; ", (await states.JsonAsync(name)).GetProperty("tables")
-            .EnumerateArray().Select(table => $"{table.GetProperty("name")} +{table.GetProperty("inserted")} -{table.GetProperty("deleted")}"));
+            .EnumerateArray()
+            .Select(table => $"{table.GetProperty("name")} +{table.GetProperty("inserted")} -{table.GetProperty("deleted")}"));
         Assert.Equal("p1 +1 -0; p2 +0 -1", await SummaryAsync("p"));
         Assert.Equal("Re \"* +0 -1; Re \"* +2 -0", await SummaryAsync("\"Re \"\"*\""));
         Assert.Contains("setval", await states.DiffAsync(HistoryOutput.Sql, "plain"), StringComparison.Ordinal);
@@ -117,7 +118,8 @@ public sealed class DiffReportTests(StockServers servers)
     {
         await using var states = await TwoStates.OfAsync(
             await servers.CreateAsync("""
-                CREATE TABLE big (id int PRIMARY KEY, pad text) WITH (fillfactor = 10); CREATE TABLE still AS SELECT generate_series(1, 9999);
+                CREATE TABLE big (id int PRIMARY KEY, pad text) WITH (fillfactor = 10);
+                CREATE TABLE still AS SELECT generate_series(1, 9999);
                 INSERT INTO big SELECT g, repeat('x', 500) FROM generate_series(1, 5000) g;
                 """),
             "UPDATE big SET pad = 'y' WHERE id % 1000 = 0; ALTER TABLE big ADD more int DEFAULT 1");
@@ -128,7 +130,8 @@ public sealed class DiffReportTests(StockServers servers)
         Assert.Equal(5, await diff.RowsAsync(Assert.Single(diff.Tables), default).CountAsync());
         foreach (var session in sessions)
         {
-            Assert.InRange(await session.ScalarAsync<long>("SELECT pg_stat_get_xact_blocks_fetched('public.big'::regclass)", default), 5, 20);
+            Assert.InRange(
+                await session.ScalarAsync<long>("SELECT pg_stat_get_xact_blocks_fetched('public.big'::regclass)", default), 5, 20);
         }
     }
 

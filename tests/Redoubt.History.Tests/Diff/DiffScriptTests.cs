@@ -53,7 +53,8 @@ public sealed class DiffScriptTests(StockServers servers)
             string[] schema =
             [
                 $"ALTER TABLE {t} ADD c{i} int DEFAULT {i}", $"ALTER TABLE {t} ADD c{i} float8 DEFAULT random()", $"VACUUM FULL {t}",
-                $"CREATE INDEX i{i} ON {t} (id)", $"CREATE TABLE n{i} AS SELECT id FROM {t} {some}", $"ALTER TABLE {t} ALTER v TYPE varchar",
+                $"CREATE INDEX i{i} ON {t} (id)", $"CREATE TABLE n{i} AS SELECT id FROM {t} {some}",
+                $"ALTER TABLE {t} ALTER v TYPE varchar",
                 $"ALTER TABLE {t} ADD CONSTRAINT k{i} CHECK (id >= 0)", $"CREATE VIEW v{i} AS SELECT id FROM {t}", "TRUNCATE t1",
             ];
             var choice = seed > 1 && random.Next(4) == 0 ? schema : rows;

@@ -31,8 +31,10 @@ internal static class Migrations
             "UPDATE wide SET c1600 = 1; INSERT INTO wide VALUES (2)"),
         ["hostile names"] = (
             "CREATE SCHEMA \"s;\n--\"; CREATE TABLE \"s;\n--\".\"t'\"\"\n\\q $$\" (\"c\n:x\" text PRIMARY KEY, t int, \"%s\" int)",
-            "SET search_path = \"s;\n--\"; ALTER TABLE \"t'\"\"\n\\q $$\" RENAME TO \"u\n\\\"; ALTER TABLE \"u\n\\\" ADD \"'\" text DEFAULT '\\';"
-                + "INSERT INTO \"u\n\\\" VALUES ('a', 1, 2); COMMENT ON TABLE \"u\n\\\" IS E'''\\\\q\n'; CREATE INDEX ON \"u\n\\\" (\"%s\")"),
+            "SET search_path = \"s;\n--\"; ALTER TABLE \"t'\"\"\n\\q $$\" RENAME TO \"u\n\\\";"
+                + "ALTER TABLE \"u\n\\\" ADD \"'\" text DEFAULT '\\';"
+                + "INSERT INTO \"u\n\\\" VALUES ('a', 1, 2); COMMENT ON TABLE \"u\n\\\" IS E'''\\\\q\n';"
+                + "CREATE INDEX ON \"u\n\\\" (\"%s\")"),
         ["columns"] = ("""
             CREATE TABLE t (id int PRIMARY KEY, a int DEFAULT 1, b text NOT NULL, c varchar(5), d int, e text DEFAULT 'x', last int);
             INSERT INTO t SELECT g, g, 'b', 'c', g, 'e', g FROM generate_series(1, 5) g; CREATE INDEX ON t (a);
@@ -46,7 +48,8 @@ internal static class Migrations
             ALTER TABLE r ALTER g SET EXPRESSION AS (id * 3), ADD m int[] DEFAULT '{1,2}'; ALTER TABLE r ALTER m SET DEFAULT '{}';
             ALTER TABLE again DROP x; ALTER TABLE again ADD x int;
             """),
-        ["a column again"] = ("CREATE TABLE t (id int, x int); INSERT INTO t VALUES (1, 1)", "ALTER TABLE t DROP x; ALTER TABLE t ADD x int"),
+        ["a column again"] = (
+            "CREATE TABLE t (id int, x int); INSERT INTO t VALUES (1, 1)", "ALTER TABLE t DROP x; ALTER TABLE t ADD x int"),
         ["renames"] = ("""
             CREATE SCHEMA old; CREATE TABLE a (id serial PRIMARY KEY, x int CHECK (x > 0), y int); CREATE TABLE b (LIKE a);
             INSERT INTO a (x, y) VALUES (1, 2); INSERT INTO b VALUES (5, 6, 7); CREATE VIEW v AS TABLE a; CREATE TABLE old.m (id serial);
@@ -55,19 +58,23 @@ internal static class Migrations
             """, """
             ALTER TABLE a RENAME TO c; ALTER TABLE b RENAME TO a; ALTER TABLE c RENAME TO b; ALTER TABLE b RENAME x TO z;
             ALTER TABLE b RENAME y TO x; ALTER SCHEMA old RENAME TO older; CREATE SCHEMA old; ALTER TABLE older.m SET SCHEMA old;
-            ALTER FUNCTION f RENAME TO g; ALTER INDEX i RENAME TO j; ALTER DOMAIN d RENAME TO e; ALTER TABLE b RENAME CONSTRAINT a_x_check TO k;
-            DROP TABLE t CASCADE; CREATE TABLE t (id serial PRIMARY KEY); INSERT INTO t VALUES (1), (2); ALTER TABLE r ADD FOREIGN KEY (id) REFERENCES t;
+            ALTER FUNCTION f RENAME TO g; ALTER INDEX i RENAME TO j; ALTER DOMAIN d RENAME TO e;
+            ALTER TABLE b RENAME CONSTRAINT a_x_check TO k;
+            DROP TABLE t CASCADE; CREATE TABLE t (id serial PRIMARY KEY); INSERT INTO t VALUES (1), (2);
+            ALTER TABLE r ADD FOREIGN KEY (id) REFERENCES t;
             """),
         ["constraints and code"] = ("""
             CREATE TABLE t (id int PRIMARY KEY, u int, CONSTRAINT small CHECK (u < 5)); INSERT INTO t VALUES (1, 1), (2, 1);
             CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT 1'; CREATE VIEW v AS SELECT id FROM t; CREATE VIEW w AS TABLE v;
             CREATE FUNCTION bump() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.u := NEW.u + 10; RETURN NEW; END$$;
             CREATE TRIGGER b BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION bump(); CREATE SEQUENCE s; CREATE POLICY p ON t USING (true);
-            CREATE MATERIALIZED VIEW m AS SELECT count(*) FROM t; CREATE FUNCTION k() RETURNS int RETURN 1; CREATE TABLE d (i int DEFAULT k());
+            CREATE MATERIALIZED VIEW m AS SELECT count(*) FROM t; CREATE FUNCTION k() RETURNS int RETURN 1;
+            CREATE TABLE d (i int DEFAULT k());
             """, """
             ALTER TABLE t DROP CONSTRAINT small, DROP CONSTRAINT t_pkey, ENABLE ALWAYS TRIGGER b; UPDATE t SET u = id + 5;
             INSERT INTO t VALUES (1, 0); ALTER TABLE t ADD PRIMARY KEY (u), ADD CHECK (id > 1) NOT VALID, REPLICA IDENTITY FULL,
-              SET (fillfactor = 50, toast.autovacuum_enabled = off), ALTER id SET STATISTICS 5, ENABLE ROW LEVEL SECURITY, CLUSTER ON t_pkey;
+              SET (fillfactor = 50, toast.autovacuum_enabled = off), ALTER id SET STATISTICS 5, ENABLE ROW LEVEL SECURITY,
+              CLUSTER ON t_pkey;
             CREATE OR REPLACE FUNCTION f() RETURNS int LANGUAGE sql BEGIN ATOMIC SELECT 1; SELECT 2; END;
             CREATE OR REPLACE VIEW v AS SELECT id, u FROM t; ALTER SEQUENCE s INCREMENT 5 MINVALUE 10 START 10 RESTART; SELECT nextval('s');
             ALTER POLICY p ON t USING (id > 0); REFRESH MATERIALIZED VIEW m; CREATE MATERIALIZED VIEW n AS TABLE m;
@@ -75,7 +82,8 @@ internal static class Migrations
             DROP FUNCTION k CASCADE; CREATE FUNCTION k() RETURNS bigint RETURN 2; ALTER TABLE d ALTER i SET DEFAULT k();
             """),
         ["types"] = ("""
-            CREATE TYPE e AS ENUM ('a', 'b'); CREATE TYPE c AS (x int); CREATE DOMAIN d AS int CHECK (VALUE < 5); CREATE TYPE s AS ENUM ('x', 'y');
+            CREATE TYPE e AS ENUM ('a', 'b'); CREATE TYPE c AS (x int); CREATE DOMAIN d AS int CHECK (VALUE < 5);
+            CREATE TYPE s AS ENUM ('x', 'y');
             CREATE TABLE t (id e PRIMARY KEY, es e[], c c, d d, s s DEFAULT 'x'); INSERT INTO t VALUES ('a', '{a,b}', '(1)', 1, 'x');
             """, """
             ALTER TYPE e RENAME VALUE 'a' TO 'z'; ALTER TYPE e ADD VALUE 'a' BEFORE 'z'; ALTER TYPE c ADD ATTRIBUTE y int;
@@ -93,17 +101,22 @@ internal static class Migrations
             ALTER TABLE p DETACH PARTITION p2; ALTER TABLE p DETACH PARTITION p3; DROP TABLE p3; DROP INDEX old;
             CREATE TABLE p4 PARTITION OF p FOR VALUES FROM (20) TO (40); ALTER TABLE p ADD w int NOT NULL DEFAULT 1, ADD CHECK (v > 0);
             CREATE INDEX ON p (v); UPDATE p SET id = 22 WHERE id = 2; INSERT INTO r VALUES (22);
-            ALTER TABLE c INHERIT a; ALTER TABLE a ADD z int; CREATE TABLE d () INHERITS (a); INSERT INTO a VALUES (1); INSERT INTO d VALUES (3);
-            CREATE TABLE q (id int PRIMARY KEY) PARTITION BY HASH (id); CREATE TABLE q0 PARTITION OF q FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+            ALTER TABLE c INHERIT a; ALTER TABLE a ADD z int; CREATE TABLE d () INHERITS (a); INSERT INTO a VALUES (1);
+            INSERT INTO d VALUES (3);
+            CREATE TABLE q (id int PRIMARY KEY) PARTITION BY HASH (id);
+            CREATE TABLE q0 PARTITION OF q FOR VALUES WITH (MODULUS 1, REMAINDER 0);
             """),
         ["grants"] = ("""
             CREATE TABLE t (a serial, b int); GRANT SELECT ON t TO pg_monitor, pg_checkpoint; GRANT UPDATE (b) ON t TO pg_monitor;
-            CREATE FUNCTION f() RETURNS int RETURN 1; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO pg_monitor; CREATE TABLE o (a serial);
+            CREATE FUNCTION f() RETURNS int RETURN 1; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO pg_monitor;
+            CREATE TABLE o (a serial);
             """, """
             REVOKE SELECT ON t FROM pg_monitor; GRANT INSERT ON t TO pg_monitor WITH GRANT OPTION; REVOKE ALL ON FUNCTION f FROM PUBLIC;
             SET ROLE pg_monitor; GRANT INSERT ON t TO pg_signal_backend; RESET ROLE; ALTER TABLE o OWNER TO pg_checkpoint;
-            CREATE TABLE n (a int); REVOKE ALL ON n FROM pg_monitor; CREATE SCHEMA s AUTHORIZATION pg_monitor; GRANT USAGE ON SCHEMA s TO PUBLIC;
-            ALTER DEFAULT PRIVILEGES REVOKE SELECT ON TABLES FROM pg_monitor; ALTER DEFAULT PRIVILEGES IN SCHEMA s GRANT USAGE ON SEQUENCES TO PUBLIC;
+            CREATE TABLE n (a int); REVOKE ALL ON n FROM pg_monitor; CREATE SCHEMA s AUTHORIZATION pg_monitor;
+            GRANT USAGE ON SCHEMA s TO PUBLIC;
+            ALTER DEFAULT PRIVILEGES REVOKE SELECT ON TABLES FROM pg_monitor;
+            ALTER DEFAULT PRIVILEGES IN SCHEMA s GRANT USAGE ON SEQUENCES TO PUBLIC;
             """),
         ["extension tables"] = (
             "CREATE EXTENSION citext; CREATE TABLE owned (id int); ALTER EXTENSION citext ADD TABLE owned", "INSERT INTO owned VALUES (1)"),

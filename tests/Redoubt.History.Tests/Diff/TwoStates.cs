@@ -111,12 +111,14 @@ internal sealed class TwoStates(Database before, Database after, ChangedBlocks e
         await using var session = await database.OpenAsync(default);
         var scans = await session.RowsAsync(
             Files,
-            row => $"SELECT {row.GetFieldValue<uint>(1)}::oid, (ctid::text::point)[0]::int8, concat(ctid, xmin) FROM ONLY {row.GetString(0)}",
+            row => $"SELECT {row.GetFieldValue<uint>(1)}::oid, (ctid::text::point)[0]::int8, concat(ctid, xmin) "
+                + $"FROM ONLY {row.GetString(0)}",
             default);
         return
         [
             .. await session.RowsAsync(
-                string.Join(" UNION ALL ", scans), row => (row.GetFieldValue<uint>(0), (uint)row.GetInt64(1), row.GetString(2)), default, 0),
+                string.Join(" UNION ALL ", scans), row => (row.GetFieldValue<uint>(0), (uint)row.GetInt64(1), row.GetString(2)),
+                default, 0),
         ];
     }
 
