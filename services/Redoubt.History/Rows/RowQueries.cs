@@ -1,3 +1,4 @@
+using Npgsql;
 using NpgsqlTypes;
 using Redoubt.History.Changes;
 
@@ -16,6 +17,14 @@ internal static class RowQueries
             (NpgsqlTid[])[new(range.First, 0), new((uint)Math.Min((long)range.First + range.Count, uint.MaxValue), 0)]),
     ];
 
+    /// <summary>The IDs go as an untyped text, because a session that loads no types knows no array of them.</summary>
+    public static NpgsqlCommand Command(NpgsqlConnection session, string sql, NpgsqlTid[] tids)
+    {
+        string text = $"{{{string.Join(',', tids.Select(tid => $"\"({tid.BlockNumber},{tid.OffsetNumber})\""))}}}";
+        var parameter = new NpgsqlParameter { Value = text, NpgsqlDbType = NpgsqlDbType.Unknown };
+        return new NpgsqlCommand(sql, session) { Parameters = { parameter } };
+    }
+
     /// <summary>Selects <c>ctid</c> and <c>xmin</c> of the rows in ranges, in the order of the file.</summary>
     public static string Versions(Table table) => InRanges(table, "t.ctid, t.xmin");
 
@@ -30,15 +39,15 @@ internal static class RowQueries
                 : $"{SqlText.Literal(column.Missing)}::text"),
         ];
         string list = string.Join(", ", [SortKey(pair, values), "t.ctid", "t.xmin", .. values]);
-        return (inRanges ? InRanges(table, list) : $"SELECT {list} FROM ONLY {table.Sql} t WHERE t.ctid = ANY ($1)")
+        return (inRanges ? InRanges(table, list) : $"SELECT {list} FROM ONLY {table.Sql} t WHERE t.ctid = ANY ($1::tid[])")
             + " ORDER BY 1, 2";
     }
 
     /// <summary><c>OFFSET 0</c> keeps the subquery, so that each range is one TID range scan.</summary>
     private static string InRanges(Table table, string list) =>
-        "SELECT s.* FROM generate_series(1, cardinality($1), 2) r (i), "
+        "SELECT s.* FROM generate_series(1, cardinality($1::tid[]), 2) r (i), "
         + $"LATERAL (SELECT {list} FROM ONLY {table.Sql} t "
-        + "WHERE t.ctid >= ($1)[r.i] AND t.ctid < ($1)[r.i + 1] OFFSET 0) s";
+        + "WHERE t.ctid >= ($1::tid[])[r.i] AND t.ctid < ($1::tid[])[r.i + 1] OFFSET 0) s";
 
     /// <summary>Bytes that are equal if the key's texts are, or without a key all texts. Whole numbers sort as people expect.</summary>
     private static string SortKey(TablePair pair, string[] values)

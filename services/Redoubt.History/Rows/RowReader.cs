@@ -115,8 +115,8 @@ internal sealed class RowReader : IAsyncDisposable
     private async Task<(NpgsqlTid[] Before, NpgsqlTid[] After)?> VersionsAsync(
         TablePair pair, NpgsqlTid[] ranges, CancellationToken cancellation)
     {
-        await using var first = Before.Command(RowQueries.Versions(pair.Before!), ranges);
-        await using var second = After.Command(RowQueries.Versions(pair.After!), ranges);
+        await using var first = RowQueries.Command(Before, RowQueries.Versions(pair.Before!), ranges);
+        await using var second = RowQueries.Command(After, RowQueries.Versions(pair.After!), ranges);
         await using var before = await first.ExecuteReaderAsync(cancellation);
         await using var after = await second.ExecuteReaderAsync(cancellation);
         List<NpgsqlTid> gone = [], come = [];
@@ -157,7 +157,7 @@ internal sealed class RowReader : IAsyncDisposable
             yield break;
         }
 
-        await using var command = (earlier ? Before : After).Command(RowQueries.Values(pair, earlier, areRanges), tids);
+        await using var command = RowQueries.Command(earlier ? Before : After, RowQueries.Values(pair, earlier, areRanges), tids);
         command.AllResultTypesAreUnknown = true;
         NpgsqlDataReader? opened = null;
         await NextAsync(async () => (opened = await command.ExecuteReaderAsync(cancellation)).HasRows, table);
