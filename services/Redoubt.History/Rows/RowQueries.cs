@@ -17,7 +17,7 @@ internal static class RowQueries
             (NpgsqlTid[])[new(range.First, 0), new((uint)Math.Min((long)range.First + range.Count, uint.MaxValue), 0)]),
     ];
 
-    /// <summary>The IDs go as an untyped text, because a session that loads no types knows no array of them.</summary>
+    /// <summary>The IDs go as an untyped text, because Npgsql infers no type for an array of them.</summary>
     public static NpgsqlCommand Command(NpgsqlConnection session, string sql, NpgsqlTid[] tids)
     {
         string text = $"{{{string.Join(',', tids.Select(tid => $"\"({tid.BlockNumber},{tid.OffsetNumber})\""))}}}";
