@@ -1,5 +1,4 @@
 using Npgsql;
-using NpgsqlTypes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
 using Redoubt.Migration.Servers;
@@ -35,27 +34,27 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
     public async Task ReadChainsAsync(TablePair pair, int stage, UndoOrder order, CancellationToken cancellation)
     {
         await reader.Before.ExecuteAsync("SET enable_seqscan = off", cancellation);
-        await using var command = reader.Before.Command(
-            "SELECT s.* FROM generate_series(1, cardinality($1), 2) r (i), LATERAL ("
+        await using var command = RowQueries.Command(
+            reader.Before,
+            "SELECT s.ctid::text FROM generate_series(1, cardinality($1::tid[]), 2) r (i), LATERAL ("
             + $"SELECT t.ctid FROM ONLY {pair.Table.Sql} t "
-            + "WHERE t.ctid >= ($1)[r.i] AND t.ctid < ($1)[r.i + 1] AND t.xmax <> 0 OFFSET 0) s",
+            + "WHERE t.ctid >= ($1::tid[])[r.i] AND t.ctid < ($1::tid[])[r.i + 1] AND t.xmax <> 0 OFFSET 0) s",
             RowQueries.Ranges(order.Changed.Of(pair.Table.File!.Value) ?? RowQueries.Whole));
         await using var rows = await command.ExecuteReaderAsync(cancellation);
-        List<NpgsqlTid> batch = [];
+        List<string> batch = [];
         for (bool more = true; more; batch.Clear())
         {
             while (batch.Count < Batch && (more = await rows.ReadAsync(cancellation)))
             {
-                batch.Add(rows.GetFieldValue<NpgsqlTid>(0));
+                batch.Add(rows.GetString(0));
             }
 
             var updates = await reader.After.RowsAsync(
-                "SELECT o, n FROM unnest($1) o, currtid2($2, o) n WHERE n <> o",
-                row => (Old: row.GetFieldValue<NpgsqlTid>(0), New: row.GetFieldValue<NpgsqlTid>(1)), cancellation, batch.ToArray(),
-                pair.Table.Display);
+                "SELECT o::text, n::text FROM unnest($1::text[]::tid[]) o, currtid2($2, o) n WHERE n <> o",
+                row => (Old: row.GetString(0), New: row.GetString(1)), cancellation, batch.ToArray(), pair.Table.Display);
             await target.ExecuteAsync(
-                $"INSERT INTO pg_temp.redoubt_updates SELECT {stage}, * FROM unnest($1, $2)", cancellation,
-                updates.Select(update => update.Old).ToArray(), updates.Select(update => update.New).ToArray());
+                $"INSERT INTO pg_temp.redoubt_updates SELECT {stage}, * FROM unnest($1::text[]::tid[], $2::text[]::tid[])",
+                cancellation, updates.Select(update => update.Old).ToArray(), updates.Select(update => update.New).ToArray());
         }
     }
 

@@ -50,9 +50,7 @@ public static class Sql
         var command = new NpgsqlCommand(sql, connection);
         foreach (object argument in arguments)
         {
-            command.Parameters.Add(argument is NpgsqlTypes.NpgsqlTid[]
-                ? new NpgsqlParameter { Value = argument, DataTypeName = "tid[]" }
-                : new NpgsqlParameter { Value = argument });
+            command.Parameters.Add(new NpgsqlParameter { Value = argument });
         }
 
         return command;
