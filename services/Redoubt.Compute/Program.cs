@@ -7,14 +7,20 @@ using Prometheus;
 using Redoubt.Compute;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Http;
+using Redoubt.Compute.Inspection;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Reader;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
 using Redoubt.Hosting;
 using Redoubt.Processes;
 
 LastResort.Install("redoubt-compute");
+if (args is [HistoryEnvironment.Mode, ..])
+{
+    return await HistoryMode.RunAsync(args[1..]);
+}
 
 // First of all: until then the signal would end a process that may be asked to become the primary as soon as it is there.
 const int SigUsr1 = 10;

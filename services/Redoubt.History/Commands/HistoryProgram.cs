@@ -1,0 +1,77 @@
+using System.Text.Json;
+using Grpc.Core;
+using Npgsql;
+using Redoubt.Control.History;
+using Redoubt.History.Servers;
+using Redoubt.Protocol;
+
+namespace Redoubt.History.Commands;
+
+/// <summary>Runs one request, cleans up, and turns every failure into one sentence and an exit status.</summary>
+internal static class HistoryProgram
+{
+    public const int Failed = 1, WrongUsage = 2;
+
+    /// <summary>EPIPE, asm-generic/errno-base.h.</summary>
+    private const int BrokenPipe = 32;
+
+    /// <summary>Null when the line is no request; the notes then say so.</summary>
+    public static HistoryRequest? Read(string? line, TextWriter notes)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(line ?? "", HistoryJson.Default.HistoryRequest) ?? throw new JsonException("it is null");
+        }
+        catch (JsonException e)
+        {
+            notes.WriteLine(OneLine($"The request cannot be read ({e.Message.TrimEnd('.')}); use a client of the cluster's release."));
+            return null;
+        }
+    }
+
+    /// <returns>The exit status.</returns>
+    public static async Task<int> RunAsync(HistoryRequest request, Terminal terminal, HistoryHost host, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var context = new HistoryContext(request, terminal, host);
+            return await (request.Verb switch
+            {
+                HistoryVerb.List => ListCommand.RunAsync(context, cancellation),
+                HistoryVerb.Recover => RecoverCommand.RunAsync(context, cancellation),
+                HistoryVerb.Diff => DiffCommand.RunAsync(context, cancellation),
+                HistoryVerb.Undo => UndoCommand.RunAsync(context, cancellation),
+                _ => throw new HistoryException("This release has no such command; use the command line of the cluster's release."),
+            });
+        }
+        catch (IOException e) when (e.HResult == BrokenPipe && !request.Writes)
+        {
+            return 0; // the reader has all that it wants
+        }
+        catch (Exception e)
+        {
+            string sentence = cancellation.IsCancellationRequested ? Interrupted(request) : Sentence(e, request);
+            await terminal.Notes.WriteLineAsync(OneLine(sentence));
+            return Failed;
+        }
+    }
+
+    private static string Interrupted(HistoryRequest request) => request.Writes
+        ? $"Interrupted: all of the change was made or none of it, and {request.Advice("history")} shows which."
+        : "Interrupted.";
+
+    private static string Sentence(Exception error, HistoryRequest request) => error switch
+    {
+        HistoryException => error.Message,
+        RpcException e => $"Storage has failed ({e.Reason().TrimEnd('.')}); see {request.Advice("status")}.",
+        PostgresException e => $"PostgreSQL reports: {e.MessageText.TrimEnd('.')} (SQLSTATE {e.SqlState}).",
+        NpgsqlException => $"The connection to PostgreSQL was lost ({error.Message.TrimEnd('.')}); see {request.Advice("status")}"
+            + (request.Writes ? $", and {request.Advice("history")} for whether the change was made." : ", and try again."),
+        IOException or UnauthorizedAccessException => $"{error.Message.TrimEnd('.')}.",
+        _ => $"The command has failed unexpectedly ({error.GetType().Name}: {error.Message.TrimEnd('.')}); please report it.",
+    };
+
+    /// <summary>A message may quote a user's name or value.</summary>
+    private static string OneLine(string text) =>
+        string.Concat(text.Select(c => c == '\n' ? "\\n" : char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString()));
+}
