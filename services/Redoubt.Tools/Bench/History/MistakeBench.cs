@@ -138,9 +138,12 @@ internal sealed class MistakeBench(BenchOptions options, int mib, int rows, int 
             ["restore_command"] = "cp \"$ARCHIVE/%f\" %p",
             ["recovery_target_xid"] = xid,
             ["recovery_target_inclusive"] = "off",
+
+            // A paused standby would keep the lock of the DROP TABLE, and pg_dump would wait for it.
+            ["recovery_target_action"] = "promote",
         };
         await past.StartAsync(settings, cancellation);
-        while (await past.ScalarAsync("SELECT pg_get_wal_replay_pause_state()", cancellation) != "paused")
+        while (await past.ScalarAsync("SELECT pg_is_in_recovery()::text", cancellation) != "false")
         {
             await Task.Delay(10, cancellation);
         }
