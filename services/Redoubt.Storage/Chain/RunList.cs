@@ -3,47 +3,117 @@ using System.Collections;
 namespace Redoubt.Storage.Chain;
 
 /// <summary>
-/// The runs of a chain, in chunks. A history window has millions, and acknowledgements wait while the list changes: neither growing nor
-/// removing from the front may copy them.
+/// The runs of a chain, in chunks, of which the older ones are packed. A history window has millions, and acknowledgements wait while the
+/// list is used: neither growing nor removing from the front may copy them, and a search unpacks few. Not thread-safe.
 /// </summary>
-internal sealed class RunList : IReadOnlyList<LogRun>
+/// <param name="plainChunks">So many of the newest chunks, at least one, are not packed.</param>
+internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
 {
     private const int ChunkLength = 256;
-    private readonly List<LogRun[]> _chunks = [];
+
+    /// <summary>Full chunks, which come before <see cref="_plain"/>.</summary>
+    private readonly List<PackedRuns> _packed = [];
+    private readonly List<LogRun[]> _plain = [];
+    private Unpacked? _lastRead;
+
+    /// <summary>Runs of the first chunk that have been removed.</summary>
     private int _first;
 
     public int Count { get; private set; }
 
     public LogRun this[int index] => (uint)index < (uint)Count
-        ? _chunks[(_first + index) / ChunkLength][(_first + index) % ChunkLength]
+        ? Chunk((_first + index) / ChunkLength)[(_first + index) % ChunkLength]
         : throw new ArgumentOutOfRangeException(nameof(index));
 
     public void Add(LogRun run)
     {
         int at = _first + Count;
-        if (at / ChunkLength == _chunks.Count)
+        if (at / ChunkLength == _packed.Count + _plain.Count)
         {
-            _chunks.Add(new LogRun[ChunkLength]);
+            if (_plain.Count >= plainChunks)
+            {
+                _packed.Add(new PackedRuns(_plain[0]));
+                _plain.RemoveAt(0);
+            }
+
+            _plain.Add(new LogRun[ChunkLength]);
         }
 
-        _chunks[at / ChunkLength][at % ChunkLength] = run;
+        _plain[(at / ChunkLength) - _packed.Count][at % ChunkLength] = run;
         Count++;
     }
 
     public void Clear()
     {
-        _chunks.Clear();
+        _packed.Clear();
+        _plain.Clear();
         _first = Count = 0;
     }
 
     public void RemoveFirst(int count)
     {
-        _chunks.RemoveRange(0, (_first + count) / ChunkLength);
+        int chunks = (_first + count) / ChunkLength, packed = Math.Min(chunks, _packed.Count);
+        _packed.RemoveRange(0, packed);
+        _plain.RemoveRange(0, chunks - packed);
         _first = (_first + count) % ChunkLength;
         Count -= count;
     }
 
-    public void RemoveFrom(int index) => Count = index;
+    public void RemoveFrom(int index)
+    {
+        int chunk = (_first + index) / ChunkLength;
+        if (chunk < _packed.Count)
+        {
+            _plain.Clear();
+            _plain.Add(_packed[chunk].Unpack());
+            _packed.RemoveRange(chunk, _packed.Count - chunk);
+        }
+
+        Count = index;
+    }
+
+    /// <summary>Index of the first run that ends above a position; <see cref="Count"/>: none does. The ends must ascend.</summary>
+    public int IndexAfter(ulong position)
+    {
+        int chunk = 0;
+        for (int above = _packed.Count; chunk < above;)
+        {
+            int middle = (chunk + above) / 2;
+            (chunk, above) = _packed[middle].LastTo > position ? (chunk, middle) : (middle + 1, above);
+        }
+
+        int low = StartOf(chunk), high = chunk < _packed.Count ? StartOf(chunk + 1) : Count;
+        while (low < high)
+        {
+            int middle = low + ((high - low) / 2);
+            (low, high) = this[middle].To > position ? (low, middle) : (middle + 1, high);
+        }
+
+        return low;
+    }
+
+    /// <summary>Index of the first run that ends above the limit of its epoch; -1: none does. The ends must ascend.</summary>
+    public int FindVoid(TruncationHistory history)
+    {
+        for (int chunk = 0; chunk <= _packed.Count; chunk++)
+        {
+            bool isPacked = chunk < _packed.Count;
+            if (isPacked && _packed[chunk].Epoch is { } epoch && _packed[chunk].LastTo <= history.Limit(epoch))
+            {
+                continue;
+            }
+
+            for (int i = StartOf(chunk), end = isPacked ? StartOf(chunk + 1) : Count; i < end; i++)
+            {
+                if (this[i] is var run && run.To > history.Limit(run.Epoch))
+                {
+                    return i;
+                }
+            }
+        }
+
+        return -1;
+    }
 
     public int FindIndex(Predicate<LogRun> matches)
     {
@@ -78,4 +148,19 @@ internal sealed class RunList : IReadOnlyList<LogRun>
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private int StartOf(int chunk) => Math.Max(0, (chunk * ChunkLength) - _first);
+
+    private LogRun[] Chunk(int chunk)
+    {
+        if (chunk >= _packed.Count)
+        {
+            return _plain[chunk - _packed.Count];
+        }
+
+        var packed = _packed[chunk];
+        return (_lastRead is { } last && last.Of == packed ? last : _lastRead = new Unpacked(packed, packed.Unpack())).Runs;
+    }
+
+    private sealed record Unpacked(PackedRuns Of, LogRun[] Runs);
 }

@@ -115,7 +115,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
     /// <exception cref="ChainException">It cuts below where this segment's log begins.</exception>
     public void Rewrite(TruncationHistory history)
     {
-        int keep = _runs.FindIndex(r => r.To > history.Limit(r.Epoch));
+        int keep = _runs.FindVoid(history);
         LogRun? last = null;
         if (keep >= 0)
         {
@@ -236,24 +236,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
     }
 
     /// <summary>Index of the first run with entries that end above <paramref name="position"/>; <c>Runs.Count</c> when there is none.</summary>
-    public int IndexAfter(ulong position)
-    {
-        int low = 0, high = _runs.Count;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (_runs[middle].To > position)
-            {
-                high = middle;
-            }
-            else
-            {
-                low = middle + 1;
-            }
-        }
-
-        return low;
-    }
+    public int IndexAfter(ulong position) => _runs.IndexAfter(position);
 
     private static bool Continues(ReadOnlySpan<EntryMark> marks, ulong position)
     {

@@ -136,6 +136,7 @@ internal sealed partial class SegmentLog : IDisposable
                 }
 
                 file.Frames.Clear();
+                file.Frames.TrimExcess();
             }
             else if (i <= lastUsed)
             {

@@ -399,8 +399,8 @@ internal sealed partial class SegmentLedger
     /// <summary>Bytes of a log file that were durable are not what was written: a frame, or only what is around it.</summary>
     private void Judge(LogDamage range)
     {
-        bool IsIn(LogAddress at) => Log.PathOf(at.File) == range.Path
-            && at.Offset - LogEnvelope.Length < range.Offset + range.Length && at.Offset + at.Length > range.Offset;
+        bool IsIn(LogAddress at) => at.Offset - LogEnvelope.Length < range.Offset + range.Length && at.Offset + at.Length > range.Offset
+            && Log.PathOf(at.File) == range.Path;
 
         var runs = Locked(() => _core.Chain.Runs.Concat(_core.Chain.Waiting).Where(r => IsIn(r.At)).ToArray());
         foreach (var run in runs)
