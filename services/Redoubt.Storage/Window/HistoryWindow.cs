@@ -12,7 +12,7 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
 {
     private const int VolumeParts = 4;
     private const int MemoryParts = 8;
-    private const int BytesPerFrame = 64;
+    private const int BytesPerFrame = 8;
     private readonly Lock _gate = new();
     private readonly WindowUsage[] _usage = [.. Enumerable.Repeat(WindowUsage.None, options.Shape.Groups)];
     private ulong _start;
@@ -42,7 +42,7 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
         {
             lock (_gate)
             {
-                return BytesFrom(_start);
+                return _usage.Sum(usage => usage.Bytes(_start, withDrops: true));
             }
         }
     }
@@ -50,7 +50,19 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
     /// <summary>The limit that last moved the start, one of <see cref="HistoryLimits"/>; null: none has.</summary>
     /// <remarks>A restart forgets it, so a window that is nearly as large as it may be counts as limited too.</remarks>
     public string? Limit => IsSuspended ? HistoryLimits.Space
-        : Volatile.Read(ref _limit) ?? (Bytes > MaxBytes - (MaxBytes / 10) ? HistoryLimits.Size : null);
+        : Volatile.Read(ref _limit) ?? (IsNearlyFull ? HistoryLimits.Size : null);
+
+    private bool IsNearlyFull
+    {
+        get
+        {
+            long maxBytes = MaxBytes;
+            lock (_gate)
+            {
+                return BytesFrom(_start) > maxBytes - (maxBytes / 10);
+            }
+        }
+    }
 
     /// <summary>Takes what a group stores now.</summary>
     public void Note(int group, WindowUsage usage)
@@ -90,7 +102,8 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
         }
     }
 
-    private long BytesFrom(ulong start) => _usage.Sum(usage => usage.Bytes(start));
+    /// <summary>For the size limit. A dropped table takes no more space than before, so only a user's limit counts it.</summary>
+    private long BytesFrom(ulong start) => _usage.Sum(usage => usage.Bytes(start, withDrops: options.HistoryMaxBytes > 0));
 
     private long LogBytesFrom(ulong start) => _usage.Sum(usage => usage.LogBytes(start));
 

@@ -15,9 +15,9 @@ internal sealed record WindowUsage(
     public long LogBytes(ulong start) => Files.Sum(file => file.MaxEnd > start ? (long)file.Size : 0);
 
     /// <summary>WAL and old versions. The page store has each change once more, and cannot tell its bytes by age.</summary>
-    public long Bytes(ulong start)
+    public long Bytes(ulong start, bool withDrops)
     {
         long log = LogBytes(start);
-        return log + Math.Min(StoreBytes, log + Drops.Sum(drop => drop.Lsn > start ? drop.Bytes : 0));
+        return log + Math.Min(StoreBytes, log + Drops.Sum(drop => withDrops && drop.Lsn > start ? drop.Bytes : 0));
     }
 }

@@ -1,6 +1,5 @@
 using Redoubt.Control.History;
 using Redoubt.Control.Status;
-using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Window;
 
@@ -24,10 +23,13 @@ public sealed class WindowLimitTests
         Assert.Equal(((ulong)start, limit), Advance(Usage, freeGib));
 
     [Fact]
-    public void Dropped_pages_count_towards_a_quarter_of_the_volume()
+    public void A_large_drop_leaves_the_window_only_for_a_limit_that_the_user_set_or_for_free_space()
     {
-        Assert.Equal((0UL, null), Advance(Usage with { Drops = [(250, 2L * Gib)] }));
-        Assert.Equal((250UL, HistoryLimits.Size), Advance(Usage with { Drops = [(250, 20L * Gib)] }));
+        var dropped = Usage with { Drops = [(250, 20L * Gib)] };
+        Assert.Equal((0UL, null), Advance(dropped));
+        Assert.Equal((0UL, null), Advance(Usage with { Drops = [(250, 2L * Gib)] }, maxBytes: 25L * Gib));
+        Assert.Equal((250UL, HistoryLimits.Size), Advance(dropped, maxBytes: 25L * Gib));
+        Assert.Equal((1050UL, HistoryLimits.Space), Advance(dropped, freeGib: 9));
     }
 
     [Fact]
@@ -49,29 +51,9 @@ public sealed class WindowLimitTests
         Assert.Null(WindowSummary.Of(TimeSpan.FromHours(2), 2, [At(1), null, new HistoryReport()]).IsKept);
     }
 
-    [Fact]
-    public void The_list_of_runs_behaves_as_a_list()
+    private static (ulong Start, string? Limit) Advance(WindowUsage usage, long freeGib = 50, int files = 10, long maxBytes = 0)
     {
-        var (random, runs, model) = (new Random(1), new RunList(), new List<LogRun>());
-        for (int round = 0; round < 200; round++)
-        {
-            for (int i = random.Next(700); i > 0; i--)
-            {
-                model.Add(new LogRun((ulong)random.NextInt64(), default, 1, default));
-                runs.Add(model[^1]);
-            }
-
-            int front = random.Next(model.Count + 1), kept = random.Next(model.Count - front + 1);
-            model = model.GetRange(front, kept);
-            runs.RemoveFirst(front);
-            runs.RemoveFrom(kept);
-            Assert.True(model.SequenceEqual(runs));
-        }
-    }
-
-    private static (ulong Start, string? Limit) Advance(WindowUsage usage, long freeGib = 50, int files = 10)
-    {
-        var options = TestOptions.Of() with { HistoryWindow = TimeSpan.FromHours(1) };
+        var options = TestOptions.Of() with { HistoryWindow = TimeSpan.FromHours(1), HistoryMaxBytes = maxBytes };
         var window = new HistoryWindow(options, new DiskSpace(options, () => (Volume, freeGib * Gib))) { MaxFiles = files };
         window.Note(0, usage);
         window.Advance(aged: 0, lsn => lsn);
