@@ -14,7 +14,8 @@ internal static class PinMessages
         var (reply, vote) = ledger.Voting(() =>
         {
             bool hasJoined = ledger.HasJoined;
-            ledger.Merge(request.Pins.Select(SnapshotPin.Of), request.Horizon);
+            ulong floor = request.HorizonCanWait ? Math.Min(request.Horizon, ledger.PinsWantedFrom) : request.Horizon;
+            ledger.Merge(request.Pins.Select(SnapshotPin.Of), floor);
             var index = ledger.PinIndex;
             var pins = index.Differing(request.Digest).Where(p => !request.SnapshotsOnly || !p.IsOfBranch());
             return new SyncPinsReply
@@ -26,6 +27,7 @@ internal static class PinMessages
                 AbsentPartitions = ledger.Pages.Held.Absent,
                 BranchBackups = true,
                 BranchVersions = true,
+                HorizonWithheld = request.Horizon - floor,
             };
         });
         reply.Vote = request.BranchVersions || !HidesParentOfNewer(request, ledger.PinIndex) ? vote : null;

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Snapshots;
 
@@ -55,6 +56,9 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
         ledger.Merge([], horizon);
         var before = ledger.PinIndex;
         var request = new SyncPinsRequest { Segment = peers.Id(context.Group), Horizon = horizon, Digest = before.Digest.Bytes };
+
+        // A copy with a wrong clock, or without the setting, must not shorten the history window of the others.
+        request.HorizonCanWait = horizon > 0 && context.Space.Room.State < DiskState.Low && context.Window?.Limit is null;
         var answers = await Task.WhenAll(peers.All.Select(p => AskAsync(p, request, cancellation))).ConfigureAwait(false);
         int count = 0;
         var theirs = new List<SnapshotPin>();
@@ -78,7 +82,9 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
         }
         else if (horizon > 0 && isBlocking)
         {
-            ledger.GrantHorizon(horizon);
+            ulong withheld = answers.Select(a => a?.HorizonWithheld ?? 0).Append(0UL).Order().First(
+                most => quorum.IsMet(QuorumKind.Blocking, answers.Select(a => a?.HorizonWithheld <= most ? a?.Vote : null).Append(mine)));
+            ledger.GrantHorizon(horizon - Math.Min(horizon, withheld));
         }
 
         if (mine is not null && count == peers.All.Count)

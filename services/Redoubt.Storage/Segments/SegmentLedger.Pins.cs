@@ -38,6 +38,10 @@ internal sealed partial class SegmentLedger
     /// <summary>The lowest LSN at which a new pin is taken.</summary>
     public ulong OldestPinnable => Math.Max(Volatile.Read(ref _file).Horizon, Volatile.Read(ref _pinFloor));
 
+    /// <summary>From where on pins should stay possible, for the history window; the largest value without one.</summary>
+    public ulong PinsWantedFrom =>
+        _context.Window is { IsSuspended: false } window ? Math.Max(window.Start, OldestPinnable) : ulong.MaxValue;
+
     /// <summary>Where the horizon would be if the other copies knew of no pin below; 0: it need not move.</summary>
     public ulong HorizonAsked => Locked(() => _horizonAsked);
 

@@ -86,6 +86,31 @@ public sealed class HistoryWindowTests
         await AssertBranchAsync(cluster, BranchPointTests.At(_now - Hour), before, 3);
     }
 
+    [Theory]
+    [Full]
+    [InlineData(0)]
+    [InlineData(60)]
+    public async Task One_copy_without_the_setting_or_with_a_clock_far_ahead_shortens_nothing(int windowMinutes)
+    {
+        await using var cluster = await StartAsync(
+            3, change: o => o.Index == 0 ? WithWindow(o) with { HistoryWindow = TimeSpan.FromMinutes(windowMinutes) } : WithWindow(o));
+        cluster.Clocks[0].Skip(5 * Hour);
+        await ChangeAsync(cluster, 2, _now - (3 * Hour));
+        ulong before = await ChangeAsync(cluster, 3, _now - (2 * Hour));
+        ulong inside = await ChangeAsync(cluster, 4, _now - (Hour / 2));
+        await ChangeAsync(cluster, 5, _now);
+        await ChangeAsync(cluster, 6, _now);
+        await UntilAsync(
+            cluster,
+            "the horizons to move, and the first copy to give up WAL",
+            () => cluster.Volume.Server(0).Host.Segments[0].State().LogStart > before
+                && cluster.Up.All(copy => cluster.Volume.Server(copy).Host.Segments[0].State().Horizon >= before));
+
+        Assert.All(cluster.Up, copy => Assert.Equal(before, cluster.Volume.Server(copy).Host.Segments[0].State().Horizon));
+        await AssertBranchAsync(cluster, BranchPointTests.At(_now - Hour), before, 3);
+        await AssertBranchAsync(cluster, r => r.Lsn = inside, inside, 4);
+    }
+
     [Fact]
     public async Task A_truncated_table_counts_although_it_makes_no_wal()
     {

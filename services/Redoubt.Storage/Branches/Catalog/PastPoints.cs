@@ -188,11 +188,18 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     {
         var id = new SegmentId { Volume = volume };
         string? problem = null;
-        foreach (var peer in snapshots.Poll.Copies)
+        var copies = snapshots.Poll.Copies;
+        foreach (var (peer, isLastResort) in copies.Select(p => (p, false)).Concat(copies.Select(p => (p, true))))
         {
             try
             {
                 var end = await SnapshotMaker.LocateAsync(peer, id, reach.Epoch, reach.End, false, cancellation).ConfigureAwait(false);
+                if (end.LogStart > reach.Earliest && !isLastResort)
+                {
+                    // Other copies have older WAL, unless they are removing it too.
+                    continue;
+                }
+
                 ulong from = lsn <= end.LogStart ? end.LogStart
                     : (await SnapshotMaker.LocateAsync(peer, id, reach.Epoch, lsn, false, cancellation).ConfigureAwait(false)).RecordEnd;
                 var search = new TimeSearch(moment);
