@@ -12,13 +12,14 @@ internal static class DiskPressure
 
     /// <summary>Why it should, in words that do not change with each report; null: it has enough free space, or does not say.</summary>
     public static string? Of(PodReport? report) => report is not { IsReachable: true, Storage.Disk: { Total: > 0 } disk } ? null
-        : disk.Free < disk.Total / 5 ? "has less than 20% free"
+        : Available(disk, report) < disk.Total / 5 ? "has less than 20% free"
 
         // Small volumes shorten their history, and stop their branches, with more than 20% free.
         : disk.Free < disk.LowBelow + (disk.LowBelow / 2) || disk.State is not (null or DiskStates.Ample) ? "is short of free space"
 
         // A volume cannot shrink, and a fast load may end long before the hour.
-        : disk.Free < disk.Total / 2 && disk.Free < report.FillRate * ForecastSeconds ? "would be full within an hour"
+        : Available(disk, report) < disk.Total / 2 && Available(disk, report) < report.FillRate * ForecastSeconds
+            ? "would be full within an hour"
         : null;
 
     /// <summary>What holds a twentieth of the volume without being data, as clauses to append; empty when nothing does.</summary>
@@ -33,4 +34,7 @@ internal static class DiskPressure
         return (disk.HeldForSlots >= least ? "; a replication slot holds WAL there: start its consumer, or drop the slot" : "")
             + (disk.HeldForArchive >= least ? "; WAL waits there for the archive: see the condition Archiving" : "");
     }
+
+    /// <summary>The history window yields to data, so its space counts as free.</summary>
+    private static long Available(DiskReport disk, PodReport report) => disk.Free + (report.Storage?.History?.Bytes ?? 0);
 }

@@ -47,6 +47,16 @@ public sealed class VolumeGrowthTests
         Assert.Equal((size, "10Gi"), (Plan().Status!.StorageSize, Storage.Size));
     }
 
+    [Theory]
+    [InlineData(Gi, "10Gi")]
+    [InlineData(Gi / 10, "13Gi")]
+    public void The_history_window_yields_before_a_volume_grows(long historyBytes, string size)
+    {
+        Report(2, new DiskReport(10 * Gi, Gi * 18 / 10, "ample", ""), history: new HistoryReport { Bytes = historyBytes });
+        Plan();
+        Assert.Equal(All(size), Sizes);
+    }
+
     [Fact]
     public void A_resize_is_awaited_until_the_file_system_has_grown_and_a_stuck_claim_holds_back_no_other()
     {
@@ -234,11 +244,11 @@ public sealed class VolumeGrowthTests
 
     private void Fill(int copy) => Report(copy, _seen.Reports[Claim(copy).Name()].Storage!.Disk! with { Free = Gi });
 
-    private void Report(int copy, DiskReport disk, double? rate = null)
+    private void Report(int copy, DiskReport disk, double? rate = null, HistoryReport? history = null)
     {
         var reports = _seen.Reports.ToDictionary();
         var report = reports[Claim(copy).Name()];
-        reports[Claim(copy).Name()] = report with { Storage = report.Storage! with { Disk = disk }, FillRate = rate };
+        reports[Claim(copy).Name()] = report with { Storage = report.Storage! with { Disk = disk, History = history }, FillRate = rate };
         _seen = _seen with { Reports = reports };
     }
 }
