@@ -79,5 +79,5 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
         "(SELECT " + string.Concat(columns.Select(column =>
             $"{Value(column, texts).Sql}{(column.IsDomain ? $"::{column.Column.Type}" : "")}"
             + $"{(column.Collation is null ? "" : $" COLLATE {column.Collation}")} AS {column.Column.Sql}, "))
-        + $"{SqlText.Literal(Table.Sql)}::regclass::oid AS tableoid) r";
+        + $"{SqlText.Literal(Table.Display)}::regclass::oid AS tableoid) r";
 }

@@ -31,7 +31,7 @@ internal sealed class Definitions(Dictionary<uint, long> sums)
 
     /// <summary>PL/pgSQL that raises an error if one of the tables has changed.</summary>
     public string Guard(IReadOnlyList<TableChanges> tables) =>
-        $"IF (SELECT {Sum} FROM unnest(ARRAY[{string.Join(", ", tables.Select(table => SqlText.Literal(table.Target.Table.Sql)))}]"
+        $"IF (SELECT {Sum} FROM unnest(ARRAY[{string.Join(", ", tables.Select(table => SqlText.Literal(table.Target.Table.Display)))}]"
         + $"::regclass[]) t, {Facts}) <> {tables.Sum(table => sums.GetValueOrDefault(table.Target.Table.Oid))} THEN\n"
         + "    RAISE 'A table or an enum has been altered since this undo was prepared, so nothing was changed; run undo again.';"
         + "\n  END IF";
