@@ -95,7 +95,10 @@ internal sealed class ChangeLog(StorageClient storage, string root)
         new($"Transaction {xid} is older than the history ({why}); restore a backup instead, and note that {LongerWindow}.");
 
     private static Commit CommitOf(CommittedTransaction found) =>
-        new(found.Xid, TransactionTime.ToMoment(found.Time), found.Database, found.End);
+        new(found.Xid, TransactionTime.ToMoment(found.Time), found.Database, found.End)
+        {
+            Undoes = found.Undoes.Count > 0 ? found.Undoes[0] : null,
+        };
 
     private static Dictionary<uint, ChangedBlocks> ByDatabase(ChangedBlocksReply[] replies)
     {

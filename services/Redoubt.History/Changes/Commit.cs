@@ -9,4 +9,7 @@ internal sealed record Commit(ulong Xid, DateTimeOffset Time, uint DatabaseOid, 
 {
     /// <summary>Prefix of the transactional WAL message with which an undo names its transaction. The content is that XID in digits.</summary>
     public const string UndoPrefix = "redoubt.undo";
+
+    /// <summary>The transaction that it is an undo of.</summary>
+    public ulong? Undoes { get; init; }
 }

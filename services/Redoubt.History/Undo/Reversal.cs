@@ -41,6 +41,9 @@ internal sealed class Reversal : IAsyncDisposable
     /// <summary>There are conflicts, and the user has not allowed skipping them.</summary>
     public bool IsBlocked => ConflictCount > 0 && !Order.Request.SkipConflicts;
 
+    /// <summary>It has stopped before the locks: it inserts rows without a key, some of which an earlier undo may have left.</summary>
+    public bool CouldDuplicate => Order.WasRedone && Plan.Tables.Any(table => !table.IsKeyed && table.Inserts > 0);
+
     /// <summary>The undo's own transaction, if it has committed.</summary>
     public ulong? AppliedAs { get; private set; }
 
@@ -103,7 +106,7 @@ internal sealed class Reversal : IAsyncDisposable
         var staging = new Staging(Order, reader, Session, versions);
         Plan = await ChangePlan.ReadAsync(Session, await staging.RunAsync(pairs, cancellation), cancellation);
         Notes.AddRange(staging.Notes);
-        if (Plan.Tables.Count > 0)
+        if (Plan.Tables.Count > 0 && !CouldDuplicate)
         {
             var conflicts = new Conflicts(Session);
             await staging.FindLostLargeObjectsAsync(Plan.Tables, conflicts, cancellation);

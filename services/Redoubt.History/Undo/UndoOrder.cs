@@ -18,6 +18,9 @@ internal sealed record UndoOrder(
     /// <summary>Runs under the locks, and throws if another undo of the transaction has committed meanwhile.</summary>
     public Func<CancellationToken, Task> RefuseRepeat { get; init; } = _ => Task.CompletedTask;
 
+    /// <summary>It has been undone, and that was taken back, perhaps in part.</summary>
+    public bool WasRedone { get; init; }
+
     /// <summary>How long it tries to lock the tables.</summary>
     public TimeSpan LockWait { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -40,6 +40,23 @@ public sealed class UndoTests(HistoryCluster cluster)
     }
 
     [Fact]
+    public async Task No_order_of_undos_brings_a_keyless_row_back_twice()
+    {
+        string database = await cluster.CreateDatabaseAsync("CREATE TABLE t AS SELECT generate_series(1, 2) v");
+        async Task<string> UndoAsync(string xid) =>
+            (await cluster.JsonAsync("undo", xid, "--apply", "--skip-conflicts")).GetProperty("undoXid").GetRawText();
+        string first = await cluster.CommitAsync(database, "DELETE FROM t"), second = await UndoAsync(first);
+        await cluster.SqlAsync(database, "UPDATE t SET v = 9 WHERE v = 2");
+        string third = await UndoAsync(second);
+        await UndoAsync(first);
+
+        Assert.Contains("already undone", await cluster.RefusedAsync(1, "undo", third, "--apply"), StringComparison.Ordinal);
+        Assert.Equal("(1) (9)", await cluster.SqlAsync(database, Rows));
+        string empty = await cluster.CommitAsync(database, "SELECT");
+        Assert.Contains("nothing to undo", await cluster.OnAsync("undo", empty), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_skipped_update_of_a_keyless_row_is_skipped_as_a_whole_and_DDL_is_refused()
     {
         string database = await cluster.CreateDatabaseAsync("CREATE TABLE t AS SELECT generate_series(1, 2) v");

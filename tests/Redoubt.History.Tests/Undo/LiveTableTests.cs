@@ -83,16 +83,29 @@ public sealed class LiveTableTests(StockServers servers)
         await mistake.AssertRestoredAsync();
     }
 
+    /// <summary>Transaction i + 1 undoes <c>undone[i]</c>. Those below <c>oldest</c> have left the history.</summary>
     [Theory]
-    [InlineData(0, false)]
-    [InlineData(1, true)]
-    [InlineData(2, false)]
-    [InlineData(3, true)]
-    public async Task A_transaction_is_undone_while_its_undo_is_not(int undos, bool isUndone)
+    [InlineData("", 0, 0, false)]
+    [InlineData("0", 0, 0, true)]
+    [InlineData("01", 0, 0, false)]
+    [InlineData("012", 0, 0, true)]
+    [InlineData("010", 2, 0, true)]
+    [InlineData("010", 1, 0, false)]
+    [InlineData("0101", 3, 0, true)]
+    [InlineData("0103", 2, 0, false)]
+    [InlineData("0121", 2, 2, false)]
+    public async Task The_latest_undo_decides_whether_a_transaction_is_undone(string undone, int asked, int oldest, bool isUndone)
     {
-        static Commit Numbered(ulong xid) => new(xid, default, 0, 0);
-        var undo = await UndoLog.InForceAsync(
-            Numbered(0), commit => Task.FromResult<IReadOnlyList<Commit>>((int)commit.Xid < undos ? [Numbered(commit.Xid + 1)] : []));
-        Assert.Equal(isUndone, undo is not null);
+        Commit[] all =
+        [
+            new(0, default, 0, 0), .. undone.Select((xid, i) => new Commit((ulong)i + 1, default, 0, 8 * ((ulong)i + 1))
+            {
+                Undoes = (ulong)(xid - '0'),
+            }),
+        ];
+        var log = new UndoLog(
+            (xid, _) => (int)xid < oldest ? throw new HistoryException("too old") : Task.FromResult(all[xid]),
+            (commit, _) => Task.FromResult<IReadOnlyList<Commit>>([.. all.Where(u => u.Undoes == commit.Xid && u.End > commit.End)]));
+        Assert.Equal((all[^1], isUndone), await log.LatestAsync(all[asked], default));
     }
 }
