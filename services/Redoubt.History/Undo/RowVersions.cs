@@ -8,7 +8,8 @@ namespace Redoubt.History.Undo;
 /// <summary>
 /// Knows which staged rows are versions of one row. An update without a key, of the key, or into another partition is staged as a delete
 /// and an insert, and skipping only one of them would lose the row or leave it twice. Within a table the link is PostgreSQL's own update
-/// chain. A move between partitions has none, so it is recognized by the values outside the partition key.
+/// chain. A move between partitions has none, so it is recognized by the values outside the partition key. Rows that may be versions of
+/// each other, but cannot be paired, are all linked.
 /// </summary>
 internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
 {
@@ -30,7 +31,7 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
 
     private readonly List<(long Number, string Tid)> _origins = [];
 
-    /// <summary>Reads a table's update chains. Any scan of the later state may prune them, so this comes first.</summary>
+    /// <summary>Reads a table's update chains. A past state has no vacuum, but a scan may prune them, so this comes first.</summary>
     public async Task ReadChainsAsync(TablePair pair, int stage, UndoOrder order, CancellationToken cancellation)
     {
         await reader.Before.ExecuteAsync("SET enable_seqscan = off", cancellation);
@@ -85,6 +86,7 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
                 cancellation);
         }
 
+        await target.ExecuteAsync("ANALYZE pg_temp.redoubt_links", cancellation);
         foreach (var family in tables.GroupBy(table => table.Pair.Table.Root).Where(family => family.Count() > 1))
         {
             List<string> loose = [];
@@ -98,14 +100,36 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
                     """);
             }
 
+            // A delete and an insert that are left over may be a move with other changes, and then the pairs may be chance too.
             await target.ExecuteAsync(
                 $"""
-                ANALYZE pg_temp.redoubt_links;
+                WITH loose AS (
+                  SELECT *, row_number() OVER (PARTITION BY identity, action ORDER BY stage, n) AS k
+                  FROM ({string.Join("\nUNION ALL ", loose)}) l (stage, n, action, identity)),
+                pairs AS (
+                  SELECT min(stage) AS stage, (array_agg(n ORDER BY stage, n))[1] AS n, max(stage) AS other_stage,
+                    (array_agg(n ORDER BY stage, n))[2] AS other_n, min(action) AS action
+                  FROM loose GROUP BY identity, k)
                 INSERT INTO pg_temp.redoubt_links
-                SELECT min(stage), (array_agg(n ORDER BY stage))[1], max(stage), (array_agg(n ORDER BY stage))[2]
-                FROM (SELECT *, row_number() OVER (PARTITION BY identity, action ORDER BY n) AS k
-                  FROM ({string.Join("\nUNION ALL ", loose)}) l (stage, n, action, identity)) l
-                GROUP BY identity, k HAVING min(stage) <> max(stage)
+                SELECT stage, n, other_stage, other_n FROM pairs WHERE other_n IS NOT NULL
+                UNION ALL
+                SELECT stage, n, first_value(stage) OVER (), first_value(n) OVER () FROM loose
+                WHERE (SELECT count(DISTINCT action) > 1 FROM pairs WHERE other_n IS NULL)
+                  AND (SELECT count(DISTINCT stage) > 1 FROM loose)
+                """,
+                cancellation);
+        }
+
+        // After SET v = v + 1, most new versions equal the old versions of other rows. Those are not staged, so the chains have gaps.
+        foreach (var (_, changes) in tables)
+        {
+            await target.ExecuteAsync(
+                $"""
+                INSERT INTO pg_temp.redoubt_links
+                SELECT {changes.Number}, coalesce(o.n, s.n), {changes.Number}, min(coalesce(o.n, s.n)) OVER ()
+                FROM pg_temp.redoubt_updates u LEFT JOIN pg_temp.redoubt_origins o USING (stage, old)
+                  LEFT JOIN {changes.Stage} s ON s.tid = u.new
+                WHERE u.stage = {changes.Number} AND (o.n IS NULL) <> (s.n IS NULL)
                 """,
                 cancellation);
         }
@@ -131,7 +155,7 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
         foreach (var (stage, rows) in linked)
         {
             await conflicts.AddAsync(
-                tables.First(table => table.Number == stage), rows, "it is another version of a row that is in conflict", cancellation);
+                tables.First(table => table.Number == stage), rows, "it may be a version of a row that is in conflict", cancellation);
         }
     }
 

@@ -66,6 +66,13 @@ public sealed class ConflictTests(StockServers servers)
             """, "UPDATE l SET a = -a; UPDATE k SET a = -a; UPDATE t SET part = 1, b = 5",
             "UPDATE l SET b = 9 WHERE a = -1; UPDATE k SET b = 9 WHERE a = -1; UPDATE t SET b = 9 WHERE a = 1",
             "public.l (a, b)=(-1, 0), to delete", "k(-1,9) k(2,0) l(-1,9) l(2,0) t0(2,0,0) t1(1,1,9)"),
+        ["moves that changed other columns, and new versions that equal other rows' old ones"] = ("""
+            CREATE TABLE l AS SELECT generate_series(1, 3) v; CREATE TABLE k (v int PRIMARY KEY DEFERRABLE); INSERT INTO k TABLE l;
+            CREATE TABLE t (v int, part int) PARTITION BY LIST (part); CREATE TABLE t0 PARTITION OF t FOR VALUES IN (0);
+            CREATE TABLE t1 PARTITION OF t DEFAULT; INSERT INTO t SELECT v, 0 FROM l; CREATE TABLE other AS SELECT 1 v
+            """, "UPDATE l SET v = v + 1; UPDATE k SET v = v + 1; UPDATE t SET part = 1, v = v + 1; DELETE FROM other",
+            "UPDATE l SET v = 9 WHERE v = 4; UPDATE k SET v = 9 WHERE v = 4; UPDATE t SET v = 9 WHERE v = 2",
+            "public.l (v)=(4), to delete", "k(2) k(3) k(9) l(2) l(3) l(9) other(1) t1(3,1) t1(4,1) t1(9,1)"),
         ["a large object deleted since"] = (
             "CREATE TABLE t AS SELECT lo_create(70001) o UNION ALL VALUES (lo_create(70002)), (5::oid)", "DELETE FROM t",
             "SELECT lo_unlink(70001)", "large object", "t(5) t(70002)"),
@@ -89,6 +96,17 @@ public sealed class ConflictTests(StockServers servers)
 
         Assert.Equal("", await mistake.PsqlAsync(script.Output));
         Assert.Equal(rows, await mistake.RowsAsync());
+    }
+
+    [Fact]
+    public async Task Updates_on_full_pages_which_any_scan_prunes_are_skipped_as_a_whole()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t AS SELECT generate_series(1, 2000) v", "UPDATE t SET v = -v; UPDATE t SET v = 2 * v",
+            "UPDATE t SET v = 0 WHERE v % 20 = 0");
+
+        Assert.Equal(0, (await mistake.UndoAsync(skip: true)).Status);
+        Assert.Equal(["2000 1800"], await mistake.Live.TextsAsync("SELECT count(*) || ' ' || count(*) FILTER (WHERE v > 0) FROM t"));
     }
 
     [Fact]
