@@ -10,6 +10,9 @@ namespace Redoubt.History.Scripts;
 /// </summary>
 internal static class ChangeScript
 {
+    /// <summary>Ends <see cref="TargetTable.OwnersPath"/>.</summary>
+    public const string ResetPath = "SET LOCAL search_path = pg_catalog, pg_temp";
+
     /// <summary>What the statements need beside <see cref="Database.ExactText"/>.</summary>
     public static IReadOnlyList<(string Name, string Value)> Settings { get; } =
     [
@@ -76,11 +79,13 @@ internal static class ChangeScript
             string.Concat(statements.Select((sql, i) => $"{(i == 0 ? $"\n  -- {comment}\n" : "")}  {sql};\n"));
         IEnumerable<string> Locate(TableChanges table) =>
             byValue && !table.IsKeyed ? [table.Locate, table.LocateByValue, table.IsGone.Guard] : [table.Locate, table.IsGone.Guard];
+        static IEnumerable<string> Write(TableChanges table) =>
+            [$"PERFORM {table.Target.OwnersPath}", .. table.Writes().Select(write => write.Sql), ResetPath];
 
         string body = Section("Other writers wait until the commit.", [.. plan.Tables.Select(ChangePlan.Lock), .. guards])
             + Section("Each present row must be there, unchanged.", plan.Tables.Where(t => t.Count > t.Inserts).SelectMany(Locate))
             + Section("No trigger or rule fires, and published tables need an identity.", plan.Suspension.Begin)
-            + Section("The changes.", plan.Tables.SelectMany(table => table.Writes()).Select(write => write.Sql))
+            + Section("The changes. Functions in constraints get the search_path of the table's owner.", plan.Tables.SelectMany(Write))
             + Section("The definitions are restored.", plan.Suspension.End)
             + Section("Foreign keys and deferrable constraints must hold.", plan.Checks.Select(check => check.Guard))
             + Section("The log records what this transaction is.", last);

@@ -30,6 +30,19 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
     /// <summary>For a FROM clause: its rows as its constraints see them, with partitions and without inheritance children.</summary>
     public string Rows => Table.Kind == 'p' ? Table.Sql : $"ONLY {Table.Sql}";
 
+    /// <summary>
+    /// What follows SELECT to let the functions in its constraints and expressions find unqualified names, as in a session of its owner. Until
+    /// <see cref="ChangeScript.ResetPath"/>, statements must call no function by an unqualified name, since a user's could match better.
+    /// </summary>
+    public string OwnersPath => $"""
+        set_config('search_path', concat_ws(',', 'pg_catalog', (
+              SELECT string_agg(nullif(substr(c, 13), '""'), ',' ORDER BY setrole DESC, setdatabase DESC)
+              FROM pg_db_role_setting, unnest(setconfig) c WHERE starts_with(c, 'search_path=') AND setrole IN (0, relowner)
+                AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))),
+            relowner::regrole, 'public', relnamespace::regnamespace, 'pg_temp'), true)
+            FROM pg_class WHERE oid = {SqlText.Literal(Table.Display)}::regclass
+        """;
+
     /// <summary>By OID: those of <paramref name="oids"/> that exist.</summary>
     public static async Task<Dictionary<uint, TargetTable>> ReadAsync(
         NpgsqlConnection connection, IReadOnlyCollection<uint> oids, CancellationToken cancellation)

@@ -21,8 +21,10 @@ internal static class Attempt
         {
             try
             {
+                string writes = string.Join(";\n", table.Writes().Select(write => write.Sql));
                 await connection.ExecuteAsync(
-                    string.Join(";\n", ["SAVEPOINT writes", .. table.Writes().Select(write => write.Sql), "RELEASE writes"]), cancellation);
+                    $"SAVEPOINT writes; SELECT {table.Target.OwnersPath};\n{writes};\n{ChangeScript.ResetPath}; RELEASE writes",
+                    cancellation);
             }
             catch (PostgresException e) when (e.SqlState[..2] is "22" or "23" or "P0" or "54")
             {
@@ -64,6 +66,7 @@ internal static class Attempt
             END LOOP;
             """);
         return "CREATE OR REPLACE FUNCTION pg_temp.redoubt_write() RETURNS TABLE (refused bigint, reason text) LANGUAGE plpgsql AS "
-            + ChangeScript.DollarQuoted($"#variable_conflict use_column\nDECLARE s record; BEGIN\n{string.Join('\n', loops)}\nEND");
+            + ChangeScript.DollarQuoted($"#variable_conflict use_column\nDECLARE s record; BEGIN PERFORM {table.Target.OwnersPath};\n"
+                + $"{string.Join('\n', loops)}\n{ChangeScript.ResetPath}; END");
     }
 }

@@ -66,6 +66,14 @@ public sealed class ExactUndoTests(StockServers servers)
             CREATE FUNCTION ddl() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.log VALUES (tg_tag); END';
             CREATE EVENT TRIGGER ddl ON ddl_command_end EXECUTE FUNCTION ddl(); ALTER EVENT TRIGGER ddl ENABLE ALWAYS
             """, "DELETE FROM t WHERE id = 1; UPDATE t SET v = 9"),
+        ["functions that rely on the search_path"] = (17, """
+            CREATE SCHEMA lib; CREATE FUNCTION lib.twice(int) RETURNS int IMMUTABLE RETURN 2 * $1;
+            CREATE FUNCTION one() RETURNS int IMMUTABLE RETURN 1; SET search_path = public, lib;
+            CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN twice($1) + one(); END';
+            CREATE TABLE t (id int PRIMARY KEY CHECK (f(id) > 0), v int, g int GENERATED ALWAYS AS (f(v)) STORED);
+            INSERT INTO t VALUES (1, 1), (2, 2);
+            DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET search_path = public, lib', current_database()); END $$
+            """, "SET LOCAL search_path = public, lib; DELETE FROM t WHERE id = 1; UPDATE t SET v = 9"),
         ["publications"] = (17, """
             CREATE TABLE keyed (id int PRIMARY KEY); CREATE TABLE keyless (v int); CREATE TABLE t (v int) PARTITION BY LIST (v);
             CREATE TABLE part PARTITION OF t DEFAULT; CREATE TABLE refuses (id int PRIMARY KEY);
