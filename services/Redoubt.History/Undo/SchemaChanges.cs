@@ -108,7 +108,7 @@ internal static class SchemaChanges
 
         var states = await Task.WhenAll(
             TableCatalog.ReadAsync(reader.Before, written, cancellation), TableCatalog.ReadAsync(reader.After, written, cancellation));
-        foreach (var pair in TablePair.Of(states[0], states[1]))
+        foreach (var pair in TablePair.Of(states[0], states[1]).OrderBy(pair => pair.Table.Oid != TableCatalog.LargeObjects))
         {
             await foreach (var change in reader.ReadAsync(pair, order.Changed, cancellation))
             {
@@ -121,7 +121,12 @@ internal static class SchemaChanges
                     .Select(column => (change.Before ?? change.After)!.Values[column.Index]).FirstOrDefault();
                 if (pair.Table.Oid is TableCatalog.LargeObjects or TableCatalog.LargeObjectPages)
                 {
-                    throw order.Refusal($"it changed large object {Value("loid") ?? Value("oid")}", null);
+                    string large = $"large object {Value("loid") ?? Value("oid")}";
+                    throw order.Refusal(
+                        pair.Table.Oid == TableCatalog.LargeObjects && change.After is null
+                            ? $"it deleted {large}, which only \"recover table\" brings back, with the rows that name it"
+                            : $"it changed {large}",
+                        null);
                 }
 
                 if (!columns.All(Hints.Contains))

@@ -77,6 +77,7 @@ public sealed class SchemaTests(StockServers servers)
             ("CREATE FUNCTION f() RETURNS int RETURN 1", "it created function public.f()"),
             ("ALTER TYPE mood RENAME VALUE 'bad' TO 'sad'", "it altered type public.mood"),
             ("SELECT lo_put(70001, 0, 'x')", "large object 70001"),
+            ("SELECT lo_unlink(70001)", "it deleted large object 70001, which only \"recover table\""),
             ("TRUNCATE t", "it truncated or rewrote table public.t"),
             ("DROP TABLE t CASCADE", "it dropped table public.t; run"),
         })
