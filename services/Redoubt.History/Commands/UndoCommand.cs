@@ -24,7 +24,7 @@ internal sealed class UndoCommand(HistoryContext context)
         return await UndoAsync(commit, latest, cancellation);
     }
 
-    /// <summary>Reverses a transaction, or <paramref name="latest"/>, which has repeated it, if only that tells which rows are due.</summary>
+    /// <summary>Reverses a transaction, or its repetition <paramref name="latest"/> if only that tells which rows are due.</summary>
     private async Task<int> UndoAsync(Commit commit, Commit latest, CancellationToken cancellation)
     {
         var changed = await context.Log.ChangedByAsync(commit, cancellation);

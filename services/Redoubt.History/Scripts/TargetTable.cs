@@ -31,8 +31,8 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
     public string Rows => Table.Kind == 'p' ? Table.Sql : $"ONLY {Table.Sql}";
 
     /// <summary>
-    /// What follows SELECT to let the functions in its constraints and expressions find unqualified names, as in a session of its owner. Until
-    /// <see cref="ChangeScript.ResetPath"/>, statements must call no function by an unqualified name, since a user's could match better.
+    /// What follows SELECT to let the functions in its constraints and expressions find unqualified names, as in its owner's sessions.
+    /// Until <see cref="ChangeScript.ResetPath"/>, statements must qualify the functions that they call, as a user's could match better.
     /// </summary>
     public string OwnersPath => $"""
         set_config('search_path', concat_ws(',', 'pg_catalog', (

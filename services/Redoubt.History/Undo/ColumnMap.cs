@@ -33,6 +33,7 @@ internal sealed class ColumnMap
     {
         var map = new ColumnMap();
         bool isRewritten = pair.Table.File != now.Table.File;
+        var altered = isRewritten ? await AlteredAsync(past, target, pair.Table.Oid, cancellation) : [];
         foreach (var present in now.Columns.Where(column => column.Column.Generated != 'v'))
         {
             var column = present.Column;
@@ -54,6 +55,11 @@ internal sealed class ColumnMap
             {
                 map.Obstacle ??= $"{name} has changed its type from {old.Type} to {column.Type} since";
             }
+            else if (altered.Contains(column.Number) && old.Missing is null)
+            {
+                // ALTER TYPE … USING can keep the type and change every value. Any rewrite alters a column that has a missing value.
+                map.Obstacle ??= $"{name} was altered and the table rewritten since, which may have changed the column's values";
+            }
             else if (old.TypeFacts.IsSubsetOf(column.TypeFacts))
             {
                 map._columns.Add(values => values[at]);
@@ -73,6 +79,16 @@ internal sealed class ColumnMap
 
     /// <summary>The texts of the present columns that are not virtual.</summary>
     public string?[]? Of(Row? row) => row is null ? null : [.. _columns.Select(value => value(row.Values))];
+
+    /// <summary>Numbers of the columns whose catalog row has been written since.</summary>
+    private static async Task<HashSet<int>> AlteredAsync(
+        NpgsqlConnection past, NpgsqlConnection target, uint table, CancellationToken cancellation)
+    {
+        Task<List<(int Number, string Xmin)>> VersionsAsync(NpgsqlConnection connection) => connection.RowsAsync(
+            $"SELECT attnum::int4, xmin::text FROM pg_attribute WHERE attrelid = '{table}'", row => (row.GetInt32(0), row.GetString(1)),
+            cancellation);
+        return [.. (await VersionsAsync(target)).Except(await VersionsAsync(past)).Select(column => column.Number)];
+    }
 
     /// <summary>The present label for each earlier one; none unless the type is an enum.</summary>
     private static async Task<Dictionary<string, string>> LabelsAsync(

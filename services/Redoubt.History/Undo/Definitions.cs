@@ -11,7 +11,7 @@ internal sealed class Definitions(Dictionary<uint, long> sums)
     /// <summary>For the tables <c>t</c>. A label counts for all of them, which saves following types through domains and arrays.</summary>
     private const string Facts = """
         LATERAL (
-              SELECT concat(t, ' ', attnum, attname, atttypid, ' ', atttypmod, attgenerated) FROM pg_attribute WHERE attrelid = t
+              SELECT concat(t, ' ', attnum, ' ', xmin) FROM pg_attribute WHERE attrelid = t
               UNION ALL SELECT oid::text FROM pg_constraint WHERE t IN (conrelid, confrelid)
               UNION ALL SELECT concat(oid, tgenabled) FROM pg_trigger WHERE tgrelid = t
               UNION ALL SELECT concat(oid, ev_enabled) FROM pg_rewrite WHERE ev_class = t

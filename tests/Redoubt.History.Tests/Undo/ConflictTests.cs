@@ -129,6 +129,7 @@ public sealed class ConflictTests(StockServers servers)
     [Theory]
     [InlineData("UPDATE c SET id = 7 WHERE id = 2", "changed or deleted since")]
     [InlineData("DELETE FROM p WHERE id = 1", "c_p_fkey")]
+    [InlineData("ALTER TABLE c ALTER id TYPE int USING id", "altered since")]
     [InlineData("CREATE TABLE d (c int REFERENCES c)", "altered since")]
     public async Task A_script_fails_as_a_whole_after_a_later_change(string later, string error)
     {

@@ -52,6 +52,7 @@ public sealed class SchemaTests(StockServers servers)
             ("ALTER TABLE t ADD u uuid DEFAULT gen_random_uuid()", "column u of table public.t was added"),
             ("ALTER TYPE pair DROP ATTRIBUTE a, ADD ATTRIBUTE c int", "within type public.pair of column p"),
             ("ALTER TYPE mood RENAME VALUE 'bad' TO 'sad'", "within type public.mood[] of column ms"),
+            ("ALTER TABLE t ALTER v TYPE varchar(5) USING upper(v)", "column v of table public.t was altered and the table rewritten"),
             ("ALTER TABLE t DROP g; ALTER TABLE t ALTER id TYPE bigint USING id * 100", "changed its type from integer to bigint"),
             ("DROP TABLE t; CREATE TABLE t (id int)", "table public.t has been dropped since"),
         })
