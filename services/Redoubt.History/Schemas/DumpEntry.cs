@@ -29,8 +29,9 @@ internal sealed record DumpEntry(string Kind, string Schema, string Tag, string 
     /// <summary>How many earlier entries would have the same <see cref="Key"/> otherwise.</summary>
     public int Repeat { get; init; }
 
-    /// <summary>Identifies it by name. <see cref="Drop"/> tells overloaded operators apart.</summary>
-    public (string, string, string, string, int) Key => (Kind, Schema, Tag, Kind == "DEFAULT ACL" ? Owner : Drop, Repeat);
+    /// <summary>Identifies it by name. <see cref="Drop"/> tells overloaded operators apart; an attached index has none.</summary>
+    public (string, string, string, string, int) Key =>
+        (Kind, Schema, Tag, Kind switch { "DEFAULT ACL" => Owner, "INDEX" => "", _ => Drop }, Repeat);
 
     /// <summary>For people.</summary>
     public string Name => Schema.Length == 0 || Kind is "ACL" or "COMMENT" or "DEFAULT ACL" or "SECURITY LABEL"

@@ -21,9 +21,9 @@ internal sealed class Rehearsal(NpgsqlConnection session, TextWriter script)
         $"The change of {subject} cannot be written as SQL{(reason is null ? "" : $" ({reason.TrimEnd('.')})")}; "
         + "see it without \"-o sql\", or get the rows of another table with --table.");
 
-    /// <summary>The same for a difference that is left. A step that has not succeeded is the likelier cause.</summary>
+    /// <summary>The same for a difference that is left. A step that has not succeeded is probably its cause.</summary>
     public HistoryException Refusal(string subject) =>
-        _waiting is [var (step, error), ..] ? Refusal(step.Subject, error) : Refusal(subject, null);
+        Refusal(subject, _waiting is [var (step, error), ..] ? $"{step.Subject}: {error}" : null);
 
     /// <summary>Runs the steps, and then those that wait for as long as one of them succeeds.</summary>
     public async Task RunAsync(IEnumerable<Step> steps, CancellationToken cancellation)
