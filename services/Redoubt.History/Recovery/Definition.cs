@@ -1,3 +1,4 @@
+using Redoubt.History.Schemas;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
 
@@ -13,19 +14,19 @@ internal sealed class Definition
         "TEXT SEARCH CONFIGURATION", "TEXT SEARCH DICTIONARY", "TYPE",
     ];
 
-    private readonly Dictionary<int, ArchiveEntry> _archive;
+    private readonly Dictionary<int, DumpEntry> _archive;
     private readonly HashSet<int> _chosen = [];
 
-    private Definition(List<ArchiveEntry> archive) => _archive = archive.ToDictionary(entry => entry.Id);
+    private Definition(List<DumpEntry> archive) => _archive = archive.ToDictionary(entry => entry.Number);
 
     /// <summary>In the order of a restore.</summary>
-    public List<ArchiveEntry> Entries { get; } = [];
+    public List<DumpEntry> Entries { get; } = [];
 
     /// <summary>The entries that are not parts of the table.</summary>
-    public List<ArchiveEntry> Recreated { get; } = [];
+    public List<DumpEntry> Recreated { get; } = [];
 
     /// <summary>The parts that a copy does not get.</summary>
-    public List<ArchiveEntry> Omitted { get; } = [];
+    public List<DumpEntry> Omitted { get; } = [];
 
     /// <summary>Those of the entries that the live database lacks.</summary>
     public List<CatalogObject> Schemas { get; } = [];
@@ -42,20 +43,20 @@ internal sealed class Definition
         {
             var archive = await SchemaArchive.DumpAsync(sessions, related, cancellation);
             var definition = new Definition(archive);
-            var own = archive.FindAll(entry => parts.Contains(entry.Object));
-            if (family.Members.FirstOrDefault(table => !own.Exists(entry => entry.Object.Oid == table.Oid)) is { } absent)
+            var own = archive.FindAll(entry => parts.Contains(entry.Item()));
+            if (family.Members.FirstOrDefault(table => !own.Exists(entry => entry.Id.Oid == table.Oid)) is { } absent)
             {
                 throw new HistoryException(
                     $"Table {absent.Display} belongs to an extension; create the extension, and recover the rows with --replace.");
             }
 
             definition.Omitted.AddRange(own.Where(entry =>
-                isCopy && (entry.Kind is "TRIGGER" or "RULE" || (entry.Kind == "FK CONSTRAINT" && !inward.Contains(entry.Object)))));
+                isCopy && (entry.Kind is "TRIGGER" or "RULE" || (entry.Kind == "FK CONSTRAINT" && !inward.Contains(entry.Item())))));
             bool renamed = await definition.ChooseAsync(sessions, [.. own.Except(definition.Omitted)], cancellation);
             definition.Complete(archive);
             await definition.FindSchemasAsync(sessions, cancellation);
             if (!renamed && !await Renames.FollowRolesAsync(
-                sessions, [.. definition.Entries.Select(entry => entry.Object), .. definition.Schemas], report, cancellation))
+                sessions, [.. definition.Entries.Select(entry => entry.Item()), .. definition.Schemas], report, cancellation))
             {
                 return definition;
             }
@@ -63,27 +64,27 @@ internal sealed class Definition
     }
 
     /// <summary>The entries of one kind that an entry depends on, also those that are not chosen.</summary>
-    public IEnumerable<ArchiveEntry> Needs(ArchiveEntry entry, string kind) =>
-        entry.Needs.Select(id => _archive.GetValueOrDefault(id)).OfType<ArchiveEntry>().Where(need => need.Kind == kind);
+    public IEnumerable<DumpEntry> Needs(DumpEntry entry, string kind) =>
+        entry.Needs.Select(id => _archive.GetValueOrDefault(id)).OfType<DumpEntry>().Where(need => need.Kind == kind);
 
     /// <returns>Whether an object of the past state was renamed.</returns>
-    private async Task<bool> ChooseAsync(Sessions sessions, List<ArchiveEntry> own, CancellationToken cancellation)
+    private async Task<bool> ChooseAsync(Sessions sessions, List<DumpEntry> own, CancellationToken cancellation)
     {
-        _chosen.UnionWith(own.Select(entry => entry.Id));
+        _chosen.UnionWith(own.Select(entry => entry.Number));
         HashSet<int> seen = [.. _chosen];
         bool renamed = false;
-        for (Queue<ArchiveEntry> open = new(own); open.TryDequeue(out var entry);)
+        for (Queue<DumpEntry> open = new(own); open.TryDequeue(out var entry);)
         {
-            foreach (var need in entry.Needs.Where(seen.Add).Select(id => _archive.GetValueOrDefault(id)).OfType<ArchiveEntry>())
+            foreach (var need in entry.Needs.Where(seen.Add).Select(id => _archive.GetValueOrDefault(id)).OfType<DumpEntry>())
             {
                 bool recreatable = Recreatable.Contains(need.Kind);
                 if (!(recreatable || need.Kind is "TABLE" or "VIEW")
-                    || await need.Object.FindByNameAsync(sessions, cancellation) is not null)
+                    || await need.Item().FindByNameAsync(sessions, cancellation) is not null)
                 {
                     continue;
                 }
 
-                if (await Renames.FollowAsync(sessions, need.Object, cancellation))
+                if (await Renames.FollowAsync(sessions, need.Item(), cancellation))
                 {
                     renamed = true;
                 }
@@ -92,12 +93,12 @@ internal sealed class Definition
                     Recreated.Add(need);
 
                     // A domain's constraint that is NOT VALID has an entry of its own.
-                    foreach (var part in _archive.Values.Where(other => other.Id == need.Id
-                        || (need.Kind == "DOMAIN" && other.Kind == "CHECK CONSTRAINT" && other.Needs.Contains(need.Id)
+                    foreach (var part in _archive.Values.Where(other => other.Number == need.Number
+                        || (need.Kind == "DOMAIN" && other.Kind == "CHECK CONSTRAINT" && other.Needs.Contains(need.Number)
                             && other.Definition.StartsWith("ALTER DOMAIN ", StringComparison.Ordinal)
                             && other.Tag.StartsWith(need.Tag + " ", StringComparison.Ordinal))))
                     {
-                        _chosen.Add(part.Id);
+                        _chosen.Add(part.Number);
                         open.Enqueue(part);
                     }
                 }
@@ -107,8 +108,8 @@ internal sealed class Definition
         return renamed;
     }
 
-    private void Complete(List<ArchiveEntry> archive) => Entries.AddRange(archive.Where(entry => _chosen.Contains(entry.Id)
-        || (entry.AddsTo(_chosen) && !(entry.Kind == "SEQUENCE OWNED BY" && Recreated.Exists(other => other.Id == entry.Needs[0])))));
+    private void Complete(List<DumpEntry> archive) => Entries.AddRange(archive.Where(entry => _chosen.Contains(entry.Number)
+        || (entry.AddsTo(_chosen) && !(entry.Kind == "SEQUENCE OWNED BY" && Recreated.Exists(other => other.Number == entry.Needs[0])))));
 
     /// <summary>A dump has no entry that creates <c>public</c>, so schemas come from the catalog.</summary>
     private async Task FindSchemasAsync(Sessions sessions, CancellationToken cancellation)
@@ -119,7 +120,7 @@ internal sealed class Definition
             WHERE refclassid = 'pg_namespace'::regclass
             """,
             CatalogObject.Read, cancellation,
-            Statements.Oids(Entries.Select(entry => entry.Object.Catalog)), Statements.Oids(Entries.Select(entry => entry.Object.Oid)));
+            Statements.Oids(Entries.Select(entry => entry.Id.Catalog)), Statements.Oids(Entries.Select(entry => entry.Id.Oid)));
         foreach (var schema in schemas)
         {
             if (await schema.FindByNameAsync(sessions, cancellation) is null)

@@ -54,13 +54,13 @@ internal static class Dependents
 
         var archive = await SchemaArchive.DumpAsync(
             sessions, [.. family.Members.Select(table => table.Oid), .. candidates.Select(candidate => candidate.Table)], cancellation);
-        var additions = archive.Where(entry => entry.Object.Catalog == 0 && entry.Needs.Count > 0).ToLookup(entry => entry.Needs[0]);
+        var additions = archive.Where(entry => entry.Id.Catalog == 0 && entry.Needs.Count > 0).ToLookup(entry => entry.Needs[0]);
         List<Leftover> defined = [];
         foreach (var entry in archive)
         {
-            if (gone.Remove(entry.Object, out var item))
+            if (gone.Remove(entry.Item(), out var item))
             {
-                defined.Add(item with { Sql = string.Join('\n', additions[entry.Id].Prepend(entry).Select(part => part.Script)) });
+                defined.Add(item with { Sql = string.Join('\n', additions[entry.Number].Prepend(entry).Select(part => part.Script())) });
             }
         }
 

@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.History.Rows;
+using Redoubt.History.Schemas;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
 
@@ -48,13 +49,13 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
 
         // An index is built with a fixed search path, in which a user's function may fail that works when a row is inserted.
         var early = definition.Entries.FindAll(entry =>
-            entry.Section == ArchiveEntry.BeforeRows || (entry.Kind == "INDEX" && definition.Needs(entry, "FUNCTION").Any()));
+            entry.Section == DumpEntry.BeforeRows || (entry.Kind == "INDEX" && definition.Needs(entry, "FUNCTION").Any()));
         await CreateAsync(early);
         await ResetPrivilegesAsync(early);
         await LoadAsync(family, oldSchema);
 
         var late = definition.Entries.Except(early).ToLookup(entry =>
-            entry.Section == ArchiveEntry.NoSection ? "" : entry.Kind is "POLICY" or "RULE" or "FK CONSTRAINT" ? entry.Kind : "REQUIRED");
+            entry.Section == DumpEntry.NoSection ? "" : entry.Kind is "POLICY" or "RULE" or "FK CONSTRAINT" ? entry.Kind : "REQUIRED");
         await CreateAsync(late["REQUIRED"]);
         await ResetPrivilegesAsync(late["REQUIRED"]);
         await _live.TryAsync([$"ANALYZE {string.Join(", ", family.Members.Where(t => t.Kind != 'f').Select(t => t.Sql))}"], cancellation);
@@ -82,14 +83,14 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task CreateAsync(IEnumerable<ArchiveEntry> entries)
+    private async Task CreateAsync(IEnumerable<DumpEntry> entries)
     {
         foreach (var entry in entries)
         {
             try
             {
                 await PlaceAsync(entry);
-                await _live.ApplyAsync(entry.Statements, cancellation);
+                await _live.ApplyAsync(entry.Creation(), cancellation);
                 if (entry.AccessMethod.Length > 0 && entry.Kind == "TABLE")
                 {
                     // A partitioned table does not take the session's default.
@@ -109,7 +110,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task PlaceAsync(ArchiveEntry entry)
+    private async Task PlaceAsync(DumpEntry entry)
     {
         if (entry.Kind is not ("TABLE" or "INDEX" or "CONSTRAINT"))
         {
@@ -128,11 +129,11 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task ResetPrivilegesAsync(IEnumerable<ArchiveEntry> entries)
+    private async Task ResetPrivilegesAsync(IEnumerable<DumpEntry> entries)
     {
         if (await _live.ScalarAsync<bool>("SELECT EXISTS (SELECT FROM pg_default_acl)", cancellation))
         {
-            foreach (var item in entries.Select(entry => entry.Object)
+            foreach (var item in entries.Select(entry => entry.Item())
                 .Where(item => item.Catalog is CatalogObject.Relations or CatalogObject.Functions or CatalogObject.Types))
             {
                 uint oid = (await item.FindByNameAsync(sessions, cancellation))!.Value;
@@ -181,10 +182,10 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
     }
 
     /// <summary>These may name other tables that are gone, which must not keep the rows from coming back.</summary>
-    private async Task CreateOptionalAsync(ILookup<string, ArchiveEntry> late)
+    private async Task CreateOptionalAsync(ILookup<string, DumpEntry> late)
     {
         // All or none: without one restrictive policy the others would show more rows than they did.
-        if (await _live.TryAsync(late["POLICY"].SelectMany(entry => entry.Statements), cancellation) is { } failure)
+        if (await _live.TryAsync(late["POLICY"].SelectMany(entry => entry.Creation()), cancellation) is { } failure)
         {
             foreach (var entry in late["POLICY"])
             {
@@ -194,13 +195,13 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
 
         foreach (var entry in late["RULE"].Concat(late["FK CONSTRAINT"]))
         {
-            if (await _live.TryAsync(entry.Statements, cancellation) is not { } refusal)
+            if (await _live.TryAsync(entry.Creation(), cancellation) is not { } refusal)
             {
                 continue;
             }
 
             if (refusal.SqlState == PostgresErrorCodes.ForeignKeyViolation
-                && await _live.TryAsync([entry.Statements[0] + " NOT VALID"], cancellation) is null)
+                && await _live.TryAsync([entry.Creation()[0] + " NOT VALID"], cancellation) is null)
             {
                 report.Notes.Add(
                     $"Foreign key {SqlText.Name(refusal.ConstraintName ?? entry.Tag)} is NOT VALID, because recovered rows violate it "
@@ -213,22 +214,22 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task FinishRecreatedAsync(List<ArchiveEntry> recreated)
+    private async Task FinishRecreatedAsync(List<DumpEntry> recreated)
     {
         foreach (var entry in recreated)
         {
-            report.Recreated.Add((await entry.Object.DescribeAsync(sessions.Past, cancellation))!);
+            report.Recreated.Add((await entry.Item().DescribeAsync(sessions.Past, cancellation))!);
             if (entry.Kind == "SEQUENCE")
             {
-                uint oid = (await entry.Object.FindByNameAsync(sessions, cancellation))!.Value;
-                await Sequences.AdvanceAsync(sessions, entry.Object.Oid, oid, report, cancellation);
+                uint oid = (await entry.Item().FindByNameAsync(sessions, cancellation))!.Value;
+                await Sequences.AdvanceAsync(sessions, entry.Id.Oid, oid, report, cancellation);
             }
         }
     }
 
-    private async Task LeaveOutAsync(ArchiveEntry entry, string reason)
+    private async Task LeaveOutAsync(DumpEntry entry, string reason)
     {
-        _leftOut.Add(entry.Id);
-        report.LeftOut.Add(new Leftover((await entry.Object.DescribeAsync(sessions.Past, cancellation))!, entry.Script, reason));
+        _leftOut.Add(entry.Number);
+        report.LeftOut.Add(new Leftover((await entry.Item().DescribeAsync(sessions.Past, cancellation))!, entry.Script(), reason));
     }
 }

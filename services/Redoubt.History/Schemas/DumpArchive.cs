@@ -13,10 +13,8 @@ namespace Redoubt.History.Schemas;
 /// </summary>
 internal static class DumpArchive
 {
-    /// <summary>The archives of PostgreSQL 17 and 18 have version 1.16.</summary>
+    /// <summary>The archives of PostgreSQL 17, 18 and 19 have version 1.16.</summary>
     private const int Major = 1, Minor = 16;
-
-    private const int PostData = 4;
 
     /// <summary>Some builds of PostgreSQL lack <c>pg_dump</c>.</summary>
     public static bool IsAvailable(Database database) => File.Exists(Path.Combine(database.Bin, "pg_dump"));
@@ -27,20 +25,45 @@ internal static class DumpArchive
     /// <param name="cancellation">Ends the program.</param>
     public static async Task<List<DumpEntry>> ReadAsync(Database database, Table? only, CancellationToken cancellation)
     {
-        List<string> arguments = ["--schema-only", "--format=custom", "--compress=0", "--encoding=UTF8", "--no-password"];
+        List<string> arguments = [];
         if (only is not null)
         {
             arguments.Add($"--table-and-children={Sql.Identifier(only.Schema)}.{Sql.Identifier(only.Name)}");
         }
 
-        var start = database.Client("pg_dump", arguments);
+        var entries = await DumpAsync(database, arguments, "", asBytes: false, cancellation);
+        return entries.Exists(entry => entry.Kind == "EXTENSION") ? await WithVersionsAsync(entries, database, cancellation) : entries;
+    }
+
+    /// <summary>The entries as <c>pg_dump</c> writes them, without those of the session and of the database itself.</summary>
+    /// <param name="database">A state.</param>
+    /// <param name="arguments">They choose the objects.</param>
+    /// <param name="input">For <c>--filter=-</c>.</param>
+    /// <param name="asBytes">A character of a string stands for one byte.</param>
+    /// <param name="cancellation">Ends the program.</param>
+    public static async Task<List<DumpEntry>> DumpAsync(
+        Database database, IEnumerable<string> arguments, string input, bool asBytes, CancellationToken cancellation)
+    {
+        string encoding = asBytes ? "SQL_ASCII" : "UTF8";
+        var start = database.Client(
+            "pg_dump", ["--schema-only", "--format=custom", "--compress=0", $"--encoding={encoding}", "--no-password", .. arguments]);
         (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (true, true, true);
-        start.Environment["PGCLIENTENCODING"] = "UTF8";
+        start.Environment["PGCLIENTENCODING"] = encoding;
         using var process = Process.Start(start)!;
         using var archive = new MemoryStream();
         try
         {
             var errors = process.StandardError.ReadToEndAsync(cancellation);
+            try
+            {
+                await process.StandardInput.BaseStream.WriteAsync(Encoding.UTF8.GetBytes(input), cancellation);
+                process.StandardInput.Close();
+            }
+            catch (IOException)
+            {
+                // It has ended, and its errors say why.
+            }
+
             await process.StandardOutput.BaseStream.CopyToAsync(archive, cancellation);
             await process.WaitForExitAsync(cancellation);
             if (process.ExitCode != 0)
@@ -56,8 +79,7 @@ internal static class DumpArchive
 
         archive.Position = 0;
         using var reader = new BinaryReader(archive);
-        var entries = Parse(reader);
-        return entries.Exists(entry => entry.Kind == "EXTENSION") ? await WithVersionsAsync(entries, database, cancellation) : entries;
+        return Parse(reader, asBytes ? Encoding.Latin1 : Encoding.UTF8);
     }
 
     /// <summary>A dump leaves an extension's version open.</summary>
@@ -72,7 +94,7 @@ internal static class DumpArchive
             : entry);
     }
 
-    private static List<DumpEntry> Parse(BinaryReader reader)
+    private static List<DumpEntry> Parse(BinaryReader reader, Encoding encoding)
     {
         // After the magic: major, minor, revision, the sizes of an integer and an offset, the format, the compression.
         if (reader.ReadBytes(12) is not [(byte)'P', (byte)'G', (byte)'D', (byte)'M', (byte)'P', Major, Minor, _, 4, var offsetSize, 1, _])
@@ -81,7 +103,7 @@ internal static class DumpArchive
         }
 
         int Number() => reader.ReadBoolean() ? -reader.ReadInt32() : reader.ReadInt32();
-        string? Nullable() => Number() is >= 0 and var length ? Encoding.UTF8.GetString(reader.ReadBytes(length)) : null;
+        string? Nullable() => Number() is >= 0 and var length ? encoding.GetString(reader.ReadBytes(length)) : null;
         string Text() => Nullable() ?? "";
         uint Oid() => uint.Parse(Text(), CultureInfo.InvariantCulture);
 
@@ -107,8 +129,9 @@ internal static class DumpArchive
                 Id = id,
                 Number = number,
                 Needs = needs,
-                FollowsRows = section == PostData,
-                Storage = $"{tablespace} {method}",
+                Section = section,
+                Tablespace = tablespace,
+                AccessMethod = method,
             };
             if (kind is not ("ENCODING" or "STDSTRINGS" or "SEARCHPATH" or "DATABASE" or "DATABASE PROPERTIES")
                 && !(kind is "ACL" or "COMMENT" or "SECURITY LABEL" && tag.StartsWith("DATABASE ", StringComparison.Ordinal)))

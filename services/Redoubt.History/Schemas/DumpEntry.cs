@@ -11,6 +11,9 @@ namespace Redoubt.History.Schemas;
 /// <param name="Owner">Not quoted, or empty.</param>
 internal sealed record DumpEntry(string Kind, string Schema, string Tag, string Definition, string Drop, string Owner)
 {
+    /// <summary>Values of <c>teSection</c>. Comments, security labels and grants have no section.</summary>
+    public const int NoSection = 1, BeforeRows = 2, AfterRows = 4;
+
     /// <summary>Its catalog's OID and its own. Both are 0 for grants, comments and the like.</summary>
     public (uint Catalog, uint Oid) Id { get; init; }
 
@@ -20,11 +23,20 @@ internal sealed record DumpEntry(string Kind, string Schema, string Tag, string 
     /// <summary>The numbers of the entries that it depends on.</summary>
     public IReadOnlyList<int> Needs { get; init; } = [];
 
+    /// <summary>When it is restored.</summary>
+    public int Section { get; init; }
+
+    /// <summary>Empty for the database's own.</summary>
+    public string Tablespace { get; init; } = "";
+
+    /// <summary>A table's; otherwise empty.</summary>
+    public string AccessMethod { get; init; } = "";
+
     /// <summary>A restore creates it after the rows.</summary>
-    public bool FollowsRows { get; init; }
+    public bool FollowsRows => Section == AfterRows;
 
     /// <summary>Its tablespace and access method, which are not in <see cref="Definition"/>.</summary>
-    public string Storage { get; init; } = "";
+    public string Storage => $"{Tablespace} {AccessMethod}";
 
     /// <summary>How many earlier entries would have the same <see cref="Key"/> otherwise.</summary>
     public int Repeat { get; init; }
