@@ -1,8 +1,10 @@
 using Redoubt.History.Changes;
+using Redoubt.History.Listing;
 using Redoubt.History.Past;
 using Redoubt.History.Recovery;
 using Redoubt.History.Servers;
 using Redoubt.Protocol.V1;
+using Redoubt.Wal;
 using Database = Redoubt.History.Servers.Database;
 
 namespace Redoubt.History.Commands;
@@ -13,11 +15,12 @@ namespace Redoubt.History.Commands;
 /// <param name="database">The OID of its database.</param>
 internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint database) : IRecoveryHost
 {
-    private readonly Dictionary<ulong, PastServer> _states = new() { [past.Lsn] = past };
+    private PastServer? _later;
+    private CatalogReader? _catalog;
 
     public Task<string> KeepPresentAsync(CancellationToken cancellation) => context.KeepPresentAsync(cancellation);
 
-    public async Task<Database?> BeforeDropAsync(FileId file, CancellationToken cancellation)
+    public async Task<(Database State, FileId? Next)?> LastStateAsync(uint sequence, FileId file, CancellationToken cancellation)
     {
         var request = new ListTransactionsRequest
         {
@@ -34,16 +37,37 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
                 return null;
             }
 
-            if (!_states.TryGetValue(drop.End - 1, out var state))
+            var server = await OpenAsync(drop.End - 1, cancellation);
+            var state = server.Database((await server.DatabasesAsync(cancellation)).First(each => each.Oid == database).Name);
+            if (_catalog is null)
             {
-                _states[drop.End - 1] = state = await context.Past.OpenAsync(new() { Lsn = drop.End - 1 }, cancellation);
+                await using var session = await state.OpenAsync(cancellation);
+                _catalog = new(context.Log.Copies, (PgVersion)session.PostgreSqlVersion.Major, database, withSequences: true);
             }
 
-            return state.Database((await state.DatabasesAsync(cancellation)).First(each => each.Oid == database).Name);
+            var next = (await _catalog.ReadAsync(drop.End, cancellation)).WithOid(sequence);
+            return (state, next is null ? null : new FileId(next.File.SpcOid, next.File.RelNumber));
         }
         catch (Exception e) when (e is PastGoneException or HistoryException)
         {
             return null;
         }
+    }
+
+    /// <summary>At most one more server runs at a time.</summary>
+    private async Task<PastServer> OpenAsync(ulong lsn, CancellationToken cancellation)
+    {
+        if (lsn == past.Lsn)
+        {
+            return past;
+        }
+
+        if (_later is { } other && other.Lsn != lsn)
+        {
+            _later = null;
+            await other.DisposeAsync();
+        }
+
+        return _later ??= await context.Past.OpenAsync(new() { Lsn = lsn }, cancellation);
     }
 }

@@ -7,7 +7,8 @@ namespace Redoubt.History.Listing;
 /// <param name="copies">Its exceptions pass through.</param>
 /// <param name="version">The volume's.</param>
 /// <param name="database">Its OID; 0: only the names of databases are wanted.</param>
-internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uint database)
+/// <param name="withSequences">They count as tables.</param>
+internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uint database, bool withSequences = false)
 {
     // OIDs, and offsets of columns (catalog/pg_class.h, pg_database.h, pg_inherits.h, pg_largeobject.h, pg_namespace.h).
     private const uint Class = 1259, Databases = 1262, Inherits = 2611, LargeObjects = 2613, Namespaces = 2615, FirstNormalOid = 16384;
@@ -54,7 +55,8 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
         return
         [
             .. classes.Values
-                .Where(row => (char)row.Byte(_class.Kind) is 'r' or 'p' or 'm' or 't' && row.Byte(_class.Persistence) != 't')
+                .Where(row => (char)row.Byte(_class.Kind) is 'r' or 'p' or 'm' or 't' || (withSequences && row.Byte(_class.Kind) == 'S'))
+                .Where(row => row.Byte(_class.Persistence) != 't')
                 .Select(row => new PastTable(
                     row,
                     schemas.TryGetValue(row.UInt32(RelNamespace), out var schema) ? schema : null,

@@ -9,6 +9,9 @@ internal interface IRecoveryHost
     /// <summary>Saves the present state, and returns the sentence that says how to get back to it.</summary>
     Task<string> KeepPresentAsync(CancellationToken cancellation);
 
-    /// <summary>The database's last state that has a file of the past state; null if the history does not tell.</summary>
-    Task<Database?> BeforeDropAsync(FileId file, CancellationToken cancellation);
+    /// <summary>
+    /// The database's last state in which a sequence has a file, and the file that it has next, which is null if it is dropped. The state
+    /// lasts until the next call. Null if the history does not tell.
+    /// </summary>
+    Task<(Database State, FileId? Next)?> LastStateAsync(uint sequence, FileId file, CancellationToken cancellation);
 }

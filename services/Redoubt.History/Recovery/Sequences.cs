@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.Migration.Servers;
 
@@ -7,6 +8,9 @@ namespace Redoubt.History.Recovery;
 /// <summary>Keeps sequences from handing out the values of recovered rows. None is ever set back.</summary>
 internal static class Sequences
 {
+    /// <summary>Each file of a sequence takes a server's start.</summary>
+    private const int MostFiles = 10;
+
     private const string SetValue = "SELECT setval($1::oid, $2, $3)";
 
     /// <summary>The sequences that the table $1 owns or has in its defaults, by column.</summary>
@@ -31,18 +35,44 @@ internal static class Sequences
         dropped.ExceptWith((await TableCatalog.ReadAsync(sessions.Live, dropped, cancellation)).Keys);
         foreach (var sequence in (await TableCatalog.ReadAsync(sessions.Past, dropped, cancellation)).Values)
         {
-            var state = await host.BeforeDropAsync(sequence.File!.Value, cancellation);
-            await using var later = state is null ? null : await state.OpenAsync(cancellation);
-            if (later is null || await StateAsync(later, sequence.Oid, cancellation) is not { } last)
+            var furthest = (await StateAsync(sessions.Past, sequence.Oid, cancellation))!;
+
+            // ALTER SEQUENCE and TRUNCATE … RESTART IDENTITY give it another file, and may set it back.
+            FileId? file = sequence.File;
+            for (int count = 0; file is not null && count < MostFiles; count++)
+            {
+                if (await host.LastStateAsync(sequence.Oid, file.Value, cancellation) is not var (state, next))
+                {
+                    break;
+                }
+
+                await using var later = await state.OpenAsync(cancellation);
+                if (await StateAsync(later, sequence.Oid, cancellation) is not { IsUnlogged: false } last)
+                {
+                    break;
+                }
+
+                var reached = furthest with { Last = last.Last, IsCalled = last.IsCalled };
+                (furthest, file) = (reached.Used > furthest.Used ? reached : furthest, next);
+            }
+
+            if (file is not null && !sequence.IsUnlogged)
             {
                 report.Notes.Add(
                     $"The history does not tell how far sequence {sequence.Display} got after that point; advance it with setval() "
                     + "if later values are still in use.");
             }
-            else if (last.Used > (await StateAsync(sessions.Past, sequence.Oid, cancellation))!.Used)
+
+            var exhausted = furthest with { Last = furthest.Limit, IsCalled = true };
+            if (furthest.Used > exhausted.Used)
             {
-                await sessions.Past.ExecuteAsync(SetValue, cancellation, (long)sequence.Oid, last.Last, last.IsCalled);
+                report.Notes.Add(
+                    FormattableString.Invariant($"Sequence {sequence.Display} later got to {furthest.Last}, beyond the limit it had then; ")
+                    + "raise the limit with ALTER SEQUENCE, and advance it with setval().");
+                furthest = exhausted;
             }
+
+            await sessions.Past.ExecuteAsync(SetValue, cancellation, (long)sequence.Oid, furthest.Last, furthest.IsCalled);
         }
     }
 
@@ -97,13 +127,13 @@ internal static class Sequences
     private static async Task<State?> StateAsync(NpgsqlConnection connection, uint oid, CancellationToken cancellation) =>
         await Relation.FindAsync(connection, oid, cancellation) is not { } sequence ? null : (await connection.RowsAsync(
             $"""
-            SELECT last_value, is_called, seqincrement, c.relpersistence = 'u'
+            SELECT last_value, is_called, seqincrement, c.relpersistence = 'u', CASE WHEN seqincrement > 0 THEN seqmax ELSE seqmin END
             FROM {sequence.Sql} s, pg_sequence q JOIN pg_class c ON c.oid = seqrelid WHERE seqrelid = $1::oid
             """,
-            row => new State(sequence.Display, row.GetInt64(0), row.GetBoolean(1), row.GetInt64(2), row.GetBoolean(3)),
+            row => new State(sequence.Display, row.GetInt64(0), row.GetBoolean(1), row.GetInt64(2), row.GetBoolean(3), row.GetInt64(4)),
             cancellation, (long)oid))[0];
 
-    private sealed record State(string Name, long Last, bool IsCalled, long Increment, bool IsUnlogged)
+    private sealed record State(string Name, long Last, bool IsCalled, long Increment, bool IsUnlogged, long Limit)
     {
         /// <summary>Grows as the sequence is used, in either direction.</summary>
         public Int128 Used => ((Int128)Last * Math.Sign(Increment)) - (IsCalled ? 0 : 1);

@@ -16,6 +16,7 @@ public sealed partial class RecoverTableTests(HistoryCluster cluster)
         string database = await cluster.CreateDatabaseAsync(Table("dropped") + "; CREATE VIEW recent AS TABLE dropped");
         string? sum = await cluster.SqlAsync(database, Sum + "dropped t");
         string lsn = await cluster.LsnAsync();
+        await cluster.CommitAsync(database, "ALTER SEQUENCE dropped_id_seq RESTART 7000");
         await cluster.CommitAsync(database, "SELECT setval('dropped_id_seq', 9000)");
         string xid = await cluster.CommitAsync(database, "DROP TABLE dropped CASCADE");
 

@@ -114,6 +114,28 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
     }
 
     [Fact]
+    public async Task Sequence_is_followed_through_a_restart_and_ends_at_its_old_limit()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t (a serial, b serial); CREATE TABLE small (id smallserial)", "SELECT setval('t_a_seq', 50)");
+        var first = mistake.BeforeRewrite = await StockServers.CopyAsync(mistake.Live);
+        await mistake.Live.RunAsync("""
+            TRUNCATE t RESTART IDENTITY; SELECT setval('t_b_seq', 70);
+            ALTER SEQUENCE small_id_seq AS bigint; SELECT setval('small_id_seq', 40000)
+            """);
+        var last = mistake.BeforeDrop = await StockServers.CopyAsync(mistake.Live);
+        await mistake.Live.RunAsync("DROP TABLE t, small");
+
+        Assert.Empty((await mistake.RecoverAsync("t")).Notes);
+        Assert.Contains("got to 40000", Assert.Single((await mistake.RecoverAsync("small")).Notes), StringComparison.Ordinal);
+
+        Assert.Equal("(51,71)", await mistake.ReadAsync("INSERT INTO t DEFAULT VALUES RETURNING t"));
+        await Assert.ThrowsAsync<Npgsql.PostgresException>(() => mistake.Live.RunAsync("INSERT INTO small DEFAULT VALUES"));
+        await StockServers.DropAsync(first);
+        await StockServers.DropAsync(last);
+    }
+
+    [Fact]
     public async Task Renamed_table_is_found_by_either_name()
     {
         await using var mistake = await Mistake.MakeAsync(

@@ -20,6 +20,9 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
     /// <summary>The last state before the drop; null if it is not known.</summary>
     public Database? BeforeDrop { get; set; } = before;
 
+    /// <summary>The last state before sequences got new files, if they did.</summary>
+    public Database? BeforeRewrite { get; set; }
+
     public static async Task<Mistake> MakeAsync(
         StockServers servers, string setup, string mistake, int major = 17, string options = "ENCODING 'UTF8'")
     {
@@ -66,7 +69,10 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
         return "Kept.";
     }
 
-    public Task<Database?> BeforeDropAsync(FileId file, CancellationToken cancellation) => Task.FromResult(BeforeDrop);
+    public Task<(Database State, FileId? Next)?> LastStateAsync(uint sequence, FileId file, CancellationToken cancellation) =>
+        Task.FromResult<(Database, FileId?)?>(
+            BeforeRewrite is not null && file != default ? (BeforeRewrite, default(FileId))
+            : BeforeDrop is null ? null : (BeforeDrop, null));
 
     public async Task RefusedAsync(string words, string table, string? name = null, bool replace = false) => Assert.Contains(
         words, (await Assert.ThrowsAsync<HistoryException>(() => RecoverAsync(table, name, replace))).Message, StringComparison.Ordinal);
