@@ -52,7 +52,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
             entry.Section == DumpEntry.BeforeRows || (entry.Kind == "INDEX" && definition.Needs(entry, "FUNCTION").Any()));
         await CreateAsync(early);
         await ResetPrivilegesAsync(early);
-        await LoadAsync(family, oldSchema);
+        var publications = await LoadAsync(family, oldSchema);
 
         var late = definition.Entries.Except(early).ToLookup(entry =>
             entry.Section == DumpEntry.NoSection ? "" : entry.Kind is "POLICY" or "RULE" or "FK CONSTRAINT" ? entry.Kind : "REQUIRED");
@@ -66,6 +66,11 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         {
             throw new HistoryException(
                 $"Partition {report.Table} cannot be attached again ({refusal.MessageText}); recover a copy with --as NAME.", refusal);
+        }
+
+        if (attach is not null)
+        {
+            await Publications.NoteParentsAsync(_live, family.Root, publications, report, cancellation);
         }
     }
 
@@ -142,19 +147,13 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task LoadAsync(Family family, string oldSchema)
+    /// <returns>The publications that have the rows.</returns>
+    private async Task<List<string>> LoadAsync(Family family, string oldSchema)
     {
         var root = await Relation.FindAsync(_live, family.Root.Schema, family.Root.Name, cancellation);
         var created = await Family.ReadAsync(_live, root!.Oid, cancellation);
         var targets = created.Members.ToDictionary(table => table.Sql);
-        var publications = await _live.TextsAsync(
-            """
-            SELECT quote_ident(pubname) FROM pg_publication p WHERE puballtables OR EXISTS (
-              SELECT FROM pg_publication_namespace JOIN pg_class c ON relnamespace = pnnspid
-              WHERE pnpubid = p.oid AND c.oid = ANY ($1::oid[]))
-            ORDER BY 1
-            """,
-            cancellation, created.Oids);
+        var publications = await Publications.BeginLoadAsync(_live, created, report, cancellation);
         var checks = await UnvalidatedChecks.DropAsync(_live, created, cancellation);
         await RowLoad.UseOwnersPathAsync(sessions, created.Root, oldSchema, cancellation);
         foreach (var table in family.Members)
@@ -162,10 +161,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
             var load = await RowLoad.PlanAsync(sessions, table, targets[table.Sql], cancellation);
             if (table.HasRows)
             {
-                // A subscriber still has a dropped table's rows, and lacks a copy's table: either way the rows would stop it.
-                await _live.ApplyAsync(publications.Take(1).Select(_ => $"ALTER TABLE {table.Sql} SET UNLOGGED"), cancellation);
                 report.Rows += await load.RunAsync(sessions, table, freeze: true, cancellation);
-                await _live.ApplyAsync(publications.Take(1).Select(_ => $"ALTER TABLE {table.Sql} SET LOGGED"), cancellation);
             }
 
             await Sequences.AdvanceAsync(sessions, load, report, cancellation);
@@ -173,12 +169,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
 
         await _live.ExecuteAsync("RESET search_path", cancellation);
         await _live.ApplyAsync(checks, cancellation);
-        if (publications.Count > 0)
-        {
-            report.Notes.Add(
-                $"Publication {string.Join(" and ", publications)} includes the table: later changes are published, but the recovered rows "
-                + "were not.");
-        }
+        return publications;
     }
 
     /// <summary>These may name other tables that are gone, which must not keep the rows from coming back.</summary>

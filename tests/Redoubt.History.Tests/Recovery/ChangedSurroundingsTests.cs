@@ -225,8 +225,8 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
                 FROM pg_class c JOIN pg_policy ON polrelid = c.oid JOIN pg_tablespace s ON s.oid = reltablespace
                 """));
 
-        // A subscriber still has the dropped table's rows, and must follow a replacement.
-        Assert.Empty(await live.TextsAsync(Changes));
+        // A subscriber may or may not have the dropped table's rows, and must follow a replacement.
+        Assert.Equal(["T", "I"], await live.TextsAsync(Changes));
         await RecoverAsync(true);
         Assert.Equal(["D", "I"], await live.TextsAsync(Changes));
     }

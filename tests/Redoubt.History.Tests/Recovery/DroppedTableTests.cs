@@ -77,6 +77,9 @@ public sealed class DroppedTableTests(StockServers servers)
         await mistake.RecoverAsync("dog");
         await mistake.AssertAsBeforeAsync();
 
+        await mistake.Live.RunAsync("CREATE PUBLICATION feed FOR TABLE p; DROP TABLE p1");
+        Assert.Contains("through its parent", Assert.Single((await mistake.RecoverAsync("p1")).Notes), StringComparison.Ordinal);
+
         await mistake.Live.RunAsync("DROP TABLE p1; CREATE TABLE newer PARTITION OF p FOR VALUES FROM (0) TO (2)");
         await mistake.RefusedAsync("cannot be attached again", "p1");
         await mistake.Live.RunAsync("DROP TABLE p");
