@@ -36,6 +36,31 @@ internal static class Privileges
             await sessions.Past.TextsAsync(statements, cancellation, (long)past.Oid, (long)past.Catalog), cancellation);
     }
 
+    /// <summary>Gives the objects of a recreated extension their past privileges, if its version still has them.</summary>
+    public static async Task CopyMembersAsync(Sessions sessions, string extension, RecoveryReport report, CancellationToken cancellation)
+    {
+        const string Members = """
+            SELECT classid, objid, (pg_identify_object(classid, objid, 0)).identity, coalesce(
+                (SELECT relacl FROM pg_class c WHERE (c.tableoid, c.oid) = (classid, objid)),
+                (SELECT proacl FROM pg_proc c WHERE (c.tableoid, c.oid) = (classid, objid)),
+                (SELECT typacl FROM pg_type c WHERE (c.tableoid, c.oid) = (classid, objid)),
+                (SELECT nspacl FROM pg_namespace c WHERE (c.tableoid, c.oid) = (classid, objid))) IS NOT NULL
+            FROM pg_depend JOIN pg_extension e ON (e.tableoid, e.oid) = (refclassid, refobjid) WHERE deptype = 'e' AND extname = $1::name
+            """;
+        var then = await sessions.Past.RowsAsync(Members, Read, cancellation, extension);
+        var now = await sessions.Live.RowsAsync(Members, Read, cancellation, extension);
+        var pairs = then.Join(now, old => (old.Item.Catalog, old.Name), each => (each.Item.Catalog, each.Name), (old, each) => (old, each))
+            .Where(pair => pair.old.HasList || pair.each.HasList).Select(pair => (Past: pair.old.Item, Live: pair.each.Item.Oid)).ToList();
+        await Renames.FollowRolesAsync(sessions, pairs.ConvertAll(pair => pair.Past), report, cancellation);
+        foreach (var (past, live) in pairs)
+        {
+            await CopyAsync(sessions, past, live, cancellation);
+        }
+
+        static (CatalogObject Item, string Name, bool HasList) Read(NpgsqlDataReader row) =>
+            (CatalogObject.Read(row), row.GetString(2), row.GetBoolean(3));
+    }
+
     /// <summary><c>aclexplode</c> refuses an empty array.</summary>
     private static string Items(string list) => $"aclexplode(CASE WHEN cardinality({list}) > 0 THEN {list} END)";
 

@@ -30,6 +30,19 @@ internal sealed class RecoveryReport
     /// <summary>Sentences.</summary>
     public List<string> Notes { get; } = [];
 
+    /// <summary>The result forgets the rows and all else that is added from now on.</summary>
+    public Action Mark()
+    {
+        var (rows, recreated, leftOut, notes) = (Rows, Recreated.Count, LeftOut.Count, Notes.Count);
+        return () =>
+        {
+            Rows = rows;
+            Recreated.RemoveRange(recreated, Recreated.Count - recreated);
+            LeftOut.RemoveRange(leftOut, LeftOut.Count - leftOut);
+            Notes.RemoveRange(notes, Notes.Count - notes);
+        };
+    }
+
     /// <summary>Changes every text that has names of the database.</summary>
     public void Convert(Func<string, string> convert)
     {

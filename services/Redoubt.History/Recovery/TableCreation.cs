@@ -12,6 +12,11 @@ namespace Redoubt.History.Recovery;
 /// </summary>
 internal sealed class TableCreation(Sessions sessions, RecoveryReport report, CancellationToken cancellation)
 {
+    private const string Invalidate = """
+        UPDATE pg_constraint SET convalidated = false
+        WHERE conrelid = ANY ($1::oid[]) AND conname = $2::name AND contype = 'c' AND convalidated RETURNING conname::text
+        """;
+
     private readonly NpgsqlConnection _live = sessions.Live;
     private readonly HashSet<int> _leftOut = [];
 
@@ -35,7 +40,36 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
             await Ties.CutSharedSequencesAsync(sessions, family, report, cancellation);
         }
 
-        var definition = await Definition.ReadAsync(sessions, family, isCopy, report, cancellation);
+        while (true)
+        {
+            var definition = await Definition.ReadAsync(sessions, family, isCopy, report, cancellation);
+            var rewind = report.Mark();
+            try
+            {
+                await AttemptAsync(family, definition, oldSchema, attach);
+                return;
+            }
+            catch (PostgresException e)
+                when (e is { SqlState: PostgresErrorCodes.CheckViolation, TableName: not null, ConstraintName: { } check })
+            {
+                // It depends on the time, on other tables, or on a function that has changed. A dump adds a NOT VALID one after the rows.
+                if (await sessions.Past.TextsAsync(Invalidate, cancellation, family.Oids, check) is [])
+                {
+                    throw;
+                }
+
+                await _live.ExecuteAsync("ROLLBACK", cancellation);
+                rewind();
+                _leftOut.Clear();
+                report.Notes.Add(
+                    $"Check constraint {SqlText.Name(check)} is NOT VALID, because recovered rows no longer pass it; fix them, and run "
+                    + "ALTER TABLE … VALIDATE CONSTRAINT.");
+            }
+        }
+    }
+
+    private async Task AttemptAsync(Family family, Definition definition, string oldSchema, string? attach)
+    {
         family = await Family.ReadAsync(sessions.Past, family.Root.Oid, cancellation);
         report.Table = family.Root.Display;
         foreach (var entry in definition.Omitted)
@@ -210,7 +244,11 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         foreach (var entry in recreated)
         {
             report.Recreated.Add((await entry.Item().DescribeAsync(sessions.Past, cancellation))!);
-            if (entry.Kind == "SEQUENCE")
+            if (entry.Kind == "EXTENSION")
+            {
+                await Privileges.CopyMembersAsync(sessions, entry.Tag, report, cancellation);
+            }
+            else if (entry.Kind == "SEQUENCE")
             {
                 uint oid = (await entry.Item().FindByNameAsync(sessions, cancellation))!.Value;
                 await Sequences.AdvanceAsync(sessions, entry.Id.Oid, oid, report, cancellation);

@@ -62,6 +62,46 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
     }
 
     [Fact]
+    public async Task Check_that_the_rows_no_longer_pass_is_not_valid()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers,
+            """
+            CREATE FUNCTION ok(n int) RETURNS bool RETURN true;
+            CREATE TABLE t (n serial CONSTRAINT a CHECK (ok(n)) CONSTRAINT b CHECK (ok(-n)) CONSTRAINT c CHECK (n > 0))
+              PARTITION BY LIST (n);
+            CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); CREATE TABLE t2 PARTITION OF t DEFAULT;
+            INSERT INTO t SELECT FROM generate_series(1, 50000)
+            """,
+            "DROP TABLE t; CREATE OR REPLACE FUNCTION ok(n int) RETURNS bool RETURN n IN (1, -1)");
+
+        var report = await mistake.RecoverAsync("t");
+
+        Assert.Equal((50000, 2), (report.Rows, report.Notes.Count));
+        Assert.Equal(
+            "afalse3 bfalse3 ctrue3",
+            await mistake.ReadAsync(
+                "SELECT conname::text || convalidated || count(*) FROM pg_constraint WHERE conname IN ('a', 'b', 'c') "
+                + "GROUP BY conname, convalidated ORDER BY 1"));
+    }
+
+    [Fact]
+    public async Task Recreated_extension_has_its_old_privileges()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE EXTENSION citext; REVOKE ALL ON FUNCTION citext_hash FROM PUBLIC; CREATE TABLE t (c citext)",
+            "DROP TABLE t; DROP EXTENSION citext; ALTER DEFAULT PRIVILEGES REVOKE ALL ON FUNCTIONS FROM PUBLIC");
+
+        await mistake.RecoverAsync("t");
+
+        Assert.Equal(
+            "citext_hash",
+            await mistake.ReadAsync(
+                "SELECT proname FROM pg_proc WHERE oid >= 16384 AND proname ~ 'citext' "
+                + "AND NOT has_function_privilege('public', oid, 'EXECUTE')"));
+    }
+
+    [Fact]
     public async Task What_cannot_be_recovered_is_refused_by_name_and_changes_nothing()
     {
         await using var mistake = await Mistake.MakeAsync(
