@@ -22,6 +22,11 @@ internal static class RecoverCommand
         string lsn = $"{past.Lsn >> 32:X}/{(uint)past.Lsn:X}";
         await context.Terminal.Notes.WriteLineAsync($"Recovering {UserText.Quote(request.Table!)} as it was at {lsn}.");
         var report = await TableRecovery.RunAsync(past.Database(name), live, request, new RecoveryHost(context, past, oid), cancellation);
+        if (report.WayBack is not null && live.Name != context.DefaultDatabase)
+        {
+            // Without it, a table of that name in the application's database would be replaced.
+            report.WayBack += $" Give --database {UserText.Quote(live.Name)} with it.";
+        }
 
         // It is committed, so it is reported even after an interrupt.
         await context.Terminal.Output.WriteAsync(

@@ -34,7 +34,7 @@ internal sealed record Relation(uint Oid, string Schema, string Name, string Kin
         {
             parts = (await connection.ScalarAsync<string[]>("SELECT parse_ident($1)", cancellation, text))!;
         }
-        catch (PostgresException e) when (e.SqlState.StartsWith("22", StringComparison.Ordinal))
+        catch (PostgresException e) when (e.SqlState[..2] == "22" && e.SqlState != PostgresErrorCodes.UntranslatableCharacter)
         {
             // Refused below.
         }

@@ -54,12 +54,20 @@ internal sealed class TableRecovery(Sessions sessions, HistoryRequest request, C
     public static async Task<bool> HasAsync(Database past, string table, CancellationToken cancellation)
     {
         await using var connection = await past.OpenAsync(cancellation);
-        return await Relation.ParseAsync(connection, table, cancellation) is var (schema, name) && await connection.ScalarAsync<bool>(
-            """
-            SELECT EXISTS (SELECT FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
-              WHERE relname = $2::name AND $1::name IN ('', nspname) AND relpersistence <> 't' AND nspname <> 'information_schema')
-            """,
-            cancellation, schema ?? "", name);
+        try
+        {
+            var (schema, name) = await Relation.ParseAsync(connection, table, cancellation);
+            return await connection.ScalarAsync<bool>(
+                """
+                SELECT EXISTS (SELECT FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
+                  WHERE relname = $2::name AND $1::name IN ('', nspname) AND relpersistence <> 't' AND nspname <> 'information_schema')
+                """,
+                cancellation, schema ?? "", name);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UntranslatableCharacter)
+        {
+            return false; // its encoding has no such name
+        }
     }
 
     private async Task<RecoveryReport> RecoverAsync(IRecoveryHost host)

@@ -34,6 +34,13 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryReport report,
                 $"The rows of foreign table {foreign.Display} are on another server; recover each other partition by itself.");
         }
 
+        if (written.Members.FirstOrDefault(table => table is { IsUnlogged: true, Kind: 'r' }) is { } unlogged)
+        {
+            throw new HistoryException(
+                $"Table {unlogged.Display} is now unlogged, so no snapshot could keep its present rows; run ALTER TABLE … SET LOGGED, "
+                + "or recover a copy with --as NAME.");
+        }
+
         uint[] oids = [.. written.Members.Select(table => table.Oid)];
         var suspension = await Suspension.ReadAsync(_live, oids, oids, cancellation);
         var keys = await ForeignKey.ReadAsync(_live, oids, cancellation);

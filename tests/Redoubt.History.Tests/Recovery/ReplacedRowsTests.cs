@@ -74,6 +74,8 @@ public sealed class ReplacedRowsTests(StockServers servers)
         await mistake.RefusedAsync("column \"n\" of public.t has changed", "t", replace: true);
         await mistake.Live.RunAsync("ALTER TABLE t DROP n");
         await mistake.RefusedAsync("no longer has the column \"n\"", "t", replace: true);
+        await mistake.Live.RunAsync("ALTER TABLE t ADD n numeric(9, 4), SET UNLOGGED");
+        await mistake.RefusedAsync("now unlogged", "t", replace: true);
     }
 
     [Fact]
