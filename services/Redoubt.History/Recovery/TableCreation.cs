@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.History.Rows;
+using Redoubt.History.Schemas;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
 
@@ -11,6 +12,11 @@ namespace Redoubt.History.Recovery;
 /// </summary>
 internal sealed class TableCreation(Sessions sessions, RecoveryReport report, CancellationToken cancellation)
 {
+    private const string Invalidate = """
+        UPDATE pg_constraint SET convalidated = false
+        WHERE conrelid = ANY ($1::oid[]) AND conname = $2::name AND contype = 'c' AND convalidated RETURNING conname::text
+        """;
+
     private readonly NpgsqlConnection _live = sessions.Live;
     private readonly HashSet<int> _leftOut = [];
 
@@ -34,7 +40,36 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
             await Ties.CutSharedSequencesAsync(sessions, family, report, cancellation);
         }
 
-        var definition = await Definition.ReadAsync(sessions, family, isCopy, report, cancellation);
+        while (true)
+        {
+            var definition = await Definition.ReadAsync(sessions, family, isCopy, report, cancellation);
+            var rewind = report.Mark();
+            try
+            {
+                await AttemptAsync(family, definition, oldSchema, attach);
+                return;
+            }
+            catch (PostgresException e)
+                when (e is { SqlState: PostgresErrorCodes.CheckViolation, TableName: not null, ConstraintName: { } check })
+            {
+                // It depends on the time, on other tables, or on a function that has changed. A dump adds a NOT VALID one after the rows.
+                if (await sessions.Past.TextsAsync(Invalidate, cancellation, family.Oids, check) is [])
+                {
+                    throw;
+                }
+
+                await _live.ExecuteAsync("ROLLBACK", cancellation);
+                rewind();
+                _leftOut.Clear();
+                report.Notes.Add(
+                    $"Check constraint {SqlText.Name(check)} is NOT VALID, because recovered rows no longer pass it; fix them, and run "
+                    + "ALTER TABLE … VALIDATE CONSTRAINT.");
+            }
+        }
+    }
+
+    private async Task AttemptAsync(Family family, Definition definition, string oldSchema, string? attach)
+    {
         family = await Family.ReadAsync(sessions.Past, family.Root.Oid, cancellation);
         report.Table = family.Root.Display;
         foreach (var entry in definition.Omitted)
@@ -48,13 +83,13 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
 
         // An index is built with a fixed search path, in which a user's function may fail that works when a row is inserted.
         var early = definition.Entries.FindAll(entry =>
-            entry.Section == ArchiveEntry.BeforeRows || (entry.Kind == "INDEX" && definition.Needs(entry, "FUNCTION").Any()));
+            entry.Section == DumpEntry.BeforeRows || (entry.Kind == "INDEX" && definition.Needs(entry, "FUNCTION").Any()));
         await CreateAsync(early);
         await ResetPrivilegesAsync(early);
-        await LoadAsync(family, oldSchema);
+        var publications = await LoadAsync(family, oldSchema);
 
         var late = definition.Entries.Except(early).ToLookup(entry =>
-            entry.Section == ArchiveEntry.NoSection ? "" : entry.Kind is "POLICY" or "RULE" or "FK CONSTRAINT" ? entry.Kind : "REQUIRED");
+            entry.Section == DumpEntry.NoSection ? "" : entry.Kind is "POLICY" or "RULE" or "FK CONSTRAINT" ? entry.Kind : "REQUIRED");
         await CreateAsync(late["REQUIRED"]);
         await ResetPrivilegesAsync(late["REQUIRED"]);
         await _live.TryAsync([$"ANALYZE {string.Join(", ", family.Members.Where(t => t.Kind != 'f').Select(t => t.Sql))}"], cancellation);
@@ -65,6 +100,11 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         {
             throw new HistoryException(
                 $"Partition {report.Table} cannot be attached again ({refusal.MessageText}); recover a copy with --as NAME.", refusal);
+        }
+
+        if (attach is not null)
+        {
+            await Publications.NoteParentsAsync(_live, family.Root, publications, report, cancellation);
         }
     }
 
@@ -82,14 +122,14 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task CreateAsync(IEnumerable<ArchiveEntry> entries)
+    private async Task CreateAsync(IEnumerable<DumpEntry> entries)
     {
         foreach (var entry in entries)
         {
             try
             {
                 await PlaceAsync(entry);
-                await _live.ApplyAsync(entry.Statements, cancellation);
+                await _live.ApplyAsync(entry.Creation(), cancellation);
                 if (entry.AccessMethod.Length > 0 && entry.Kind == "TABLE")
                 {
                     // A partitioned table does not take the session's default.
@@ -109,7 +149,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task PlaceAsync(ArchiveEntry entry)
+    private async Task PlaceAsync(DumpEntry entry)
     {
         if (entry.Kind is not ("TABLE" or "INDEX" or "CONSTRAINT"))
         {
@@ -128,11 +168,11 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task ResetPrivilegesAsync(IEnumerable<ArchiveEntry> entries)
+    private async Task ResetPrivilegesAsync(IEnumerable<DumpEntry> entries)
     {
         if (await _live.ScalarAsync<bool>("SELECT EXISTS (SELECT FROM pg_default_acl)", cancellation))
         {
-            foreach (var item in entries.Select(entry => entry.Object)
+            foreach (var item in entries.Select(entry => entry.Item())
                 .Where(item => item.Catalog is CatalogObject.Relations or CatalogObject.Functions or CatalogObject.Types))
             {
                 uint oid = (await item.FindByNameAsync(sessions, cancellation))!.Value;
@@ -141,19 +181,13 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task LoadAsync(Family family, string oldSchema)
+    /// <returns>The publications that have the rows.</returns>
+    private async Task<List<string>> LoadAsync(Family family, string oldSchema)
     {
         var root = await Relation.FindAsync(_live, family.Root.Schema, family.Root.Name, cancellation);
         var created = await Family.ReadAsync(_live, root!.Oid, cancellation);
         var targets = created.Members.ToDictionary(table => table.Sql);
-        var publications = await _live.TextsAsync(
-            """
-            SELECT quote_ident(pubname) FROM pg_publication p WHERE puballtables OR EXISTS (
-              SELECT FROM pg_publication_namespace JOIN pg_class c ON relnamespace = pnnspid
-              WHERE pnpubid = p.oid AND c.oid = ANY ($1::oid[]))
-            ORDER BY 1
-            """,
-            cancellation, created.Oids);
+        var publications = await Publications.BeginLoadAsync(_live, created, report, cancellation);
         var checks = await UnvalidatedChecks.DropAsync(_live, created, cancellation);
         await RowLoad.UseOwnersPathAsync(sessions, created.Root, oldSchema, cancellation);
         foreach (var table in family.Members)
@@ -161,10 +195,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
             var load = await RowLoad.PlanAsync(sessions, table, targets[table.Sql], cancellation);
             if (table.HasRows)
             {
-                // A subscriber still has a dropped table's rows, and lacks a copy's table: either way the rows would stop it.
-                await _live.ApplyAsync(publications.Take(1).Select(_ => $"ALTER TABLE {table.Sql} SET UNLOGGED"), cancellation);
                 report.Rows += await load.RunAsync(sessions, table, freeze: true, cancellation);
-                await _live.ApplyAsync(publications.Take(1).Select(_ => $"ALTER TABLE {table.Sql} SET LOGGED"), cancellation);
             }
 
             await Sequences.AdvanceAsync(sessions, load, report, cancellation);
@@ -172,19 +203,14 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
 
         await _live.ExecuteAsync("RESET search_path", cancellation);
         await _live.ApplyAsync(checks, cancellation);
-        if (publications.Count > 0)
-        {
-            report.Notes.Add(
-                $"Publication {string.Join(" and ", publications)} includes the table: later changes are published, but the recovered rows "
-                + "were not.");
-        }
+        return publications;
     }
 
     /// <summary>These may name other tables that are gone, which must not keep the rows from coming back.</summary>
-    private async Task CreateOptionalAsync(ILookup<string, ArchiveEntry> late)
+    private async Task CreateOptionalAsync(ILookup<string, DumpEntry> late)
     {
         // All or none: without one restrictive policy the others would show more rows than they did.
-        if (await _live.TryAsync(late["POLICY"].SelectMany(entry => entry.Statements), cancellation) is { } failure)
+        if (await _live.TryAsync(late["POLICY"].SelectMany(entry => entry.Creation()), cancellation) is { } failure)
         {
             foreach (var entry in late["POLICY"])
             {
@@ -194,13 +220,13 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
 
         foreach (var entry in late["RULE"].Concat(late["FK CONSTRAINT"]))
         {
-            if (await _live.TryAsync(entry.Statements, cancellation) is not { } refusal)
+            if (await _live.TryAsync(entry.Creation(), cancellation) is not { } refusal)
             {
                 continue;
             }
 
             if (refusal.SqlState == PostgresErrorCodes.ForeignKeyViolation
-                && await _live.TryAsync([entry.Statements[0] + " NOT VALID"], cancellation) is null)
+                && await _live.TryAsync([entry.Creation()[0] + " NOT VALID"], cancellation) is null)
             {
                 report.Notes.Add(
                     $"Foreign key {SqlText.Name(refusal.ConstraintName ?? entry.Tag)} is NOT VALID, because recovered rows violate it "
@@ -213,22 +239,26 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
         }
     }
 
-    private async Task FinishRecreatedAsync(List<ArchiveEntry> recreated)
+    private async Task FinishRecreatedAsync(List<DumpEntry> recreated)
     {
         foreach (var entry in recreated)
         {
-            report.Recreated.Add((await entry.Object.DescribeAsync(sessions.Past, cancellation))!);
-            if (entry.Kind == "SEQUENCE")
+            report.Recreated.Add((await entry.Item().DescribeAsync(sessions.Past, cancellation))!);
+            if (entry.Kind == "EXTENSION")
             {
-                uint oid = (await entry.Object.FindByNameAsync(sessions, cancellation))!.Value;
-                await Sequences.AdvanceAsync(sessions, entry.Object.Oid, oid, report, cancellation);
+                await Privileges.CopyMembersAsync(sessions, entry.Tag, report, cancellation);
+            }
+            else if (entry.Kind == "SEQUENCE")
+            {
+                uint oid = (await entry.Item().FindByNameAsync(sessions, cancellation))!.Value;
+                await Sequences.AdvanceAsync(sessions, entry.Id.Oid, oid, report, cancellation);
             }
         }
     }
 
-    private async Task LeaveOutAsync(ArchiveEntry entry, string reason)
+    private async Task LeaveOutAsync(DumpEntry entry, string reason)
     {
-        _leftOut.Add(entry.Id);
-        report.LeftOut.Add(new Leftover((await entry.Object.DescribeAsync(sessions.Past, cancellation))!, entry.Script, reason));
+        _leftOut.Add(entry.Number);
+        report.LeftOut.Add(new Leftover((await entry.Item().DescribeAsync(sessions.Past, cancellation))!, entry.Script(), reason));
     }
 }

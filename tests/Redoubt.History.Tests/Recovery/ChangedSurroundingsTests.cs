@@ -62,6 +62,46 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
     }
 
     [Fact]
+    public async Task Check_that_the_rows_no_longer_pass_is_not_valid()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers,
+            """
+            CREATE FUNCTION ok(n int) RETURNS bool RETURN true;
+            CREATE TABLE t (n serial CONSTRAINT a CHECK (ok(n)) CONSTRAINT b CHECK (ok(-n)) CONSTRAINT c CHECK (n > 0))
+              PARTITION BY LIST (n);
+            CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); CREATE TABLE t2 PARTITION OF t DEFAULT;
+            INSERT INTO t SELECT FROM generate_series(1, 50000)
+            """,
+            "DROP TABLE t; CREATE OR REPLACE FUNCTION ok(n int) RETURNS bool RETURN n IN (1, -1)");
+
+        var report = await mistake.RecoverAsync("t");
+
+        Assert.Equal((50000, 2), (report.Rows, report.Notes.Count));
+        Assert.Equal(
+            "afalse3 bfalse3 ctrue3",
+            await mistake.ReadAsync(
+                "SELECT conname::text || convalidated || count(*) FROM pg_constraint WHERE conname IN ('a', 'b', 'c') "
+                + "GROUP BY conname, convalidated ORDER BY 1"));
+    }
+
+    [Fact]
+    public async Task Recreated_extension_has_its_old_privileges()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE EXTENSION citext; REVOKE ALL ON FUNCTION citext_hash FROM PUBLIC; CREATE TABLE t (c citext)",
+            "DROP TABLE t; DROP EXTENSION citext; ALTER DEFAULT PRIVILEGES REVOKE ALL ON FUNCTIONS FROM PUBLIC");
+
+        await mistake.RecoverAsync("t");
+
+        Assert.Equal(
+            "citext_hash",
+            await mistake.ReadAsync(
+                "SELECT proname FROM pg_proc WHERE oid >= 16384 AND proname ~ 'citext' "
+                + "AND NOT has_function_privilege('public', oid, 'EXECUTE')"));
+    }
+
+    [Fact]
     public async Task What_cannot_be_recovered_is_refused_by_name_and_changes_nothing()
     {
         await using var mistake = await Mistake.MakeAsync(
@@ -111,6 +151,28 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
         await StockServers.DropAsync(last);
         mistake.BeforeDrop = null;
         Assert.Contains("setval()", Assert.Single((await mistake.RecoverAsync("t", "copy")).Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Sequence_is_followed_through_a_restart_and_ends_at_its_old_limit()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t (a serial, b serial); CREATE TABLE small (id smallserial)", "SELECT setval('t_a_seq', 50)");
+        var first = mistake.BeforeRewrite = await StockServers.CopyAsync(mistake.Live);
+        await mistake.Live.RunAsync("""
+            TRUNCATE t RESTART IDENTITY; SELECT setval('t_b_seq', 70);
+            ALTER SEQUENCE small_id_seq AS bigint; SELECT setval('small_id_seq', 40000)
+            """);
+        var last = mistake.BeforeDrop = await StockServers.CopyAsync(mistake.Live);
+        await mistake.Live.RunAsync("DROP TABLE t, small");
+
+        Assert.Empty((await mistake.RecoverAsync("t")).Notes);
+        Assert.Contains("got to 40000", Assert.Single((await mistake.RecoverAsync("small")).Notes), StringComparison.Ordinal);
+
+        Assert.Equal("(51,71)", await mistake.ReadAsync("INSERT INTO t DEFAULT VALUES RETURNING t"));
+        await Assert.ThrowsAsync<Npgsql.PostgresException>(() => mistake.Live.RunAsync("INSERT INTO small DEFAULT VALUES"));
+        await StockServers.DropAsync(first);
+        await StockServers.DropAsync(last);
     }
 
     [Fact]
@@ -203,8 +265,8 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
                 FROM pg_class c JOIN pg_policy ON polrelid = c.oid JOIN pg_tablespace s ON s.oid = reltablespace
                 """));
 
-        // A subscriber still has the dropped table's rows, and must follow a replacement.
-        Assert.Empty(await live.TextsAsync(Changes));
+        // A subscriber may or may not have the dropped table's rows, and must follow a replacement.
+        Assert.Equal(["T", "I"], await live.TextsAsync(Changes));
         await RecoverAsync(true);
         Assert.Equal(["D", "I"], await live.TextsAsync(Changes));
     }
