@@ -38,8 +38,8 @@ internal sealed class BranchLease : IAsyncDisposable
         var term = Term;
         for (int volumes = 1; ; volumes++)
         {
-            var id = Guid.NewGuid();
-            (request.Volume, request.Name, request.Owner) = (id.ToString("D"), $"history-{id:N}", TemporaryBranch.Owner);
+            string id = Guid.NewGuid().ToString("D");
+            (request.Volume, request.Name, request.Owner) = (id, TemporaryBranch.NameOf(id), TemporaryBranch.Owner);
             request.ExpiresUnixMs = After(term);
             try
             {

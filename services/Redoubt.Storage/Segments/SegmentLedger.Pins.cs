@@ -175,6 +175,13 @@ internal sealed partial class SegmentLedger
 
             if (merge.Finish() is { } merged)
             {
+                if (_context.Options.Shape.Copies == 1)
+                {
+                    // A single copy has no rounds with others, in which tombstones are forgotten.
+                    long now = NowUnixMs();
+                    merged.RemoveAll(pin => PinMerge.IsStaleTemporary(pin, now));
+                }
+
                 PersistPins(merged);
                 merge.Deleted.ForEach(pin => _context.Logger.Unpinned(_context.Group, pin.Name, new Lsn(pin.At)));
                 PinsWanted.Set();

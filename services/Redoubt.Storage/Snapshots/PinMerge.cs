@@ -1,3 +1,5 @@
+using Redoubt.Protocol;
+
 namespace Redoubt.Storage.Snapshots;
 
 /// <summary>One change of a segment's pins: the rules by which what it knows and what another copy says become one list.</summary>
@@ -18,7 +20,11 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
 
     /// <summary>True for a tombstone so old that it is no news, and is forgotten once no copy has the pin in force.</summary>
     public static bool IsStale(SnapshotPin pin, long nowUnixMs) =>
-        !pin.IsInForce() && nowUnixMs - pin.DeletedUnixMs >= (long)(pin.IsOfBranch() ? BranchIsKept : SnapshotIsKept).TotalMilliseconds;
+        IsOlder(pin, pin.IsOfBranch() ? BranchIsKept : SnapshotIsKept, nowUnixMs) || IsStaleTemporary(pin, nowUnixMs);
+
+    /// <summary>A temporary branch that a returning copy brings back has expired and goes again, so a day is enough for it.</summary>
+    public static bool IsStaleTemporary(SnapshotPin pin, long nowUnixMs) =>
+        IsOlder(pin, SnapshotIsKept, nowUnixMs) && pin.Name == SnapshotPin.BranchPrefix + TemporaryBranch.NameOf(pin.Id);
 
     /// <summary>Stores a pin as it is. A branch's entry keeps what is known of it already.</summary>
     public void Take(SnapshotPin pin) =>
@@ -87,6 +93,9 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
             }
         }
     }
+
+    private static bool IsOlder(SnapshotPin pin, TimeSpan age, long nowUnixMs) =>
+        !pin.IsInForce() && nowUnixMs - pin.DeletedUnixMs >= (long)age.TotalMilliseconds;
 
     private SnapshotPin? Find(string id) => _changed.TryGetValue(id, out var pin) ? pin : before.Find(id);
 

@@ -25,6 +25,18 @@ public sealed class PinRulesTests
     }
 
     [Fact]
+    public void A_temporary_branch_s_tombstone_is_kept_for_a_day_and_a_user_s_for_longer()
+    {
+        const long Day = 24 * 3600 * 1000;
+        string id = Guid.NewGuid().ToString("D");
+        var temporary = Entry(id, TemporaryBranch.NameOf(id), 1, BranchStage.Confirmed);
+        Assert.False(PinMerge.IsStale(temporary, Now + Day));
+        Assert.False(PinMerge.IsStale(temporary.Deleted(Now), Now + Day - 1));
+        Assert.True(PinMerge.IsStale(temporary.Deleted(Now), Now + Day));
+        Assert.False(PinMerge.IsStale(Entry("a", TemporaryBranch.NameOf(id), 2, BranchStage.Confirmed).Deleted(Now), Now + Day));
+    }
+
+    [Fact]
     public void Copies_agree_in_whatever_order_they_hear()
     {
         var old = Entry("a", "dev", 1, BranchStage.Confirmed);
