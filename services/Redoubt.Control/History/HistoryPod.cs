@@ -3,6 +3,9 @@ namespace Redoubt.Control.History;
 /// <summary>What the operator, which describes the pod of a history command, and the plugin, which makes it, agree on.</summary>
 public static class HistoryPod
 {
+    /// <summary>The plugin's <see cref="HistoryRequest.Command"/>.</summary>
+    public const string Command = "kubectl redoubt";
+
     /// <summary>The key of the pod, as JSON without a name, in the cluster's ConfigMap <c>NAME-postgres</c>.</summary>
     public const string TemplateKey = "history-pod.json";
 

@@ -14,6 +14,7 @@ internal static class UndoCommand
         var commit = await context.Log.FindAsync(
             request.Xid ?? throw new HistoryException("Name the transaction to undo."), cancellation);
         await RefuseRepeatAsync(cancellation);
+        var present = request.Apply ? null : context.Past.OpenAheadAsync(new HistoryPoint());
         var changed = await context.Log.ChangedByAsync(commit, cancellation);
         var (before, after) = await context.Past.OpenBothAsync(
             new HistoryPoint { Lsn = commit.End - 1 }, new HistoryPoint { Lsn = commit.End }, cancellation);
@@ -30,9 +31,9 @@ internal static class UndoCommand
         await using var reversal = await Reversal.RunAsync(order, cancellation);
         return await UndoReport.WriteAsync(reversal, context.Terminal, cancellation);
 
-        async Task<Database> TargetAsync(CancellationToken token) => request.Apply
+        async Task<Database> TargetAsync(CancellationToken token) => present is null
             ? await context.LiveAsync(commit.DatabaseOid, token)
-            : await DatabaseAsync(await context.Past.OpenAsync(new HistoryPoint(), token), token);
+            : await DatabaseAsync(await present.WaitAsync(token), token);
 
         async Task<Database> DatabaseAsync(Past.PastServer server, CancellationToken token) => server.Database(
             (await server.DatabasesAsync(token)).FirstOrDefault(database => database.Oid == commit.DatabaseOid).Name

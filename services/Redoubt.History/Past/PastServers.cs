@@ -20,6 +20,8 @@ internal sealed class PastServers(
     : IAsyncDisposable
 {
     private readonly ConcurrentQueue<PastServer> _opened = [];
+    private readonly CancellationTokenSource _end = new();
+    private Task _ahead = Task.CompletedTask;
 
     /// <summary>All that were opened, also those that have ended.</summary>
     public IEnumerable<PastServer> Opened => _opened;
@@ -35,13 +37,19 @@ internal sealed class PastServers(
         catch (RpcException e)
         {
             throw e.StatusCode == StatusCode.NotFound && point.Snapshot is { } name
-                ? new HistoryException(
-                    $"{UserText.Quote(name)} is no snapshot, time or LSN; write a time such as '10 minutes ago', or a name that "
-                    + $"{request.Advice("snapshot list")} shows.", e)
+                ? new HistoryException(NoSnapshot(name), e)
                 : Failure(e);
         }
 
         return await StartAsync(branch, cancellation);
+    }
+
+    /// <summary>Begins to open a state that may be needed later. Nobody has to wait for it: disposing gives it up.</summary>
+    public Task<PastServer> OpenAheadAsync(HistoryPoint point)
+    {
+        var opening = Task.Run(() => OpenAsync(point, _end.Token), CancellationToken.None);
+        _ahead = Task.WhenAll(_ahead, opening);
+        return opening;
     }
 
     /// <summary>Opens two at once.</summary>
@@ -72,7 +80,13 @@ internal sealed class PastServers(
         }
     }
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_opened.Select(server => server.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await _ahead.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _end.Dispose();
+        await Task.WhenAll(_opened.Select(server => server.DisposeAsync().AsTask()));
+    }
 
     /// <summary>The first failure ends the other, and is the one that is thrown.</summary>
     private static async Task<(PastServer, PastServer)> BothAsync(
@@ -90,6 +104,12 @@ internal sealed class PastServers(
         await first;
         return (await both[0], await both[1]);
     }
+
+    /// <summary>The plugin has found the object, and passes storage's name for it, which the user has never seen.</summary>
+    private string NoSnapshot(string name) => request.Command == HistoryPod.Command
+        ? "The snapshot has been deleted, or storage has lost it; name another one that kubectl get dbsnap lists."
+        : $"{UserText.Quote(name)} is no snapshot, time or LSN; write a time such as '10 minutes ago', or a name that "
+            + $"{request.Advice("snapshot list")} shows.";
 
     private HistoryException Failure(RpcException e)
     {

@@ -13,7 +13,7 @@ namespace Redoubt.Kubectl.History;
 /// <summary>Runs a history command in a pod of its own. Names of objects are resolved here, because it knows only storage's.</summary>
 internal sealed class HistoryRun(Invocation invocation, ClusterApi api, DatabaseCluster cluster)
 {
-    private const string Command = "kubectl redoubt";
+    private const string Command = HistoryPod.Command;
 
     /// <summary>The command may hold locks while it waits.</summary>
     private static readonly TimeSpan SnapshotLimit = TimeSpan.FromMinutes(1);
