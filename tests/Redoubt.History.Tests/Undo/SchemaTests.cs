@@ -52,6 +52,7 @@ public sealed class SchemaTests(StockServers servers)
             ("ALTER TABLE t ADD u uuid DEFAULT gen_random_uuid()", "column u of table public.t was added"),
             ("ALTER TYPE pair DROP ATTRIBUTE a, ADD ATTRIBUTE c int", "within type public.pair of column p"),
             ("ALTER TYPE mood RENAME VALUE 'bad' TO 'sad'", "within type public.mood[] of column ms"),
+            ("ALTER TABLE t ALTER v TYPE varchar(5) USING upper(v)", "column v of table public.t was altered and the table rewritten"),
             ("ALTER TABLE t DROP g; ALTER TABLE t ALTER id TYPE bigint USING id * 100", "changed its type from integer to bigint"),
             ("DROP TABLE t; CREATE TABLE t (id int)", "table public.t has been dropped since"),
         })
@@ -77,6 +78,7 @@ public sealed class SchemaTests(StockServers servers)
             ("CREATE FUNCTION f() RETURNS int RETURN 1", "it created function public.f()"),
             ("ALTER TYPE mood RENAME VALUE 'bad' TO 'sad'", "it altered type public.mood"),
             ("SELECT lo_put(70001, 0, 'x')", "large object 70001"),
+            ("SELECT lo_unlink(70001)", "it deleted large object 70001, which only \"recover table\""),
             ("TRUNCATE t", "it truncated or rewrote table public.t"),
             ("DROP TABLE t CASCADE", "it dropped table public.t; run"),
         })
