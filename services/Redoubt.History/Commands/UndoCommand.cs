@@ -27,6 +27,7 @@ internal sealed class UndoCommand(HistoryContext context)
     /// <summary>Reverses a transaction, or its repetition <paramref name="latest"/> if only that tells which rows are due.</summary>
     private async Task<int> UndoAsync(Commit commit, Commit latest, CancellationToken cancellation)
     {
+        var present = _request.Apply ? null : context.Past.OpenAheadAsync(new HistoryPoint());
         var changed = await context.Log.ChangedByAsync(commit, cancellation);
         var (before, after) = await context.Past.OpenBothAsync(
             new HistoryPoint { Lsn = commit.End - 1 }, new HistoryPoint { Lsn = commit.End }, cancellation);
@@ -60,9 +61,9 @@ internal sealed class UndoCommand(HistoryContext context)
             + "no row without a key comes back twice; rows that an earlier undo skipped stay as they are.");
         return await UndoAsync(latest, latest, cancellation);
 
-        async Task<Database> TargetAsync(CancellationToken token) => _request.Apply
+        async Task<Database> TargetAsync(CancellationToken token) => present is null
             ? await context.LiveAsync(commit.DatabaseOid, token)
-            : await DatabaseAsync(await context.Past.OpenAsync(new HistoryPoint(), token), token);
+            : await DatabaseAsync(await present.WaitAsync(token), token);
 
         async Task<Database> DatabaseAsync(PastServer server, CancellationToken token) => server.Database(
             (await server.DatabasesAsync(token)).FirstOrDefault(database => database.Oid == commit.DatabaseOid).Name
