@@ -32,6 +32,9 @@ internal sealed class ChangeLog(StorageClient storage, string root)
 
         return found.Fate switch
         {
+            TransactionFate.Committed when found.Transaction is { Partial: true, Database: 0 } => throw new HistoryException(
+                $"Transaction {xid} made its changes before the history begins, so its database is not known; to see them, run `diff` "
+                + $"between the LSNs {new Lsn(found.Transaction.End - 1)} and {new Lsn(found.Transaction.End)}."),
             TransactionFate.Committed => CommitOf(found.Transaction),
             TransactionFate.Subtransaction => throw new HistoryException(
                 $"{xid} is a subtransaction of transaction {found.Transaction.Xid}; name that one."),
@@ -44,6 +47,9 @@ internal sealed class ChangeLog(StorageClient storage, string root)
             TransactionFate.Future => throw new HistoryException(
                 $"This cluster has not committed a transaction {xid}: the newest in its WAL is {found.NextXid - 1}; "
                 + "check that the ID is this cluster's, and not a branch's."),
+            _ when xid <= uint.MaxValue && found.NextXid > uint.MaxValue && WithEpoch(xid, found.NextXid) is var full && full != xid =>
+                throw new HistoryException(
+                    $"Transaction {xid} is older than the history; if that is a row's xmin or xmax, which lack the epoch, name {full}."),
             _ => throw TooOld(xid, found.HasOldestTime
                 ? string.Create(CultureInfo.InvariantCulture, $"it reaches back to {TransactionTime.ToMoment(found.OldestTime):u}")
                 : "it has no commit now"),
@@ -90,6 +96,9 @@ internal sealed class ChangeLog(StorageClient storage, string root)
             throw TooOld(commit.Xid, e.Message);
         }
     }
+
+    /// <summary>The newest XID with the same lower 32 bits.</summary>
+    private static ulong WithEpoch(ulong xid, ulong nextXid) => nextXid - 1 - (uint)(nextXid - 1 - xid);
 
     private static HistoryException TooOld(ulong xid, string why) =>
         new($"Transaction {xid} is older than the history ({why}); restore a backup instead, and note that {LongerWindow}.");

@@ -1,8 +1,10 @@
+using System.Globalization;
 using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Listing;
 using Redoubt.History.Servers;
 using Redoubt.Processes;
+using Redoubt.Wal;
 
 namespace Redoubt.History.Commands;
 
@@ -26,7 +28,14 @@ internal static class ListCommand
         {
             var copies = log.Copies;
             var reach = await copies.AskAsync((to, with) => to.GetReachAsync(new() { Root = copies.Root }, with), cancellation);
-            await PrintAsync(new HistoryList(copies, request, reach), request, terminal, cancellation);
+            bool isAll = await PrintAsync(new HistoryList(copies, request, reach), request, terminal, cancellation);
+            if (isAll && reach.HasLostUntil && TransactionTime.ToMoment(reach.LostUntil) is var begin && request.Since <= begin)
+            {
+                await terminal.Notes.WriteLineAsync(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The history begins at {begin:u}, later than --since; the transactions before that are not kept."));
+            }
+
             return 0;
         }
         catch (PastGoneException e)
@@ -35,7 +44,8 @@ internal static class ListCommand
         }
     }
 
-    private static async Task PrintAsync(HistoryList list, HistoryRequest request, Terminal terminal, CancellationToken cancellation)
+    /// <returns>False: the limit cut the list short.</returns>
+    private static async Task<bool> PrintAsync(HistoryList list, HistoryRequest request, Terminal terminal, CancellationToken cancellation)
     {
         using var writer = new ListWriter(terminal.Output, asJson: request.Output == HistoryOutput.Json);
         long limit = request.Limit switch { null => UsualLimit, 0 => long.MaxValue, int given => given }, count = 0;
@@ -66,5 +76,7 @@ internal static class ListCommand
             await terminal.Notes.WriteLineAsync(
                 $"The history has no such transaction; `{request.Advice("status")}` says how far back it reaches.");
         }
+
+        return count <= limit;
     }
 }

@@ -31,7 +31,8 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
         }
 
         after ??= before;
-        var entry = new HistoryEntry(commit, before.DatabaseName(commit.Database) ?? $"(database {commit.Database})");
+        string database = before.DatabaseName(commit.Database) ?? (commit.Database == 0 ? "(unknown)" : $"(database {commit.Database})");
+        var entry = new HistoryEntry(commit, database);
         entry.DroppedDatabases.AddRange(
             commit.DroppedDatabases.Distinct().Where(oid => after.DatabaseName(oid) is null).Select(before.DatabaseName).OfType<string>());
         AddRows(entry, before, after, copied: AddLosses(entry, before, after));

@@ -20,7 +20,9 @@ internal sealed record HistoryEntry(CommittedTransaction Commit, string Database
 
     public long Rows => Tables.Sum(table => table.Inserted + table.Updated + table.Deleted);
 
-    /// <summary>False for one that changed only catalogs or indexes.</summary>
-    public bool IsWorthListing =>
-        Tables.Count + Dropped.Count + Truncated.Count + Rewritten.Count + DroppedDatabases.Count + Commit.Undoes.Count > 0;
+    /// <summary>
+    /// False for one that changed only catalogs or indexes, or too few rows. One that may have removed rows which nobody counted is listed.
+    /// </summary>
+    public bool IsWorthListing(ulong minRows) => Commit.Partial || Dropped.Count + Truncated.Count + DroppedDatabases.Count > 0
+        || ((ulong)Rows >= minRows && Tables.Count + Rewritten.Count + Commit.Undoes.Count > 0);
 }

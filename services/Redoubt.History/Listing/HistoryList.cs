@@ -159,7 +159,7 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
             foreach (var commit in page.Transactions)
             {
                 var entry = await _namer.NameAsync(commit, cancellation);
-                if (entry.IsWorthListing && (ulong)entry.Rows >= filter.MinRows)
+                if (entry.IsWorthListing(filter.MinRows))
                 {
                     yield return entry;
                 }

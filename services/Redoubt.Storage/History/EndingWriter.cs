@@ -40,6 +40,7 @@ internal sealed class EndingWriter(Summary summary)
         summary.MaxXid = Math.Max(summary.MaxXid, subxids.Count > 0 ? subxids.Max() : xid);
         (summary.MinTime, summary.MaxTime) = (Math.Min(summary.MinTime, time), Math.Max(summary.MaxTime, time));
         summary.HasDrops |= drops;
+        summary.HasPartials |= (flags & EndingFlags.Partial) != 0;
         summary.HasUndos |= work.Undoes is not null;
         if (work.Database != 0)
         {
@@ -55,8 +56,9 @@ internal sealed class EndingWriter(Summary summary)
         }
     }
 
-    public Summary Finish(OpenTransactions open)
+    public Summary Finish(OpenTransactions open, RecordMark lastRecord, RecordMark lastEnding)
     {
+        (summary.LastRecord, summary.LastEnding) = (lastRecord, lastEnding);
         summary.Sections = [summary.Encode(), _catalogChanges.Bytes.ToArray(), open.Encode(), _endings.Bytes.ToArray()];
         return summary;
     }

@@ -97,11 +97,17 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files)
 
             if (next < known.Length && known[next].From <= at)
             {
-                chain.Add(known[next]);
-                continue;
+                if (IsOfThisWal(known[next], cancellation))
+                {
+                    chain.Add(known[next]);
+                    continue;
+                }
+
+                var stale = known[next++];
+                Forget(summary => summary == stale);
             }
 
-            var before = chain.Count > 0 ? chain[^1] : Array.Find(known, summary => summary.To == at);
+            var before = chain.Count > 0 ? chain[^1] : Array.Find(known, summary => summary.To == at && !summary.IsUnchecked);
             ulong to = wal.FirstFrameEnd(at) is { } end ? (end + Stride - 1) / Stride * Stride : ulong.MaxValue;
             to = next < known.Length ? Math.Min(to, known[next].From) : to;
             if (to <= upTo)
@@ -119,6 +125,18 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files)
         }
 
         return chain;
+    }
+
+    /// <summary>A file may have outlived its WAL: disks that are put back get other records at the same LSNs.</summary>
+    private bool IsOfThisWal(Summary summary, CancellationToken cancellation)
+    {
+        if (summary.IsUnchecked && summary.LastRecord.IsIn(wal, cancellation)
+            && (summary.LastEnding.End <= wal.Start || summary.LastEnding.IsIn(wal, cancellation)))
+        {
+            summary.IsUnchecked = false;
+        }
+
+        return !summary.IsUnchecked;
     }
 
     private Summary Make(ulong from, ulong to, Summary? before, CancellationToken cancellation)

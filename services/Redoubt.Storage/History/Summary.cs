@@ -36,6 +36,17 @@ internal sealed class Summary(ulong from, ulong to)
 
     public bool HasCatalogChanges { get; set; }
 
+    public bool HasPartials { get; set; }
+
+    /// <summary>The last record in its range.</summary>
+    public RecordMark LastRecord { get; set; }
+
+    /// <summary>The last one that ends or prepares a transaction. It has a time, so no other history repeats it.</summary>
+    public RecordMark LastEnding { get; set; }
+
+    /// <summary>True for one from a file of an earlier run, until its marks were found in the WAL.</summary>
+    public bool IsUnchecked { get; set; }
+
     /// <summary>The files that its commits changed or dropped, with the most rows that one changed there.</summary>
     public List<(RelFileLocator File, long MaxRows)> Files { get; } = [];
 
@@ -60,6 +71,10 @@ internal sealed class Summary(ulong from, ulong to)
             HasDrops = head.NextFlag(),
             HasUndos = head.NextFlag(),
             HasCatalogChanges = head.NextFlag(),
+            HasPartials = head.NextFlag(),
+            LastRecord = new RecordMark(head.Next(), (uint)head.Next()),
+            LastEnding = new RecordMark(head.Next(), (uint)head.Next()),
+            IsUnchecked = true,
         };
         for (int left = head.NextCount(); left > 0; left--)
         {
@@ -91,6 +106,11 @@ internal sealed class Summary(ulong from, ulong to)
         head.AddFlag(HasDrops);
         head.AddFlag(HasUndos);
         head.AddFlag(HasCatalogChanges);
+        head.AddFlag(HasPartials);
+        head.Add(LastRecord.End);
+        head.Add(LastRecord.Crc);
+        head.Add(LastEnding.End);
+        head.Add(LastEnding.Crc);
         head.AddCount(Files.Count);
         foreach (var (file, rows) in Files)
         {

@@ -17,16 +17,19 @@ internal sealed class SummaryBuilder(PgVersion version, ulong from, ulong to, Op
     private readonly Stack<OpenWork> _unused = [];
     private readonly OpenWork _nothing = new();
     private readonly List<ulong> _subxids = [];
+    private RecordMark _lastRecord;
+    private RecordMark _lastEnding;
 
     /// <summary>Of the message with which an undo names its transaction (<c>Commit.UndoPrefix</c> in Redoubt.History).</summary>
     private static ReadOnlySpan<byte> UndoPrefix => "redoubt.undo\0"u8;
 
-    public Summary Finish() => _endings.Finish(open);
+    public Summary Finish() => _endings.Finish(open, _lastRecord, _lastEnding);
 
     public void TakeImport() => open.CatalogEnd = to;
 
     public void Take(in WalRecord record, bool isOfGroupZero)
     {
+        _lastRecord = record.End.Value > _lastRecord.End ? RecordMark.Of(record) : _lastRecord;
         if (record.Rmgr == RmgrId.Transaction)
         {
             TakeEnd(record);
@@ -91,6 +94,7 @@ internal sealed class SummaryBuilder(PgVersion version, ulong from, ulong to, Op
         _subxids.Clear();
         if (TransactionTime.TryReadPrepared(record, out long preparedAt))
         {
+            _lastEnding = RecordMark.Of(record);
             uint[] xids = TransactionRecords.DecidedBy(version, record);
             foreach (uint each in xids)
             {
@@ -102,6 +106,7 @@ internal sealed class SummaryBuilder(PgVersion version, ulong from, ulong to, Op
         }
         else if (TransactionEnd.TryRead(version, record, out var end))
         {
+            _lastEnding = RecordMark.Of(record);
             ulong xid = open.Widen(end.Xid);
             var work = Fold(xid, end.Subxids);
             if (end.IsCommit)

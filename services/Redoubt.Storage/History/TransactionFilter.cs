@@ -17,7 +17,7 @@ internal sealed class TransactionFilter(ListTransactionsRequest request, ulong u
     /// <summary>The test for the entries of a summary; null: its head shows that none passes.</summary>
     public Predicate<EndingReader>? For(Summary summary)
     {
-        if (!summary.Overlaps(request.After, upTo) || summary.MaxTime < _since || summary.MinTime > _until || summary.MaxRows < _minRows
+        if (!summary.Overlaps(request.After, upTo) || summary.MaxTime < _since || summary.MinTime > _until
             || (request.Undoes != 0 && !summary.HasUndos)
             || (_databases.Count > 0 && !summary.HasDrops && !summary.LastCommits.Keys.Any(oid => _databases.Contains(oid))))
         {
@@ -26,13 +26,14 @@ internal sealed class TransactionFilter(ListTransactionsRequest request, ulong u
 
         bool[] wanted = [.. summary.Files.Select(file => _files.Contains(file.File))];
         bool[] counted = [.. summary.Files.Select(file => !_ignored.Contains(file.File))];
-        long most = summary.Files.Where((_, index) => counted[index]).Sum(file => file.MaxRows);
-        return (_files.Count > 0 && !wanted.Contains(true)) || !IsEnough(most, summary.HasDrops || summary.HasUndos)
+        long most = Math.Min(summary.MaxRows, summary.Files.Where((_, index) => counted[index]).Sum(file => file.MaxRows));
+        return (_files.Count > 0 && !wanted.Contains(true)) || !IsEnough(most, summary.HasDrops || summary.HasPartials, summary.HasUndos)
             ? null
             : entry => Passes(entry, wanted, counted);
     }
 
-    private bool IsEnough(long rows, bool isNotable) => rows >= _minRows && (rows > 0 || isNotable);
+    /// <summary>Nothing tells how many rows a drop removed or a partial transaction changed, so no minimum hides those.</summary>
+    private bool IsEnough(long rows, bool isUncounted, bool isUndo) => isUncounted || (rows >= _minRows && (rows > 0 || isUndo));
 
     private bool Passes(EndingReader entry, bool[] wanted, bool[] counted)
     {
@@ -54,7 +55,7 @@ internal sealed class TransactionFilter(ListTransactionsRequest request, ulong u
             hasFile |= wanted[file];
         }
 
-        return hasFile && IsEnough(rows, entry.Dropped.Count + entry.DroppedDatabases.Count + entry.Undoes.Count > 0)
+        return hasFile && IsEnough(rows, entry.Dropped.Count + entry.DroppedDatabases.Count > 0 || entry.IsPartial, entry.Undoes.Count > 0)
             && (request.Undoes == 0 || entry.Undoes.Contains(request.Undoes))
             && (_databases.Count == 0 || _databases.Contains(entry.Database) || _databases.Overlaps(entry.DroppedDatabases));
     }

@@ -1,4 +1,5 @@
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
 
 namespace Redoubt.Storage.History;
 
@@ -45,6 +46,18 @@ internal sealed class TransactionQueries(Summaries summaries, List<Summary> chai
         }
 
         return reply;
+    }
+
+    /// <summary>No commit at or below an LSN has a later time; null: there is none, or no kept one tells.</summary>
+    public long? TimeAt(ulong lsn)
+    {
+        long? last = null;
+        foreach (var entry in Entries(chain.Where(s => s.From < lsn && s.MinXid <= s.MaxXid).TakeLast(2)).Where(entry => entry.End <= lsn))
+        {
+            last = Math.Max(last ?? long.MinValue, entry.Time);
+        }
+
+        return last ?? (chain is [{ From: > SegmentCore.FirstRecordLsn }, ..] ? chain.Find(s => s.MinXid <= s.MaxXid)?.MinTime : null);
     }
 
     /// <summary>What <c>TimeSearch</c> finds in a range. Times may step back, so the heads' maxima find the next one.</summary>

@@ -58,9 +58,15 @@ internal sealed class VolumeHistory
     public async Task<HistoryReach> ReachAsync(CancellationToken cancellation)
     {
         ulong end = await EndAsync(0, cancellation).ConfigureAwait(false);
-        var chain = _summaries.Query(end, all => all, cancellation);
         ulong oldest = Math.Min(Math.Max(Oldest, SegmentCore.FirstRecordLsn), end);
+        var (chain, lostUntil) = _summaries.Query(
+            end, all => (all, new TransactionQueries(_summaries, all, cancellation).TimeAt(oldest)), cancellation);
         var reach = new HistoryReach { Oldest = oldest, End = end, PgVersion = (uint)_wal.Version };
+        if (lostUntil is { } time)
+        {
+            reach.LostUntil = time;
+        }
+
         foreach (var (database, last) in chain.SelectMany(summary => summary.LastCommits).Where(commit => commit.Value > reach.Oldest))
         {
             reach.LastCommits[database] = Math.Min(last, end);
@@ -128,7 +134,8 @@ internal sealed class VolumeHistory
     /// <summary>The end of a range, which is then durable here. 0 stands for all that was acknowledged, and so does a higher LSN.</summary>
     private async Task<ulong> EndAsync(ulong upTo, CancellationToken cancellation)
     {
-        if (upTo != 0 && _groups.All(g => g.Ledger.HasJoined) && (upTo <= _wal.Applied || upTo <= _wal.End))
+        if (upTo != 0 && _groups.All(g => g.Ledger is { HasJoined: true, IsAbandoned: false })
+            && (upTo <= _wal.Applied || upTo <= _wal.End))
         {
             return upTo;
         }

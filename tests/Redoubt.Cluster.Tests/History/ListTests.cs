@@ -17,7 +17,8 @@ public sealed class ListTests(HistoryCluster cluster)
         Assert.Equal(dropped, list[0].GetProperty("xid").GetUInt64().ToString(CultureInfo.InvariantCulture));
         Assert.Equal("public.orders", list[0].GetProperty("dropped")[0].GetString());
         Assert.Equal(1500, list[1].GetProperty("tables")[0].GetProperty("deleted").GetInt32());
-        string table = await cluster.OnAsync("history", "--database", database, "--min-rows", "1000", "--limit", "1");
+        string table = await cluster.OnAsync("history", "--database", database, "--min-rows", "1000", "--limit", "2");
+        Assert.Matches($@"\b{dropped} +{database} +0  dropped public.orders", table);
         Assert.Matches($@"\b{deleted} +{database} +1500  public.orders: 1500 deleted", table);
         Assert.Contains("no table", await cluster.RefusedAsync(1, "history", "--table", "no_such"), StringComparison.Ordinal);
     }

@@ -15,7 +15,7 @@ internal static class HistoryCommands
         var since = Text("--since", "TIME", "Only transactions that committed at or after this time, such as '2 hours ago'.");
         var until = Text("--until", "TIME", "Only transactions that committed at or before this time.");
         var table = Text("--table", "TABLE", "Only transactions that changed this table.");
-        var minRows = Text("--min-rows", "N", "Only transactions that changed at least this many rows.");
+        var minRows = Text("--min-rows", "N", "Only transactions that changed at least this many rows, or dropped or truncated something.");
         var limit = Text("--limit", "N", "Show only the newest N transactions; 0 shows all.");
         var database = Text("--database", "NAME", "Only transactions in this database (default: all).");
         var command = new Command(
