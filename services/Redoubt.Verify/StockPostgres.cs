@@ -111,6 +111,17 @@ public sealed partial class StockPostgres : IAsyncDisposable
         }
     }
 
+    /// <summary>Gives the XIDs of a stopped server another epoch.</summary>
+    /// <exception cref="StockPostgresException">pg_resetwal failed.</exception>
+    public async Task SetXidEpochAsync(uint epoch, CancellationToken cancel)
+    {
+        var (status, errors) = await RunAsync(Start("pg_resetwal", ["-e", $"{epoch}", DataFolder]), cancel).ConfigureAwait(false);
+        if (status != 0)
+        {
+            throw new StockPostgresException($"pg_resetwal failed with status {status}: {LastLine(errors)}");
+        }
+    }
+
     /// <summary>Starts the server with these settings (on top of postgresql.conf) and waits until it accepts connections, or, when
     /// <paramref name="waitForConnections"/> is false, only until the process exists.</summary>
     /// <exception cref="StockPostgresException">The server stopped or did not become ready in time.</exception>

@@ -78,12 +78,13 @@ public sealed class HistoryListTests
         Assert.Equal([other], await XidsAsync(All with { Table = "t", Database = "other" }));
         Assert.Equal([drop, parts], await XidsAsync(All with { Table = "p" }));
         Assert.Equal([last + 2, other], await XidsAsync(All with { Database = "other" }));
-        Assert.Equal([refill, mixed, load], await XidsAsync(All with { MinRows = 16 }));
+        Assert.Equal([last + 2, drop, refill, mixed, load], await XidsAsync(All with { MinRows = 16 }));
         DateTimeOffset TimeOf(ulong xid) =>
             all.Single(e => e.GetProperty("xid").GetUInt64() == xid).GetProperty("time").GetDateTimeOffset();
         Assert.Equal([undo, refill, rewrite], await XidsAsync(All with { Since = TimeOf(rewrite), Until = TimeOf(undo) }));
         Assert.Equal("", server.Notes);
-        Assert.Empty(await XidsAsync(All with { MinRows = 5000 }));
+        Assert.Equal([last + 2, drop, refill], await XidsAsync(All with { MinRows = 5000 }));
+        Assert.Empty(await XidsAsync(All with { MinRows = 5000, Until = TimeOf(rewrite) }));
         await Assert.ThrowsAsync<HistoryException>(() => XidsAsync(All with { Table = "scratch" }));
         await Assert.ThrowsAsync<HistoryException>(() => XidsAsync(All with { Database = "none" }));
 
@@ -136,6 +137,26 @@ public sealed class HistoryListTests
         Assert.Equal(
             Enumerable.Range(0, 20_000).Select(i => rare + 350_000 - (ulong)i), many.Select(entry => entry.GetProperty("xid").GetUInt64()));
         Assert.All(Directory.GetFiles(Path.Combine(group, "summaries")), file => Assert.InRange(new FileInfo(file).Length, 1, 2 << 20));
+    }
+
+    [Fact]
+    [Full]
+    public async Task A_speculative_insert_that_is_taken_back_does_not_count()
+    {
+        // The first index inserts the same key between the check for a conflict and the insert into the second.
+        await using var server = await ShippedServer.StartAsync(17);
+        await server.CommitAsync("""
+            CREATE TABLE u (k int, races bool);
+            CREATE FUNCTION race() RETURNS int LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.u VALUES (1, false); RETURN 1; END';
+            CREATE FUNCTION f(b bool) RETURNS int IMMUTABLE LANGUAGE plpgsql
+                AS 'BEGIN IF b THEN RETURN public.race(); END IF; RETURN 0; END';
+            CREATE INDEX ON u (f(races));
+            CREATE UNIQUE INDEX ON u (k)
+            """);
+        await server.CommitAsync("INSERT INTO u VALUES (1, true) ON CONFLICT (k) DO NOTHING");
+        await server.ShipAsync();
+        Assert.Equal(["(0,2)"], await server.Database.TextsAsync("SELECT ctid::text FROM u"));
+        Assert.Equal("postgres public.u+1~0-0", Describe(Assert.Single(await server.ListAsync(All))));
     }
 
     private static string Describe(JsonElement entry) => string.Join(' ', (string[])

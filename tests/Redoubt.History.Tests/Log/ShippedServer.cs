@@ -50,8 +50,8 @@ internal sealed class ShippedServer : IAsyncDisposable
         _control = ControlState.FromControlFile(postgres.Version, control);
         _wal = new WalStreamReader(postgres.Version, _read = _control.Lsn);
         _storage = new StorageClient(
-            () => [("storage-0", volume.Server(0).GrpcEndpoint.ToString())], () => new SocketsHttpHandler { UseProxy = false });
-        Log = new ChangeLog(_storage, volume.Root);
+            () => [.. Asked.Select(i => ($"storage-{i}", volume.Server(i).GrpcEndpoint.ToString()))],
+            () => new SocketsHttpHandler { UseProxy = false });
         Array.ForEach(_frames, frames => frames.Begin(1, Lsn.Invalid));
     }
 
@@ -59,24 +59,38 @@ internal sealed class ShippedServer : IAsyncDisposable
 
     public TestVolume Volume { get; }
 
-    public ChangeLog Log { get; }
+    public ChangeLog Log => new(_storage, Volume.Root);
+
+    /// <summary>The copies that get the WAL.</summary>
+    public int[] Written { get; set; } = [0];
+
+    /// <summary>The copies that <see cref="Log"/> asks.</summary>
+    public int[] Asked { get; set; } = [0];
+
+    public string SummaryFolder => Path.Combine(Volume.DataDir(0), "group-0", "summaries");
 
     public Database Database => new(Postgres.ConnectionString(), Postgres.BinFolder, "postgres");
 
     /// <summary>What the last list printed on standard error.</summary>
     public string Notes { get; private set; } = "";
 
-    public static async Task<ShippedServer> StartAsync(int major)
+    public static async Task<ShippedServer> StartAsync(int major, int copies = 1, uint xidEpoch = 0, bool hasWindow = true)
     {
         string folder = ScratchFolder.Create("redoubt-shipped-");
         SharedFolders.DeleteAtEnd(folder);
         var postgres = new StockPostgres((PgVersion)major, await PostgresBinaries.EnsureAsync(major), folder);
         postgres.CopyDataFrom(await InitDbTemplate.GetAsync(major));
+        if (xidEpoch > 0)
+        {
+            await postgres.SetXidEpochAsync(xidEpoch, default);
+        }
+
+        var window = TimeSpan.FromHours(hasWindow ? 1 : 0);
         var volume = await TestVolume.StartAsync(
-            copies: 1, groups: 2, options => options with { PgVersion = postgres.Version, HistoryWindow = TimeSpan.FromHours(1) });
+            copies, groups: 2, options => options with { PgVersion = postgres.Version, HistoryWindow = window });
         volume.Version = postgres.Version;
-        var server = new ShippedServer(postgres, volume);
-        await Task.WhenAll(server._writers.Select(writer => writer.OpenAsync([0])));
+        var server = new ShippedServer(postgres, volume) { Written = [.. Enumerable.Range(0, copies)] };
+        await Task.WhenAll(server._writers.Select(writer => writer.OpenAsync(server.Written)));
         server.Import();
         await postgres.StartAsync(Settings, default);
         return server;
@@ -110,19 +124,19 @@ internal sealed class ShippedServer : IAsyncDisposable
         Finish(1);
         foreach (var (group, bytes) in _unsent)
         {
-            await _writers[group].SendAsync(0, bytes);
+            await _writers[group].SendAsync(Written, bytes);
         }
 
         _unsent.Clear();
         foreach (var writer in _writers)
         {
-            await writer.UntilAcked(0, writer.End);
+            await writer.UntilAcked(Written, writer.End);
         }
 
         foreach (var writer in _writers)
         {
             writer.Vdl = _end;
-            await writer.HeartbeatAsync(0);
+            await Task.WhenAll(Written.Select(copy => writer.HeartbeatAsync(copy)));
         }
 
         return _end;
