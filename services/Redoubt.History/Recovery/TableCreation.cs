@@ -63,7 +63,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
                 _leftOut.Clear();
                 report.Notes.Add(
                     $"Check constraint {SqlText.Name(check)} is NOT VALID, because recovered rows no longer pass it; fix them, and run "
-                    + "ALTER TABLE … VALIDATE CONSTRAINT.");
+                    + "ALTER TABLE ... VALIDATE CONSTRAINT.");
             }
         }
     }
@@ -230,7 +230,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryReport report, Ca
             {
                 report.Notes.Add(
                     $"Foreign key {SqlText.Name(refusal.ConstraintName ?? entry.Tag)} is NOT VALID, because recovered rows violate it "
-                    + $"({refusal.Detail?.TrimEnd('.')}); fix them, and run ALTER TABLE … VALIDATE CONSTRAINT.");
+                    + $"({refusal.Detail?.TrimEnd('.')}); fix them, and run ALTER TABLE ... VALIDATE CONSTRAINT.");
             }
             else
             {

@@ -37,7 +37,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryReport report,
         if (written.Members.FirstOrDefault(table => table is { IsUnlogged: true, Kind: 'r' }) is { } unlogged)
         {
             throw new HistoryException(
-                $"Table {unlogged.Display} is now unlogged, so no snapshot could keep its present rows; run ALTER TABLE … SET LOGGED, "
+                $"Table {unlogged.Display} is now unlogged, so no snapshot could keep its present rows; run ALTER TABLE ... SET LOGGED, "
                 + "or recover a copy with --as NAME.");
         }
 
