@@ -11,7 +11,7 @@ namespace Redoubt.Compute.Postgres;
 public sealed class Accounts(ComputeOptions options)
 {
     /// <summary>Comment on the application's role, made with the cluster.</summary>
-    public const string Mark = "Owner of the application's database, made with the cluster by Redoubt.";
+    public const string Mark = Redoubt.Control.Postgres.AppRole.Mark;
 
     private const string SuperuserRow = "oid = 10";
     private const string MarkedRow =

@@ -4,7 +4,9 @@ using Redoubt.Control.Values;
 using Redoubt.History.Changes;
 using Redoubt.History.Diff;
 using Redoubt.History.Past;
+using Redoubt.History.Schemas;
 using Redoubt.History.Servers;
+using Redoubt.Processes;
 using Redoubt.Wal;
 
 namespace Redoubt.History.Commands;
@@ -12,8 +14,6 @@ namespace Redoubt.History.Commands;
 /// <summary><c>diff</c>: opens the two states, asks the log where they may differ, and pairs their databases by OID.</summary>
 internal static class DiffCommand
 {
-    private const int WrongUsage = 2;
-
     private static readonly ChangedBlocks Unchanged = new(new Dictionary<FileId, IReadOnlyList<BlockRange>>());
 
     /// <returns>The exit status, which is 0 whether or not anything differs.</returns>
@@ -29,7 +29,7 @@ internal static class DiffCommand
             if (request.To is not (null or { Lsn: null, Snapshot: null, Time: null }))
             {
                 await context.Terminal.Notes.WriteLineAsync("--from is later than --to; swap them.");
-                return WrongUsage;
+                return HistoryProgram.WrongUsage;
             }
 
             // Both mean the present, and were opened at once.
@@ -46,13 +46,44 @@ internal static class DiffCommand
         }
 
         var databases = await PairAsync(request, before, after, changed, cancellation);
+        var shared = request.Table is null ? await SharedAsync(before, after, request, cancellation) : [];
+        if (request is { Database: null, Table: null })
+        {
+            await LeaveOutUnchangedAsync(context, databases);
+        }
+
         string? scratch = Environment.GetEnvironmentVariable(Variables.DataDir);
         var run = new DiffRun(request, context.Terminal, Directory.Exists(scratch) ? scratch : Path.GetTempPath())
         {
             Lsns = (new Lsn(before.Lsn).ToString(), new Lsn(after.Lsn).ToString()),
+            Shared = shared,
         };
         await run.RunAsync([.. databases.Select(states => states with { AreUnrelated = areUnrelated })], cancellation);
         return 0;
+    }
+
+    private static async Task<List<SchemaChange>> SharedAsync(
+        PastServer before, PastServer after, HistoryRequest request, CancellationToken cancellation)
+    {
+        var both = await Task.WhenAll(
+            SharedObject.ReadAsync(before.AnyDatabase, request.Branch is not null, cancellation),
+            SharedObject.ReadAsync(after.AnyDatabase, request.Branch is not null, cancellation));
+        return SharedObject.Compare(both[0], both[1], request.Database);
+    }
+
+    /// <summary>The usual databases stay, so that their unlogged and foreign tables are named.</summary>
+    private static async Task LeaveOutUnchangedAsync(HistoryContext context, List<StatePair> databases)
+    {
+        bool IsIdle(StatePair states) =>
+            states.Change is null && states.Changed == Unchanged && states.Name != "postgres" && states.Name != context.DefaultDatabase;
+
+        int count = databases.Count(states => IsIdle(states) && states.Name != "template1");
+        databases.RemoveAll(IsIdle);
+        if (count > 0)
+        {
+            await context.Terminal.Notes.WriteLineAsync(
+                $"The WAL has no change in {Plural.Of(count, "other database")}; rows of unlogged and foreign tables are not compared.");
+        }
     }
 
     private static async Task<List<StatePair>> PairAsync(
@@ -67,7 +98,6 @@ internal static class DiffCommand
             var (then, now) = (earlier.GetValueOrDefault(oid), later.GetValueOrDefault(oid));
             if (request.Database is null || request.Database == then || request.Database == now)
             {
-                // One without a changed heap block can still differ in a sequence.
                 var blocks = changed is null ? ChangedBlocks.Any : changed.GetValueOrDefault(oid, Unchanged);
                 pairs.Add(new StatePair(then is null ? null : before.Database(then), now is null ? null : after.Database(now), blocks));
             }

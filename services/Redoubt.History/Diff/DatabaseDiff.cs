@@ -27,6 +27,9 @@ internal sealed class DatabaseDiff : IAsyncDisposable
 
     public List<SequenceChange> Sequences { get; private set; } = [];
 
+    /// <summary>Not among <see cref="Sequences"/>; see <see cref="SequenceChange.IsReturn"/>.</summary>
+    public List<SequenceChange> Returned { get; private set; } = [];
+
     public List<LargeObjectChange> LargeObjects { get; private set; } = [];
 
     /// <summary>The tables and materialized views whose rows may differ.</summary>
@@ -56,7 +59,8 @@ internal sealed class DatabaseDiff : IAsyncDisposable
                 await diff.CompareSchemasAsync(choice, cancellation);
             }
 
-            diff.Sequences = await SequenceChange.ReadAsync(reader, diff.Pairs, cancellation);
+            var moved = await SequenceChange.ReadAsync(reader, diff.Pairs, states.Changed, cancellation);
+            (diff.Sequences, diff.Returned) = (moved.FindAll(one => !one.IsReturn), moved.FindAll(one => one.IsReturn));
             diff.LargeObjects = diff.IsWhole ? await LargeObjectChange.ReadAsync(reader, states.Changed, cancellation) : [];
             reader = null;
             return diff;

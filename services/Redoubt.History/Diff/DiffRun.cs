@@ -1,6 +1,7 @@
 using System.Text;
 using Redoubt.Control.History;
 using Redoubt.Control.Values;
+using Redoubt.History.Rows;
 using Redoubt.History.Schemas;
 using Redoubt.History.Servers;
 
@@ -16,6 +17,9 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
 
     /// <summary>The earlier and the later LSN, for JSON.</summary>
     public (string From, string To) Lsns { get; init; } = ("", "");
+
+    /// <summary>What differs outside the databases. A script only names it.</summary>
+    public IReadOnlyList<SchemaChange> Shared { get; init; } = [];
 
     /// <exception cref="HistoryException">No database has the table, or no script can express the difference.</exception>
     public async Task RunAsync(IReadOnlyList<StatePair> databases, CancellationToken cancellation)
@@ -57,7 +61,7 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
                 : Task.CompletedTask);
         }
 
-        await report.EndAsync(cancellation);
+        await report.EndAsync(Shared, cancellation);
     }
 
     private async Task ScriptAsync(StatePair[] databases, Stream output, CancellationToken cancellation)
@@ -89,17 +93,23 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
                     + $"{string.Join(", ", differing.Select(states => UserText.Quote(states.Name)))}.");
             }
 
-            if (only is null)
+            if (differing is [{ Change: not null } whole])
             {
-                await text.WriteAsync(differing is [var states]
-                    ? throw Rehearsal.Refusal($"database {states.Name}", $"it was {states.Change}")
-                    : "-- No difference.\n");
-                return;
+                throw Rehearsal.Refusal($"database {whole.Name}", $"it was {whole.Change}");
             }
 
-            var script = new DiffScript(only, text, cancellation);
-            await script.WriteAsync();
-            foreach (string note in script.Notes)
+            List<string> notes = [.. Shared.Select(change => $"Not in the script: {change.Subject} ({change.Change}).")];
+            await text.WriteAsync(only is null && notes.Count == 0
+                ? "-- No difference.\n"
+                : string.Concat(notes.Select(note => $"{SqlText.Comment(note)}\n")));
+            if (only is not null)
+            {
+                var script = new DiffScript(only, text, cancellation);
+                await script.WriteAsync();
+                notes.AddRange(script.Notes);
+            }
+
+            foreach (string note in notes)
             {
                 await terminal.Notes.WriteLineAsync(Printable.Text(note));
             }
@@ -118,6 +128,13 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
         {
             await terminal.Notes.WriteLineAsync(Printable.Text(
                 $"The rows of {tables.Key} tables are not compared, in database {states.Name}: {string.Join(", ", tables)}."));
+        }
+
+        if (diff is { Returned: [_, ..] returned })
+        {
+            await terminal.Notes.WriteLineAsync(Printable.Text(
+                "Sequences that went back only by their reserved values, as at a clean stop, count as unchanged, in database "
+                + $"{states.Name}: {string.Join(", ", returned.Select(one => one.Sequence.Display))}."));
         }
 
         return diff;

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Schemas;
 using Redoubt.History.Scripts;
@@ -51,9 +52,9 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         }
 
         // They come last, because a rollback does not take them back.
-        foreach (var (sequence, _, (value, isCalled)) in sequences)
+        foreach (var one in sequences.ExceptBy(diff.Returned.Select(one => one.Sequence.Sql), one => one.Sequence.Sql))
         {
-            await script.WriteAsync($"SELECT setval({SqlText.Literal(sequence.Sql)}, {value}, {(isCalled ? "true" : "false")});\n");
+            await script.WriteAsync($"{one.Statement};\n");
         }
 
         await script.WriteAsync("COMMIT;\n");
@@ -103,7 +104,7 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         var last = await PairsAsync(copy);
         return diff.Pairs.Find(pair => pair.After is { } table && !last.Exists(other => other.Table.Sql == table.Sql)) is { } missing
             ? throw copy.Refusal($"table {missing.Table.Display}")
-            : await SequenceChange.ReadAsync(Reader, last, cancellation);
+            : await SequenceChange.ReadAsync(Reader, last, ChangedBlocks.Any, cancellation);
     }
 
     private async Task BeginSchemaAsync(Rehearsal copy, SchemaScript schema)

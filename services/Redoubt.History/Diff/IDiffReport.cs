@@ -1,3 +1,5 @@
+using Redoubt.History.Schemas;
+
 namespace Redoubt.History.Diff;
 
 /// <summary>A form of the result that can hold several databases.</summary>
@@ -9,5 +11,6 @@ internal interface IDiffReport : IAsyncDisposable
     /// <summary>Adds a database, if anything differs in it.</summary>
     Task AddAsync(DatabaseDiff diff, CancellationToken cancellation);
 
-    Task EndAsync(CancellationToken cancellation);
+    /// <summary>Ends it with what differs outside the databases.</summary>
+    Task EndAsync(IReadOnlyList<SchemaChange> shared, CancellationToken cancellation);
 }

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Redoubt.History.Rows;
+using Redoubt.History.Schemas;
 
 namespace Redoubt.History.Diff;
 
@@ -85,9 +86,10 @@ internal sealed class JsonReport : IDiffReport
         }
     }
 
-    public async Task EndAsync(CancellationToken cancellation)
+    public async Task EndAsync(IReadOnlyList<SchemaChange> shared, CancellationToken cancellation)
     {
         _json.WriteEndArray();
+        Objects("shared", shared, Definition);
         _json.WriteEndObject();
         await _json.FlushAsync(cancellation);
         _output.WriteByte((byte)'\n');
@@ -100,16 +102,18 @@ internal sealed class JsonReport : IDiffReport
         _json.WriteStartObject();
         _json.WriteString("name", diff.States.Name);
         _json.WriteString("change", "changed");
-        Objects("schema", diff.Schema, change =>
-        {
-            _json.WriteString("change", change.Change);
-            _json.WriteString("kind", change.Kind);
-            _json.WriteString("name", change.Name);
-            _json.WriteString("earlierName", change.EarlierName);
-            _json.WriteString("before", change.Before);
-            _json.WriteString("after", change.After);
-        });
+        Objects("schema", diff.Schema, Definition);
         _json.WriteStartArray("tables");
+    }
+
+    private void Definition(SchemaChange change)
+    {
+        _json.WriteString("change", change.Change);
+        _json.WriteString("kind", change.Kind);
+        _json.WriteString("name", change.Name);
+        _json.WriteString("earlierName", change.EarlierName);
+        _json.WriteString("before", change.Before);
+        _json.WriteString("after", change.After);
     }
 
     private void EndDatabase(DatabaseDiff diff)

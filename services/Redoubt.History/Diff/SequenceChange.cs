@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.Migration.Servers;
 
@@ -12,17 +13,60 @@ internal sealed record SequenceChange(Table Sequence, (long Value, bool IsCalled
 {
     private const int Batch = 100;
 
-    /// <summary>It reads every sequence, because one changes in place and has a single page.</summary>
-    public static async Task<List<SequenceChange>> ReadAsync(RowReader reader, IEnumerable<TablePair> pairs, CancellationToken cancellation)
+    /// <summary>So many values are logged ahead, beside those of the cache (SEQ_LOG_VALS, commands/sequence.c).</summary>
+    private const int LoggedAhead = 32;
+
+    /// <summary>It went back by no more than the values that its WAL record had reserved. A clean stop gives those back.</summary>
+    public bool IsReturn =>
+        KeepsFile && Before is { IsCalled: true } && After.IsCalled && Steps < 0 && -Steps < (Int128)Cache + LoggedAhead;
+
+    /// <summary>Gives it the later position. One that has advanced is not set back in a database where it has advanced further.</summary>
+    public string Statement =>
+        $"SELECT setval({SqlText.Literal(Sequence.Sql)}, {After.Value}, {(After.IsCalled ? "true" : "false")})"
+        + (HasAdvanced ? $" FROM {Sequence.Sql} WHERE last_value {(Increment > 0 ? "<=" : ">=")} {After.Value}" : "");
+
+    private long Increment { get; init; } = 1;
+
+    private long Cache { get; init; } = 1;
+
+    /// <summary><c>ALTER SEQUENCE</c> and <c>RESTART IDENTITY</c> give it a new one.</summary>
+    private bool KeepsFile { get; init; }
+
+    private bool HasAdvanced =>
+        After.IsCalled && Before is var (value, _) && (Increment > 0 ? value <= After.Value : value >= After.Value);
+
+    /// <summary>From the earlier value to the later one, in increments.</summary>
+    private Int128 Steps => Before is var (value, _) ? ((Int128)After.Value - value) / Increment : 0;
+
+    /// <summary>It reads those whose file or page has changed.</summary>
+    public static async Task<List<SequenceChange>> ReadAsync(
+        RowReader reader, IEnumerable<TablePair> pairs, ChangedBlocks changed, CancellationToken cancellation)
     {
-        TablePair[] sequences = [.. pairs.Where(pair => pair.After is { Kind: 'S', IsUnlogged: false })];
+        TablePair[] sequences =
+        [
+            .. pairs.Where(pair => pair.After is { Kind: 'S', IsUnlogged: false, File: { } file }
+                && (pair.Before?.File != file || changed.Of(file) is not { Count: 0 })),
+        ];
+        if (sequences.Length == 0)
+        {
+            return [];
+        }
+
         var both = await Task.WhenAll(
             PositionsAsync(reader.Before, [.. sequences.Select(pair => pair.Before)], cancellation),
             PositionsAsync(reader.After, [.. sequences.Select(pair => pair.After)], cancellation));
+        var options = (await reader.After.RowsAsync(
+            "SELECT format('%I.%I', nspname, relname), seqincrement, seqcache "
+                + "FROM pg_sequence JOIN pg_class c ON c.oid = seqrelid JOIN pg_namespace n ON n.oid = relnamespace",
+            row => (row.GetString(0), (Increment: row.GetInt64(1), Cache: row.GetInt64(2))), cancellation)).ToDictionary();
         return
         [
-            .. sequences.Select((pair, i) => new SequenceChange(pair.Table, both[0][i], both[1][i]!.Value))
-                .Where(change => change.Before is null ? change.After.IsCalled : change.Before != change.After),
+            .. sequences.Select((pair, i) => new SequenceChange(pair.Table, both[0][i], both[1][i]!.Value)
+            {
+                Increment = options[pair.Table.Display].Increment,
+                Cache = options[pair.Table.Display].Cache,
+                KeepsFile = pair.Before?.File == pair.Table.File,
+            }).Where(change => change.Before is null ? change.After.IsCalled : change.Before != change.After),
         ];
     }
 

@@ -46,8 +46,14 @@ internal sealed class TextReport(Stream output, int limit) : IDiffReport
         await ListAsync("Large objects", [.. diff.LargeObjects.Select(one => $"{Sign(one.Change)} {one.Oid}")]);
     }
 
-    public async Task EndAsync(CancellationToken cancellation)
+    public async Task EndAsync(IReadOnlyList<SchemaChange> shared, CancellationToken cancellation)
     {
+        if (shared.Count > 0)
+        {
+            _heading = "";
+            await SectionAsync($"Roles and settings: {Plural.Of(shared.Count, "change")}\n{string.Concat(shared.Select(Describe))}");
+        }
+
         await _text.WriteAsync(_hasText ? "" : "No difference.\n");
         await _text.FlushAsync(cancellation);
     }

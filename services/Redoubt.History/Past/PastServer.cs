@@ -25,6 +25,9 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
     /// <summary>The superuser's name in that state.</summary>
     public string Superuser => new NpgsqlConnectionStringBuilder(server.ConnectionString).Username!;
 
+    /// <summary>One that takes connections, for the shared catalogs.</summary>
+    public Database AnyDatabase => Database(new NpgsqlConnectionStringBuilder(server.ConnectionString).Database!);
+
     public Database Database(string name) => new(server.ConnectionString, bin, name);
 
     /// <summary>All but template0, by name. Each takes connections here, also one with <c>ALLOW_CONNECTIONS false</c>.</summary>
@@ -36,8 +39,7 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
     /// <summary>Opens all databases, and rolls back prepared transactions, whose locks nobody would release.</summary>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
-        await using var session = await Database(new NpgsqlConnectionStringBuilder(server.ConnectionString).Database!)
-            .OpenAsync(cancellation);
+        await using var session = await AnyDatabase.OpenAsync(cancellation);
         var databases = await session.RowsAsync(
             $"SELECT oid::int8, datname::text, datallowconn FROM pg_database WHERE {OfUsers} ORDER BY datname",
             row => (Oid: (uint)row.GetInt64(0), Name: row.GetString(1), IsOpen: row.GetBoolean(2)),

@@ -14,9 +14,6 @@ namespace Redoubt.History.Rows;
 /// </summary>
 internal sealed class RowReader : IAsyncDisposable
 {
-    /// <summary>With more versions than this in one table, all rows of the changed blocks are sorted instead.</summary>
-    private const int MostTuples = 1_000_000;
-
     private const string Session = """
         SET enable_seqscan = off; SET enable_tidscan = on; SET enable_sort = on; SET max_parallel_workers_per_gather = 0;
         SET temp_file_limit = -1; SET work_mem = '16MB'
@@ -32,6 +29,9 @@ internal sealed class RowReader : IAsyncDisposable
 
     /// <summary>Neither state descends from the other, as across an in-place restore, so equal tuple IDs prove nothing.</summary>
     public bool AreUnrelated { get; set; }
+
+    /// <summary>With more versions than this in one table, all rows of the changed blocks are sorted instead.</summary>
+    public int MostTuples { get; set; } = 1_000_000;
 
     /// <summary>Connects to two states, which nobody changes meanwhile.</summary>
     public static async Task<RowReader> OpenAsync(Database before, Database after, CancellationToken cancellation)

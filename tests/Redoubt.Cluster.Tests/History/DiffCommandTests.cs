@@ -37,6 +37,11 @@ public sealed class DiffCommandTests(HistoryCluster cluster)
         await cluster.CommitAsync(database, "SELECT nextval('tickets')");
         Assert.Contains("public.tickets", await cluster.OnAsync("diff", "--from", to), StringComparison.Ordinal);
 
+        string later = await cluster.LsnAsync();
+        await cluster.CommitAsync(database, $"ALTER DATABASE {database} SET work_mem = '9MB'");
+        var shared = Assert.Single((await cluster.JsonAsync("diff", "--from", later)).GetProperty("shared").EnumerateArray());
+        Assert.Equal(database, shared.GetProperty("name").GetString());
+
         int Count(string name) => found.GetProperty("tables")[0].GetProperty(name).GetInt32();
     }
 
@@ -51,6 +56,7 @@ public sealed class DiffCommandTests(HistoryCluster cluster)
             settings => settings.Database = database);
         await cluster.CommitAsync(database, "UPDATE orders SET note = 'cluster' WHERE id = 1");
 
+        Assert.Empty((await cluster.JsonAsync("diff", "--branch", "diffed")).GetProperty("shared").EnumerateArray());
         Assert.Contains(
             "0 inserted, 0 updated, 4990 deleted", await cluster.OnAsync("diff", "--branch", "diffed"), StringComparison.Ordinal);
         await cluster.SqlAsync(database, await cluster.OnAsync("diff", "--branch", "diffed", "--database", database, "-o", "sql"));

@@ -13,8 +13,8 @@ namespace Redoubt.History.Tests.Diff;
 internal sealed class TwoStates(Database before, Database after, ChangedBlocks exact) : IAsyncDisposable
 {
     private const string Files = """
-        SELECT oid::regclass::text, pg_relation_filenode(oid) FROM pg_class
-        WHERE relkind IN ('r', 'm') AND relispopulated AND NOT relisshared AND relpersistence = 'p'
+        SELECT oid::regclass::text, pg_relation_filenode(oid), CASE relkind WHEN 'S' THEN 'last_value, is_called' ELSE 'xmin' END
+        FROM pg_class WHERE relkind IN ('r', 'm', 'S') AND relispopulated AND NOT relisshared AND relpersistence = 'p'
         """;
 
     private const string Contents = """
@@ -111,7 +111,7 @@ internal sealed class TwoStates(Database before, Database after, ChangedBlocks e
         await using var session = await database.OpenAsync(default);
         var scans = await session.RowsAsync(
             Files,
-            row => $"SELECT {row.GetFieldValue<uint>(1)}::oid, (ctid::text::point)[0]::int8, concat(ctid, xmin) "
+            row => $"SELECT {row.GetFieldValue<uint>(1)}::oid, (ctid::text::point)[0]::int8, concat(ctid, {row.GetString(2)}) "
                 + $"FROM ONLY {row.GetString(0)}",
             default);
         return

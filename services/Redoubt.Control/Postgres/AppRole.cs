@@ -1,0 +1,8 @@
+namespace Redoubt.Control.Postgres;
+
+/// <summary>The role that is made with the cluster for the application.</summary>
+public static class AppRole
+{
+    /// <summary>Its comment, by which it is found under any name.</summary>
+    public const string Mark = "Owner of the application's database, made with the cluster by Redoubt.";
+}
