@@ -9,7 +9,8 @@ internal sealed class ListVerb : PodVerb
 {
     private static readonly Option<string> Since = Options.Value("--since", "TIME", "The oldest commit, such as '2 hours ago' or 2h.");
     private static readonly Option<string> Until = Options.Value("--until", "TIME", "The newest commit.");
-    private static readonly Option<string> MinRows = Options.Value("--min-rows", "N", "Only transactions that changed at least N rows.");
+    private static readonly Option<string> MinRows =
+        Options.Value("--min-rows", "N", "Only transactions that changed at least N rows, or dropped or truncated something.");
     private static readonly Option<string> Limit = Options.Value("--limit", "N", "Only the newest N transactions; 0 lists all.");
     private static readonly Option<string> Database = Options.Value("--database", "DATABASE", "Only this database.");
     private static readonly Option<string> Output = OutputOption("table|json", "Output format.");
