@@ -5,6 +5,7 @@ using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Servers;
 using Redoubt.History.Undo;
+using Redoubt.Local.Toolchain;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Tests.Undo;
@@ -68,7 +69,9 @@ internal sealed class Mistake(Database live) : IAsyncDisposable
     /// <summary>Runs a script with the database's own settings and a psql that goes on after errors; the result is its errors.</summary>
     public async Task<string> PsqlAsync(string script)
     {
-        var start = live.Client("psql", ["-Xq", "-v", "ON_ERROR_ROLLBACK=on", "-o", "/dev/null"]);
+        // The build of PostgreSQL 19 has no psql.
+        var tools = File.Exists(Path.Combine(live.Bin, "psql")) ? live : live with { Bin = await PostgresBinaries.EnsureAsync(18) };
+        var start = tools.Client("psql", ["-Xq", "-v", "ON_ERROR_ROLLBACK=on", "-o", "/dev/null"]);
         start.Environment.Remove("PGOPTIONS");
         start.RedirectStandardInput = start.RedirectStandardError = true;
         using var psql = Process.Start(start)!;
