@@ -71,7 +71,8 @@ internal static class HistoryMode
         };
         try
         {
-            return await HistoryProgram.RunAsync(request, new Terminal(OpenOutput(request.Writes), notes), host, stop.Token);
+            var terminal = new Terminal(OpenOutput(request.Writes, stop.Token), notes);
+            return await HistoryProgram.RunAsync(request, terminal, host, stop.Token);
         }
         finally
         {
@@ -129,11 +130,11 @@ internal static class HistoryMode
     }
 
     /// <summary>The console's stream hides a closed pipe. A command that writes goes on without its reader; the others end.</summary>
-    private static Stream OpenOutput(bool writes)
+    private static Stream OpenOutput(bool writes, CancellationToken stop)
     {
         bool isPipe = new FileInfo("/proc/self/fd/1").LinkTarget?.StartsWith("pipe:", StringComparison.Ordinal) == true;
         return isPipe && !writes
-            ? new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0)
+            ? new StoppableOutput(new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0), stop)
             : Console.OpenStandardOutput();
     }
 

@@ -1,4 +1,5 @@
 using Redoubt.History.Rows;
+using Redoubt.History.Scripts;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
 
@@ -47,13 +48,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
     /// </summary>
     public static async Task UseOwnersPathAsync(Sessions sessions, Table table, string schema, CancellationToken cancellation) =>
         await sessions.Live.ExecuteAsync(
-            """
-            SELECT set_config('search_path', concat_ws(',', 'pg_catalog', (
-                SELECT string_agg(nullif(substr(s, 13), '""'), ',' ORDER BY setrole DESC, setdatabase DESC)
-                FROM pg_db_role_setting, unnest(setconfig) s WHERE starts_with(s, 'search_path=') AND setrole IN (0, relowner)
-                  AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))),
-              relowner::regrole, 'public', quote_ident($2), 'pg_temp'), true) FROM pg_class WHERE oid = $1::oid
-            """,
+            $"SELECT {TargetTable.SetOwnersPath("quote_ident($2)")} FROM pg_class WHERE oid = $1::oid",
             cancellation, (long)table.Oid, schema);
 
     /// <summary>Adds the rows of one table, without those of its children, and returns their number.</summary>

@@ -35,12 +35,17 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
     /// Until <see cref="ChangeScript.ResetPath"/>, statements must qualify the functions that they call, as a user's could match better.
     /// </summary>
     public string OwnersPath => $"""
+        {SetOwnersPath("relnamespace::regnamespace")}
+            FROM pg_class WHERE oid = {SqlText.Literal(Table.Display)}::regclass
+        """;
+
+    /// <summary>An expression on a row of <c>pg_class</c> that sets its owner's <c>search_path</c>, followed by a schema.</summary>
+    public static string SetOwnersPath(string schemaSql) => $"""
         set_config('search_path', concat_ws(',', 'pg_catalog', (
               SELECT string_agg(nullif(substr(c, 13), '""'), ',' ORDER BY setrole DESC, setdatabase DESC)
               FROM pg_db_role_setting, unnest(setconfig) c WHERE starts_with(c, 'search_path=') AND setrole IN (0, relowner)
                 AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))),
-            relowner::regrole, 'public', relnamespace::regnamespace, 'pg_temp'), true)
-            FROM pg_class WHERE oid = {SqlText.Literal(Table.Display)}::regclass
+            relowner::regrole, 'public', {schemaSql}, 'pg_temp'), true)
         """;
 
     /// <summary>By OID: those of <paramref name="oids"/> that exist.</summary>

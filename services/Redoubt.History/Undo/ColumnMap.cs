@@ -55,9 +55,9 @@ internal sealed class ColumnMap
             {
                 map.Obstacle ??= $"{name} has changed its type from {old.Type} to {column.Type} since";
             }
-            else if (altered.Contains(column.Number) && old.Missing is null)
+            else if (altered.Contains(column.Number))
             {
-                // ALTER TYPE … USING can keep the type and change every value. Any rewrite alters a column that has a missing value.
+                // ALTER TYPE … USING can keep the type and change every value. On a column with a missing value any rewrite looks so.
                 map.Obstacle ??= $"{name} was altered and the table rewritten since, which may have changed the column's values";
             }
             else if (old.TypeFacts.IsSubsetOf(column.TypeFacts))

@@ -1,0 +1,40 @@
+namespace Redoubt.Compute.Inspection;
+
+/// <summary>A pipe whose reader may never read. A write that blocks cannot be cancelled, so a stop leaves it behind.</summary>
+/// <param name="pipe">Unbuffered.</param>
+/// <param name="stop">Ends this write and all later ones.</param>
+internal sealed class StoppableOutput(Stream pipe, CancellationToken stop) : Stream
+{
+    public override bool CanRead => false;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => true;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    public override void Write(byte[] buffer, int offset, int count) =>
+        WriteAsync(buffer, offset, count, CancellationToken.None).GetAwaiter().GetResult();
+
+    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        // The caller may use its buffer again while an abandoned write still blocks.
+        byte[] copy = buffer.ToArray();
+        return new ValueTask(Task.Run(() => pipe.Write(copy), stop).WaitAsync(stop));
+    }
+
+    public override void Flush()
+    {
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+}
