@@ -7,7 +7,7 @@ namespace Redoubt.History.Changes;
 /// <param name="End">Of its commit record: the first state that has it. <c>End - 1</c> is the last state that lacks it.</param>
 internal sealed record Commit(ulong Xid, DateTimeOffset Time, uint DatabaseOid, ulong End)
 {
-    /// <summary>Prefix of the transactional WAL message with which an undo names its transaction. The content is that XID in digits.</summary>
+    /// <summary>Prefix of the transactional WAL message with which an undo names its transaction. The content is that XID.</summary>
     public const string UndoPrefix = "redoubt.undo";
 
     /// <summary>The transaction that it is an undo of.</summary>
