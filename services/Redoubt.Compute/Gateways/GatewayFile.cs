@@ -56,6 +56,12 @@ internal sealed class GatewayFile(string path)
             throw new FormatException("sleepAfterMs must be positive, or left out");
         }
 
+        if (settings.PoolSize is < 1 or > PoolPolicy.MaxSize || settings.PoolQueueLength < 1 || settings.PoolQueueTimeoutMs < 1)
+        {
+            throw new FormatException(
+                $"poolSize must be 1 to {PoolPolicy.MaxSize}, and poolQueueLength and poolQueueTimeoutMs positive, or left out");
+        }
+
         Gateways = [.. settings.Gateways.Select(Parse).Distinct()];
         (Settings, Problem) = (settings, "");
     }

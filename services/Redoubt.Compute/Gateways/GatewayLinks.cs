@@ -195,6 +195,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
             Volume = _options.Branch is null && _settings.Volume is null ? null : _options.Volume,
             GatewayVolume = _settings.Volume,
             Refusal = _status.ScriptError,
+            Pool = PoolPolicy.Of(_settings),
         };
     }
 

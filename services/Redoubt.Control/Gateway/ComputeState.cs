@@ -30,4 +30,7 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
 
     /// <summary>How long it may still say <c>ready</c> after another primary has taken over, ms; null: it does not tell.</summary>
     public int? LeaseMs { get; init; }
+
+    /// <summary>How the gateway pools its backends; null: it does not.</summary>
+    public PoolPolicy? Pool { get; init; }
 }

@@ -15,6 +15,22 @@ public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, lon
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Volume { get; init; }
 
+    /// <summary>See <see cref="PoolPolicy.Size"/>; null: pooling is off.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? PoolSize { get; init; }
+
+    /// <summary>See <see cref="PoolPolicy.QueueLength"/>; null: the default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? PoolQueueLength { get; init; }
+
+    /// <summary>See <see cref="PoolPolicy.QueueTimeoutMs"/>; null: the default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? PoolQueueTimeoutMs { get; init; }
+
+    /// <summary>Which reads may go to replicas.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public GatewayReads Reads { get; init; }
+
     /// <summary>Reads the file's text.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>
     public static GatewaySettings Parse(string text) =>

@@ -3,6 +3,9 @@ namespace Redoubt.Control.Status;
 /// <summary>The <c>/status</c> document of a gateway.</summary>
 public sealed record GatewayReport
 {
+    /// <summary>The most entries of <see cref="Pools"/>, and of <see cref="Pinned"/>.</summary>
+    public const int MaxListed = 100;
+
     /// <summary>Name of the process.</summary>
     public string? Name { get; init; }
 
@@ -29,4 +32,10 @@ public sealed record GatewayReport
 
     /// <summary>For <c>/status?wait=S&amp;seen=VERSION</c>. It changes with <see cref="Wanted"/>, each list, and a restart.</summary>
     public string? Version { get; init; }
+
+    /// <summary>Those with the most waiting sessions first, then the largest; null without pooling.</summary>
+    public IReadOnlyList<PoolReport>? Pools { get; init; }
+
+    /// <summary>The sessions that have been pinned the longest; null without pooling. <see cref="PoolReport.Pinned"/> counts all.</summary>
+    public IReadOnlyList<PinnedSession>? Pinned { get; init; }
 }
