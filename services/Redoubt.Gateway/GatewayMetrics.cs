@@ -35,6 +35,17 @@ public sealed class GatewayMetrics
             "redoubt_gateway_certificate_expires_timestamp_seconds",
             "Expiry of the certificate for clients (server) and for agents (link), in Unix time.",
             "certificate");
+        PoolBackends = factory.CreateGauge("redoubt_gateway_pool_backends", "Shared backends of pools by state: busy or idle.", "state");
+        PoolPinned = factory.CreateGauge("redoubt_gateway_pool_pinned_sessions", "Sessions that share no backend although pooling is on.");
+        PoolWaiting = factory.CreateGauge("redoubt_gateway_pool_waiting_clients", "Clients waiting for a backend of a pool.");
+        PoolLongestWait = factory.CreateGauge("redoubt_gateway_pool_longest_wait_seconds", "How long the first of them has waited.");
+        PoolWaitSeconds = factory.CreateCounter(
+            "redoubt_gateway_pool_wait_seconds_total", "Time that clients waited until they got a backend of a pool.");
+        PoolRejections = factory.CreateCounter(
+            "redoubt_gateway_pool_rejections_total", "Requests that got no backend of a pool by reason: full or timeout.", "reason");
+        Handovers = factory.CreateCounter("redoubt_gateway_pool_handovers_total", "Times that a backend was given a session's state.");
+        FailedHandovers = factory.CreateCounter(
+            "redoubt_gateway_pool_failed_handovers_total", "Handovers that the backend ended instead of confirming.");
     }
 
     /// <summary>These metrics and no others.</summary>
@@ -65,4 +76,20 @@ public sealed class GatewayMetrics
     internal Histogram HeldSeconds { get; }
 
     internal Gauge CertificateExpiry { get; }
+
+    internal Gauge PoolBackends { get; }
+
+    internal Gauge PoolPinned { get; }
+
+    internal Gauge PoolWaiting { get; }
+
+    internal Gauge PoolLongestWait { get; }
+
+    internal Counter PoolWaitSeconds { get; }
+
+    internal Counter PoolRejections { get; }
+
+    internal Counter Handovers { get; }
+
+    internal Counter FailedHandovers { get; }
 }

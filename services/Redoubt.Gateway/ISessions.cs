@@ -38,6 +38,9 @@ internal interface ISessions : IAsyncDisposable
     /// <returns>False when there is no such session.</returns>
     Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation);
 
+    /// <summary>Describes the pools. It never completes once the sessions are disposed.</summary>
+    Task<PoolStatus> GetPoolsAsync();
+
     /// <summary>Ends every session with 57P01: an idle one at once, any other after its transaction or the timeout.</summary>
     Task StopAsync(TimeSpan timeout);
 }

@@ -177,6 +177,7 @@ struct abi_value
     _Bool (*check_hook)(double *value, void **extra, int source);
 };
 #define ABI_VALUE_AT(major) ((major) < 19 ? 144 : 152)
+#define ABI_NONDEF_LINK_AT(major) ((major) < 19 ? 88 : 96)
 #define ABI_PGC_BOOL 0
 #define ABI_PGC_INT 1
 #define ABI_PGC_REAL 2
@@ -199,14 +200,19 @@ struct abi_value
 #define ABI_GUC_NOT_IN_SAMPLE 0x80
 #define ABI_GUC_DISALLOW_IN_FILE 0x100
 #define ABI_GUC_CUSTOM_PLACEHOLDER 0x200
+#define ABI_GUC_SUPERUSER_ONLY 0x400
 #define ABI_GUC_ACTION_SET 0
+#define ABI_GUC_ACTION_SAVE 2
 
 /* nodes/parsenodes.h: the beginning of Query, RawStmt, PrepareStmt. utils/acl.h. parser/parse_node.h: p_coerce_param_hook in ParseState. */
 struct abi_query { int type, commandType; };
 struct abi_raw_statement { int type; void *stmt; int stmt_location, stmt_len; };
 struct abi_prepare_statement { uint64_t before[3]; void *query; };
+#define ABI_UTILITY_STMT_AT(major) ((major) == 17 ? 120 : (major) == 18 ? 144 : 160)
 #define ABI_CURSOR_OPT_PARALLEL_OK 0x0800
 #define ABI_CMD_UTILITY 6
+#define ABI_ACL_SELECT (1 << 1)
+#define ABI_ACL_USAGE (1 << 8)
 #define ABI_ACL_SET (1 << 12)
 #define ABI_ACLCHECK_OK 0
 #define ABI_COERCE_PARAM_HOOK_AT(major) ((major) == 18 ? 216 : 208)
@@ -221,6 +227,10 @@ struct abi_plan_source { int magic; struct abi_raw_statement *raw_parse_tree; };
 #define ABI_CONTEXT_AT(major) ((major) == 17 ? 80 : 104)
 #define ABI_IS_VALID_AT(major) ((major) == 17 ? 147 : 171)
 #define ABI_NODE_AT(major) ((major) == 17 ? 152 : 176)
+#define ABI_COMMAND_TAG_AT(major) (ABI_QUERY_STRING_AT(major) + 8)
+#define ABI_PARSER_SETUP_AT(major) (ABI_NUM_PARAMS_AT(major) + 8)
+#define ABI_PARSER_SETUP_ARG_AT(major) (ABI_NUM_PARAMS_AT(major) + 16)
+#define ABI_QUERY_LIST_AT(major) (ABI_CONTEXT_AT(major) + 8)
 #define ABI_CACHEDPLANSOURCE_MAGIC 195726186
 struct abi_prepared { char stmt_name[64]; struct abi_plan_source *plansource; _Bool from_sql; int64_t prepare_time; };
 
@@ -266,7 +276,37 @@ struct abi_slot { uint64_t before[3]; uintptr_t *tts_values; _Bool *tts_isnull; 
 struct abi_int_array { int32_t vl_len_, ndim, dataoffset, elemtype, length, lower_bound, values[]; };
 
 /* libpq/libpq.h. */
-struct abi_comm_methods { void *before[4]; int (*putmessage)(char type, const char *body, size_t length); void *after; };
+struct abi_comm_methods
+{
+    void *before;
+    int (*flush)(void);
+    void *between[2];
+    int (*putmessage)(char type, const char *body, size_t length);
+    void *after;
+};
+
+/* nodes/memnodes.h, utils/palloc.h, utils/hsearch.h. HASHCTL and HASH_SEQ_STATUS are at most this large. */
+struct abi_callback { void (*func)(void *argument); void *arg; struct abi_callback *next; };
+struct abi_context
+{
+    uint64_t before[4];
+    struct abi_context *firstchild, *prevchild, *nextchild;
+    const char *name, *ident;
+    struct abi_callback *reset_cbs;
+};
+struct abi_scan { uint64_t opaque[8]; };
+struct abi_table_options { uint64_t opaque[16]; };
+#define ABI_KEYSIZE_AT(major) ((major) < 19 ? 32 : 8)
+#define ABI_ENTRYSIZE_AT(major) (ABI_KEYSIZE_AT(major) + 8)
+#define ABI_HASH_ELEM 0x08
+#define ABI_HASH_BLOBS 0x20
+#define ABI_HASH_FIND 0
+#define ABI_HASH_ENTER 1
+#define ABI_HASH_REMOVE 2
+
+/* commands/sequence.c: SeqTableData, which no header has. nodes/plannodes.h, nodes/parsenodes.h: NotifyStmt. */
+struct abi_sequence { uint32_t relid, filenumber, lxid; _Bool last_valid; int64_t last, cached, increment; };
+struct abi_notify { int type; char *conditionname, *payload; };
 
 /* utils/syscache.h, and catalog/: pg_proc.h, pg_language.h, pg_type.h, pg_control.h. */
 #define ABI_PROCOID(major) ((major) == 17 ? 45 : 47)
@@ -297,5 +337,10 @@ struct abi_control_file { uint32_t before[3], catalog_version_no; int state; };
 #define ABI_XACT_EVENT_PRE_PREPARE 7
 #define ABI_SESSION_BACKUP_NONE 0
 #define ABI_AccessShareLock 1
+#define ABI_RowExclusiveLock 3
+#define ABI_XACT_EVENT_ABORT 2
+#define ABI_SUBXACT_EVENT_ABORT_SUB 2
+#define ABI_XACT_READ_COMMITTED 1
+#define ABI_BOOTSTRAP_SUPERUSERID 10
 
 #endif

@@ -33,7 +33,7 @@
 static analyze_hook next_analyze_hook;
 static char *state_value, *restore_value, *branch_value;
 static _Bool moves = 1, has_loaded;
-static uint64_t last_commit_end;
+uint64_t last_commit_end;
 
 /* A reader that prunes a page writes WAL too, and must not wait for it. It has no transaction ID. */
 static void after_transaction(int event, void *argument)
@@ -44,7 +44,8 @@ static void after_transaction(int event, void *argument)
 
 static void after_analysis(void *parse_state, void *query, void *jumble)
 {
-    note_analysis(parse_state);
+    if (is_pooled) end_analysis(parse_state);
+    else note_analysis(parse_state);
     if (((struct abi_query *) query)->commandType == ABI_CMD_UTILITY && !strcmp(pg.GetCommandTagName(pg.CreateCommandTag(query)), "LOAD"))
         has_loaded = 1;
     if (next_analyze_hook) next_analyze_hook(parse_state, query, jumble);
@@ -75,13 +76,13 @@ static void add_built_in(struct abi_text *out, struct abi_setting *s)
 }
 
 /* A SECURITY DEFINER function may have set what neither role of the session could set again. */
-static int can_set_again(const struct abi_setting *s)
+int can_set_again(const struct abi_setting *s)
 {
     return s->context == ABI_PGC_USERSET || pg.pg_parameter_aclcheck(s->name, pg.GetAuthenticatedUserId(), ABI_ACL_SET) == ABI_ACLCHECK_OK
         || pg.pg_parameter_aclcheck(s->name, pg.GetOuterUserId(), ABI_ACL_SET) == ABI_ACLCHECK_OK;
 }
 
-static int is_of_login(int source) { return source >= ABI_PGC_S_GLOBAL && source <= ABI_PGC_S_CLIENT; }
+int is_of_login(int source) { return source >= ABI_PGC_S_GLOBAL && source <= ABI_PGC_S_CLIENT; }
 
 /* GUC_NO_RESET marks what belongs to one transaction, the seed of random(), and redoubt.session_restore. */
 static void add_setting(struct abi_text *out, struct abi_setting *s)
@@ -115,7 +116,7 @@ static const char state_query[] =
     " WHERE locktype OPERATOR(pg_catalog.=) 'advisory' AND pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())"
     " UNION ALL SELECT 'slot', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()"
     " WHERE temporary AND active_pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())";
-static const char temporary_query[] =
+const char temporary_query[] =
     "SELECT 'temporary'::pg_catalog.text, NULL::pg_catalog.text FROM pg_catalog.pg_depend"
     " WHERE refclassid OPERATOR(pg_catalog.=) 'pg_catalog.pg_namespace'::pg_catalog.regclass::pg_catalog.oid"
     " AND refobjid OPERATOR(pg_catalog.=) pg_catalog.pg_my_temp_schema() LIMIT 1";
@@ -143,6 +144,15 @@ static int add_rows(struct abi_text *out, const char *query, void **kept)
     return 1;
 }
 
+void add_plain_obstacles(struct abi_text *out)
+{
+    if (!moves) add_line(out, 'x', "off");
+    if (has_loaded) add_line(out, 'x', "library");
+    if (*pg.replorigin_session_origin) add_line(out, 'x', "origin");
+    if (pg.get_backup_status() != ABI_SESSION_BACKUP_NONE) add_line(out, 'x', "backup");
+    if (session_id) add_memory_obstacles(out);
+}
+
 /* All memory is the caller's context's. An error leaves through here as through any function of PostgreSQL. */
 static const char *show_state(void)
 {
@@ -157,11 +167,8 @@ static const char *show_state(void)
     pg.initStringInfo(&out);
     pg.appendStringInfo(&out, "%d\ni %u %u %u %u", session_id ? 2 : 1, *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
                         pg.GetOuterUserId());
-    if (!moves) add_line(&out, 'x', "off");
-    if (has_loaded) add_line(&out, 'x', "library");
-    if (*pg.replorigin_session_origin) add_line(&out, 'x', "origin");
-    if (pg.get_backup_status() != ABI_SESSION_BACKUP_NONE) add_line(&out, 'x', "backup");
-    if (session_id) add_memory_obstacles(&out), add_unlogged(&out);
+    add_plain_obstacles(&out);
+    if (session_id) add_unlogged(&out);
     for (int i = 0; i < count; i++) add_setting(&out, settings[i]);
 
     /* SHOW has no snapshot. SPI would give one to the portal, which may not exist yet, and does not release it. */
@@ -240,6 +247,7 @@ static void define_parameters(void)
     start_session_ids();
     start_unlogged();
     start_memory();
+    start_pooling();
     pg.DefineCustomBoolVariable("redoubt.session_moves", "Lets the gateway move this session to another backend.", NULL, &moves, 1,
                                 ABI_PGC_USERSET, hidden, NULL, NULL, NULL);
     pg.DefineCustomStringVariable("redoubt.session_state", "Shows what the gateway restores when it moves this session.", NULL,

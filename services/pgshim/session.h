@@ -129,6 +129,19 @@ abi_function replace_builtin(const char *name, abi_function replacement);
 int has_builtin(const char *name);
 int is_replaced_builtin(uint32_t function);
 
+/* session.c */
+extern uint64_t last_commit_end;
+/* Adds a line x for each obstacle that takes no query to find. */
+void add_plain_obstacles(struct abi_text *out);
+int can_set_again(const struct abi_setting *);
+int is_of_login(int source);
+extern const char temporary_query[];
+
+/* session_pool.c */
+extern _Bool is_pooled;
+void start_pooling(void);
+void end_analysis(void *parse_state);
+
 /* session_checks.c */
 int check_session_layouts(void);
 
@@ -139,6 +152,8 @@ void add_field(struct abi_text *out, const char *text);
 void add_bytes(struct abi_text *out, const char *bytes, size_t length);
 /* Takes the next field off a line, and unescapes it in place; NULL at the end. */
 char *next_field(char **line);
+/* FNV-1a; begin with 0. */
+uint64_t add_to_hash(uint64_t hash, const void *bytes, size_t length);
 /* Takes the next decimal number off a text, with whatever precedes it; 0 at the end. */
 int next_number(char **text, int64_t *number);
 
@@ -146,9 +161,17 @@ int next_number(char **text, int64_t *number);
 extern int session_id; /* 0: the session has none */
 int check_session_ids(void);
 void start_session_ids(void);
+/* Gives the backend another session's ID, or raises an error. */
+void exchange_id(int id);
+int was_signalled(void);
+void note_sender(const char *channel, const char *payload);
 
 /* session_statements.c */
+#define LITERAL_SETTINGS 10 /* the first of parse_settings: PostgreSQL does not analyze a statement again when they change */
+extern struct abi_setting *parse_settings[];
 int start_statements(void);
+void describe_columns(struct abi_text *out, struct abi_plan_source *);
+void *read_columns(char *text);
 void note_analysis(void *parse_state);
 void begin_statements(void);
 void add_statement(struct abi_text *out, const char *name, const char *parameters, const char *result);
@@ -163,6 +186,8 @@ void restore_unlogged(char *line);
 /* session_memory.c */
 void start_memory(void);
 void add_memory_obstacles(struct abi_text *out);
+int has_used_dblink(void);
+void forget_used_libraries(void);
 
 #pragma GCC visibility pop
 #endif

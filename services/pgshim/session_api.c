@@ -8,7 +8,7 @@
 
 #include "session.h"
 
-#define MAX_REPLACED 32
+#define MAX_REPLACED 48
 
 struct session_api pg;
 

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "session.h"
 
@@ -15,10 +16,21 @@
 
 /* A slot has an ID in its upper half, and a PID in the lower. It outlasts its backend, whose notifications may still be queued. */
 #define GONE (1u << 31)
+#define SIGNALLED (1u << 30) /* a signal for that ID may be on its way, so the backend must not take another */
 #define ID_OF(slot) ((int) ((slot) >> 32))
-#define PID_OF(slot) ((int) ((slot) & (GONE - 1)))
+#define PID_OF(slot) ((int) ((slot) & (SIGNALLED - 1)))
 
-static struct { int used; uint64_t slots[]; } *shared; /* by ProcNumber; the first "used" ones have ever been written */
+#define SENDERS 1024
+#define TAKE_PAUSE_US 200
+#define TAKE_ATTEMPTS 20000
+
+static struct
+{
+    int used;
+    uint32_t last_id, last_sender;
+    uint64_t senders[SENDERS]; /* of the last notifications of pooled sessions: an ID, and a hash of the PID, channel and payload */
+    uint64_t slots[];          /* by ProcNumber; the first "used" ones have ever been written */
+} *shared;
 static void (*next_startup_hook)(void);
 static struct abi_comm_methods *plain_methods, methods;
 static _Bool shows_os_pids;
@@ -42,12 +54,14 @@ static int id_of(int pid)
 }
 
 /* An ID without a backend stays as it is, and PostgreSQL says that it is no process. */
-static int pid_of(int id)
+static int pid_of(int id, int signals)
 {
     for (int i = 0, used = id >= FIRST_ID ? used_slots() : 0; i < used; i++)
     {
         uint64_t slot = slot_at(i);
-        if (ID_OF(slot) == id && !(slot & GONE)) return PID_OF(slot);
+        while (ID_OF(slot) == id && !(slot & GONE))
+            if (!signals || __atomic_compare_exchange_n(&shared->slots[i], &slot, slot | SIGNALLED, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST))
+                return PID_OF(slot);
     }
     return id;
 }
@@ -59,8 +73,8 @@ static void give_up(int code, uintptr_t number)
 {
     (void)code;
     uint64_t slot = slot_at((int) number);
-    if (PID_OF(slot) == *pg.MyProcPid)
-        __atomic_compare_exchange_n(&shared->slots[number], &slot, slot | GONE, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
+    while (PID_OF(slot) == *pg.MyProcPid
+           && !__atomic_compare_exchange_n(&shared->slots[number], &slot, slot | GONE, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)) continue;
 }
 
 /* It writes first and looks then, so of two that take one ID at once, at least one sees the other. */
@@ -79,11 +93,20 @@ static int try_to_take(int id)
     return 1;
 }
 
-static int random_id(void)
+/* In sequence from a random start, because a session without a backend has no slot that would protect its ID. */
+static int new_id(void) { return FIRST_ID + (int) (__atomic_add_fetch(&shared->last_id, 1, __ATOMIC_RELAXED) % (INT32_MAX - FIRST_ID)); }
+
+int was_signalled(void) { return (slot_at(*pg.MyProcNumber) & SIGNALLED) != 0; }
+
+/* The session's last backend may not have read its own handover yet. Each gives up its ID before it waits, so none waits for ever. */
+void exchange_id(int id)
 {
-    uint32_t bits;
-    if (!pg.pg_strong_random(&bits, sizeof bits)) raise_error(ABI_ERROR, "XX000", "could not generate a random session ID", NULL);
-    return FIRST_ID + (int) (bits % (INT32_MAX - FIRST_ID));
+    if (id < FIRST_ID) raise_error(ABI_ERROR, "22023", "the session's process ID is invalid", NULL);
+    if (__atomic_exchange_n(&shared->slots[*pg.MyProcNumber], 0, __ATOMIC_SEQ_CST) & SIGNALLED)
+        raise_error(ABI_ERROR, "57P03", "the backend's last session has been signalled", NULL);
+    for (int attempt = 1; !try_to_take(id); attempt++, usleep(TAKE_PAUSE_US))
+        if (attempt == TAKE_ATTEMPTS) raise_error(ABI_ERROR, "55006", "another backend has the session's process ID", NULL);
+    session_id = id;
 }
 
 /* A parallel worker gets its leader's value. 57P03 makes the gateway try again: the session's last backend may not have exited yet. */
@@ -94,7 +117,7 @@ static _Bool check_id(int *id, void **extra, int source)
     if (source != ABI_PGC_S_CLIENT || (*id != NEW_ID && *id < FIRST_ID)) return 0;
     if (!*pg.MyProcPort) return 1;
     if (*id == NEW_ID)
-        while (!try_to_take(*id = random_id())) continue;
+        while (!try_to_take(*id = new_id())) continue;
     else if (!try_to_take(*id)) raise_error(ABI_ERROR, "57P03", "another backend has the session's process ID", NULL);
     pg.on_proc_exit(give_up, (uintptr_t) *pg.MyProcNumber);
     pg.find_option(PARAMETER, 0, 1, 0)->flags |= ABI_GUC_REPORT;
@@ -108,18 +131,20 @@ static uintptr_t id_datum(uintptr_t pid) { return (uintptr_t) id_of((int) pid); 
 static uintptr_t returns_pid(abi_function original, struct abi_call *call) { return id_datum(original(call)); }
 
 /* The executor sets a constant argument only once. */
-static uintptr_t takes_pid_at(abi_function original, struct abi_call *call, int at)
+static uintptr_t takes_pid_at(abi_function original, struct abi_call *call, int at, int signals)
 {
     uintptr_t given = call->args[at].value, result;
-    if (!call->args[at].isnull) call->args[at].value = (uintptr_t) pid_of((int) given);
+    if (!call->args[at].isnull) call->args[at].value = (uintptr_t) pid_of((int) given, signals);
     result = original(call);
     call->args[at].value = given;
     return result;
 }
 
-static uintptr_t takes_pid(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 0); }
+static uintptr_t takes_pid(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 0, 0); }
 
-static uintptr_t takes_pid_second(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 1); }
+static uintptr_t signals_pid(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 0, 1); }
+
+static uintptr_t takes_pid_second(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 1, 0); }
 
 static uintptr_t takes_pid_returns_array(abi_function original, struct abi_call *call)
 {
@@ -184,7 +209,7 @@ static uintptr_t returns_row(abi_function original, struct abi_call *call)
 /* By their names in C, with the first major version in which each shows or takes a PID. */
 #define FUNCTIONS(F) \
     F(17, pg_backend_pid, returns_pid) F(17, pg_stat_get_backend_pid, returns_pid) \
-    F(17, pg_cancel_backend, takes_pid) F(17, pg_terminate_backend, takes_pid) F(17, pg_log_backend_memory_contexts, takes_pid) \
+    F(17, pg_cancel_backend, signals_pid) F(17, pg_terminate_backend, signals_pid) F(17, pg_log_backend_memory_contexts, takes_pid) \
     F(17, pg_blocking_pids, takes_pid_returns_array) F(17, pg_safe_snapshot_blocking_pids, takes_pid_returns_array) \
     F(17, pg_stat_get_activity, takes_pid_stores_rows) F(17, pg_stat_get_progress_info, stores_progress) \
     F(17, pg_get_replication_slots, stores_rows) F(17, pg_lock_status, returns_row) \
@@ -197,7 +222,33 @@ static uintptr_t returns_row(abi_function original, struct abi_call *call)
     static uintptr_t replaced_##name(struct abi_call *call) { return how(original_##name, call); }
 FUNCTIONS(DEFINE)
 
-/* A NotificationResponse begins with its sender. */
+static uint32_t hash_notification(int pid, const char *channel, const char *payload)
+{
+    return (uint32_t) add_to_hash(add_to_hash(add_to_hash(0, &pid, sizeof pid), channel, strlen(channel) + 1), payload, strlen(payload));
+}
+
+/* The queue of notifications has only the PID, and a pooled backend may serve another session before a listener reads it. */
+void note_sender(const char *channel, const char *payload)
+{
+    uint64_t entry = (uint64_t) session_id << 32 | hash_notification(*pg.MyProcPid, channel, payload);
+    __atomic_store_n(&shared->senders[__atomic_add_fetch(&shared->last_sender, 1, __ATOMIC_SEQ_CST) % SENDERS], entry, __ATOMIC_SEQ_CST);
+}
+
+static int sender_of(int pid, const char *channel)
+{
+    uint32_t last = __atomic_load_n(&shared->last_sender, __ATOMIC_SEQ_CST);
+    int id = id_of(pid);
+    if (!last || shows_os_pids || (id == pid && pg.BackendPidGetProc(pid))) return id;
+    uint32_t hash = hash_notification(pid, channel, channel + strlen(channel) + 1);
+    for (uint32_t age = 0; age < SENDERS; age++)
+    {
+        uint64_t entry = __atomic_load_n(&shared->senders[(last - age) % SENDERS], __ATOMIC_RELAXED);
+        if (entry && (uint32_t) entry == hash) return ID_OF(entry);
+    }
+    return id;
+}
+
+/* A NotificationResponse has its sender, its channel and its payload. */
 static int put_message(char type, const char *body, size_t length)
 {
     uint32_t sender;
@@ -205,7 +256,7 @@ static int put_message(char type, const char *body, size_t length)
     int result;
     if (type != 'A' || length < sizeof sender) return plain_methods->putmessage(type, body, length);
     memcpy(&sender, body, sizeof sender);
-    sender = __builtin_bswap32((uint32_t) id_of((int) __builtin_bswap32(sender)));
+    sender = __builtin_bswap32((uint32_t) sender_of((int) __builtin_bswap32(sender), body + sizeof sender));
     copy = memcpy(pg.palloc(length), body, length);
     result = plain_methods->putmessage(type, memcpy(copy, &sender, sizeof sender), length);
     pg.pfree(copy);
@@ -221,7 +272,10 @@ static void make_slots(void)
     _Bool found;
     if (next_startup_hook) next_startup_hook();
     shared = pg.ShmemInitStruct("redoubt session IDs", shared_size(), &found);
-    if (!found) memset(shared, 0, shared_size());
+    if (found) return;
+    memset(shared, 0, shared_size());
+    if (!pg.pg_strong_random(&shared->last_id, sizeof shared->last_id))
+        raise_error(ABI_FATAL, "XX000", "could not generate a random session ID", NULL);
 }
 
 int check_session_ids(void)

@@ -133,6 +133,10 @@ void add_memory_obstacles(struct abi_text *out)
         if (!is_listed(stateless, used[i])) add_line(out, 'x', "extension"), add_field(out, used[i]);
 }
 
+int has_used_dblink(void) { return has_dblink; }
+
+void forget_used_libraries(void) { used_count = 0; }
+
 void start_memory(void)
 {
     struct abi_value *seed = value_of(pg.find_option("seed", 0, 0, ABI_FATAL));

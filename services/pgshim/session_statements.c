@@ -16,7 +16,7 @@ static const char *const parse_setting_names[] = {
     "TimeZone", "timezone_abbreviations", "lc_monetary", "search_path", "session_authorization", "role", "client_encoding",
 };
 #define PARSE_SETTINGS ((int) (sizeof parse_setting_names / sizeof *parse_setting_names))
-static struct abi_setting *parse_settings[PARSE_SETTINGS];
+struct abi_setting *parse_settings[PARSE_SETTINGS];
 
 /* Statements that began from first to last were prepared under these settings: strings, one after the other. */
 struct period { int64_t first, last; char *settings; _Bool in_use; };
@@ -122,18 +122,23 @@ static void add_parse_settings(struct abi_text *out, const char *settings)
 }
 
 /* All that equalRowTypes compares: the number of columns, then "/TYPE.MODIFIER.COLLATION.LENGTH:NAME" for each. Empty without rows. */
-static void add_columns(struct abi_text *out, struct abi_plan_source *source)
+void describe_columns(struct abi_text *out, struct abi_plan_source *source)
 {
     int *description = MEMBER(int *, source, RESULT_DESC);
-    struct abi_text text;
-    pg.initStringInfo(&text);
-    if (description) pg.appendStringInfo(&text, "%d", *description);
+    if (description) pg.appendStringInfo(out, "%d", *description);
     for (int i = 0; description && i < *description; i++)
     {
         char *column = (char *) description + ABI_ATTRIBUTE_AT(pg_major, *description, i), *name = column + ABI_ATTNAME_AT;
-        pg.appendStringInfo(&text, "/%u.%u.%u.%u:%s", MEMBER(uint32_t, column, ATTTYPID), MEMBER(uint32_t, column, ATTTYPMOD),
+        pg.appendStringInfo(out, "/%u.%u.%u.%u:%s", MEMBER(uint32_t, column, ATTTYPID), MEMBER(uint32_t, column, ATTTYPMOD),
                             MEMBER(uint32_t, column, ATTCOLLATION), (unsigned) strlen(name), name);
     }
+}
+
+static void add_columns(struct abi_text *out, struct abi_plan_source *source)
+{
+    struct abi_text text;
+    pg.initStringInfo(&text);
+    describe_columns(&text, source);
     add_field(out, text.data);
     pg.pfree(text.data);
 }
@@ -205,8 +210,8 @@ void end_statements(struct abi_text *out, void *any_kept_plan)
 
 static _Noreturn void malformed(void) { raise_error(ABI_ERROR, "22023", "redoubt.session_restore has a malformed statement", NULL); }
 
-/* The reverse of add_columns. A type that is gone becomes one that no query returns, so that the statement can never run. */
-static void *read_columns(char *text)
+/* The reverse of describe_columns. A type that is gone becomes one that no query returns, so that the statement can never run. */
+void *read_columns(char *text)
 {
     int64_t count, type, modifier, collation, length;
     void *description;

@@ -51,3 +51,10 @@ int next_number(char **text, int64_t *number)
     *text = at;
     return 1;
 }
+
+uint64_t add_to_hash(uint64_t hash, const void *bytes, size_t length)
+{
+    if (!hash) hash = 0xCBF29CE484222325;
+    for (size_t i = 0; i < length; i++) hash = (hash ^ ((const unsigned char *) bytes)[i]) * 0x100000001B3;
+    return hash;
+}

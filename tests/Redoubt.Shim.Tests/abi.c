@@ -18,6 +18,7 @@
 #include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_control.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
@@ -41,10 +42,12 @@
 #include "storage/buf_internals.h"
 #include "storage/ipc.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "storage/procarray.h"
 #include "storage/procsignal.h"
 #include "storage/standby.h"
 #include "tcop/pquery.h"
+#include "tcop/tcopprot.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -55,6 +58,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
+#include "utils/timestamp.h"
 #include "utils/tuplestore.h"
 #include "utils/wait_event.h"
 
@@ -322,6 +326,29 @@ VALUE(INDEX_AM_HANDLEROID); VALUE(TSM_HANDLEROID); IS(needs_fmgr_hook, bool (*)(
 IS(SysCacheGetAttrNotNull, Datum (int, HeapTuple, int16)); IS(get_language_name, char *(uint32, bool));
 VALUE(Anum_pg_proc_proparallel); VALUE(FHET_START); FIELD(abi_function_info, FmgrInfo, fn_oid);
 IS(fmgr_hook, void (*)(FmgrHookEventType, FmgrInfo *, Datum *));
+
+/* session_pool*.c */
+FIELD(abi_comm_methods, PQcommMethods, flush); SIZE(abi_callback, MemoryContextCallback); FIELD(abi_callback, MemoryContextCallback, arg);
+FIELD(abi_callback, MemoryContextCallback, next); FIELD(abi_context, MemoryContextData, firstchild);
+FIELD(abi_context, MemoryContextData, nextchild); FIELD(abi_context, MemoryContextData, name); FIELD(abi_context, MemoryContextData, ident);
+FIELD(abi_context, MemoryContextData, reset_cbs); FIELD(abi_notify, NotifyStmt, conditionname); FIELD(abi_notify, NotifyStmt, payload);
+CHECK(sizeof (struct abi_scan) >= sizeof (HASH_SEQ_STATUS) && sizeof (struct abi_table_options) >= sizeof (HASHCTL));
+AT(KEYSIZE, HASHCTL, keysize); AT(ENTRYSIZE, HASHCTL, entrysize); AT(NONDEF_LINK, struct config_generic, nondef_link);
+AT(UTILITY_STMT, PlannedStmt, utilityStmt); AT(COMMAND_TAG, CachedPlanSource, commandTag); AT(QUERY_LIST, CachedPlanSource, query_list);
+AT(PARSER_SETUP, CachedPlanSource, parserSetup); AT(PARSER_SETUP_ARG, CachedPlanSource, parserSetupArg);
+VALUE(HASH_ELEM); VALUE(HASH_BLOBS); VALUE(HASH_FIND); VALUE(HASH_ENTER); VALUE(HASH_REMOVE); VALUE(GUC_SUPERUSER_ONLY);
+VALUE(GUC_ACTION_SAVE); VALUE(ACL_SELECT); VALUE(ACL_USAGE); CHECK(ABI_RowExclusiveLock == RowExclusiveLock); VALUE(XACT_EVENT_ABORT);
+VALUE(SUBXACT_EVENT_ABORT_SUB); VALUE(XACT_READ_COMMITTED); VALUE(BOOTSTRAP_SUPERUSERID);
+IS(InterruptHoldoffCount, uint32); IS(ExitOnAnyError, bool); IS(XactIsoLevel, int); IS(IdleSessionTimeout, int); IS(NLocBuffer, int);
+IS(PgReloadTime, int64); IS(SPI_processed, uint64); IS(PG_exception_stack, sigjmp_buf *); IS(GetFlushRecPtr, uint64 (uint32 *));
+IS(SetParallelStartTimestamps, void (int64, int64)); IS(GetCurrentSubTransactionId, uint32 (void)); IS(AtEOXact_GUC, void (bool, int));
+IS(RegisterSubXactCallback, void (void (*)(SubXactEvent, uint32, uint32, void *), void *)); IS(pq_getmessage, int (StringInfo, int));
+IS(pq_buffer_remaining_data, ssize_t (void)); IS(pq_is_reading_msg, bool (void)); IS(ConditionalLockRelationOid, bool (uint32, int));
+IS(pg_class_aclcheck, AclResult (uint32, uint32, uint64)); IS(SetUserIdAndSecContext, void (uint32, int));
+IS(setup_parse_fixed_parameters, void (ParseState *, const uint32 *, int)); IS(DropPreparedStatement, void (const char *, bool));
+IS(DirectFunctionCall1Coll, Datum (PGFunction, uint32, Datum)); IS(appendBinaryStringInfo, void (StringInfo, const void *, int));
+IS(hash_search, void *(HTAB *, const void *, HASHACTION, bool *)); IS(hash_seq_init, void (HASH_SEQ_STATUS *, HTAB *));
+CHECK(sizeof hash_get_num_entries(NULL) == sizeof (long));
 
 /* Bit fields have no offset that a constant expression could name, and neither have the columns of a TupleDesc or an LSN's halves. */
 int main(void)

@@ -212,7 +212,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
     private async Task<CancelKey> GreetAsync(
         Connection client, ClientPrompt prompt, Backend backend, StartupPacket startup, CancellationTokenSource login)
     {
-        startup.Id = SessionId.In(backend.Greeting);
+        (startup.Id, startup.IsPooled) = (SessionId.In(backend.Greeting), backend.Report is not null);
         var key = CancelKey.Create(startup.Id ?? backend.ProcessId, startup.Protocol);
         byte[] greeting =
         [

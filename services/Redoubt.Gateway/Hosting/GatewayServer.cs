@@ -15,6 +15,8 @@ internal sealed class GatewayServer : IAsyncDisposable
     /// <summary>How long a stop waits for the last logins to get their error.</summary>
     private static readonly TimeSpan RefusalsTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan PoolsTimeout = TimeSpan.FromMilliseconds(500);
+
     private readonly GatewayOptions _options;
     private readonly ILogger _logger;
     private readonly Listener _clientPort;
@@ -49,6 +51,7 @@ internal sealed class GatewayServer : IAsyncDisposable
         options.Tls?.Tell = logger.CertificateRefused;
         options.ServerTls?.Report = logger.CertificateRefused;
         metrics.Registry.AddBeforeCollectCallback(() => Collect(metrics));
+        metrics.Registry.AddBeforeCollectCallback(cancellation => CollectPoolsAsync(metrics, cancellation));
         var (refusing, closing) = (_refusing.Token, _closing.Token);
         _ = _clientPort.RunAsync(socket => _clients.ServeAsync(socket, refusing));
         _ = _linkPort.RunAsync(socket => _links.ServeAsync(socket, closing));
@@ -72,6 +75,12 @@ internal sealed class GatewayServer : IAsyncDisposable
         : ProcessStates.Starting;
 
     public GatewayReport Report() => Report(Routes.State);
+
+    public async Task<GatewayReport> ReportWithPoolsAsync(CancellationToken cancellation)
+    {
+        var report = Report();
+        return (await GetPoolsAsync(cancellation))?.AddTo(report) ?? report;
+    }
 
     /// <summary>Puts a valid list in force, and ends the sessions of the routes that it removes.</summary>
     /// <returns>False when the nonce is not the current one; null stands for any.</returns>
@@ -128,6 +137,26 @@ internal sealed class GatewayServer : IAsyncDisposable
         for (var waited = Stopwatch.StartNew(); Logins > 0 && waited.Elapsed < RefusalsTimeout;)
         {
             await Task.Delay(5);
+        }
+    }
+
+    // Status and metrics must answer also when the relay does not.
+    private async Task<PoolStatus?> GetPoolsAsync(CancellationToken cancellation)
+    {
+        Task<PoolStatus> pools = Sessions.GetPoolsAsync();
+        await ((Task)pools).WaitAsync(PoolsTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return pools.IsCompleted ? await pools : null;
+    }
+
+    private async Task CollectPoolsAsync(GatewayMetrics metrics, CancellationToken cancellation)
+    {
+        if (await GetPoolsAsync(cancellation) is { Pools: var pools })
+        {
+            metrics.PoolBackends.WithLabels("busy").Set(pools.Sum(pool => pool.Busy));
+            metrics.PoolBackends.WithLabels("idle").Set(pools.Sum(pool => pool.Backends - pool.Busy));
+            metrics.PoolPinned.Set(pools.Sum(pool => pool.Pinned));
+            metrics.PoolWaiting.Set(pools.Sum(pool => pool.Waiting));
+            metrics.PoolLongestWait.Set(pools.Select(pool => pool.LongestWaitMs).DefaultIfEmpty().Max() / 1000.0);
         }
     }
 

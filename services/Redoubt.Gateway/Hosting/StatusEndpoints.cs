@@ -40,6 +40,6 @@ internal static class StatusEndpoints
             await news.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return Results.Json(gateway.Report(), StatusJson.Gateway);
+        return Results.Json(await gateway.ReportWithPoolsAsync(aborted), StatusJson.Gateway);
     }
 }

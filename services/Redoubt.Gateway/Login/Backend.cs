@@ -7,6 +7,9 @@ namespace Redoubt.Gateway.Login;
 /// <summary>A connection to PostgreSQL that has logged in; its first ReadyForQuery has been read.</summary>
 internal sealed class Backend(Connection connection, Primary primary, CancelKey key, List<Message> greeting) : IDisposable
 {
+    /// <summary>The type of the messages in which pgshim reports a pooled session's state.</summary>
+    public const char ReportType = 'y';
+
     public Connection Connection => connection;
 
     /// <summary>Where it runs; see <see cref="Route.IsSuperseded"/>.</summary>
@@ -16,6 +19,12 @@ internal sealed class Backend(Connection connection, Primary primary, CancelKey 
 
     /// <summary>The ParameterStatus and NoticeResponse messages of its login, in order. The owner may clear the list.</summary>
     public List<Message> Greeting => greeting;
+
+    /// <summary>The body of pgshim's first report; null unless the backend is pooled.</summary>
+    public byte[]? Report { get; init; }
+
+    /// <summary>What a pooled backend's login was judged by: the encryption, the role's verifier and its rules.</summary>
+    public string Admission { get; init; } = "";
 
     /// <summary>Asks PostgreSQL to cancel its statement, and waits until PostgreSQL has taken the request. Never throws.</summary>
     public Task CancelAsync() => key.SendAsync(primary.EndPoint, RequestCodes.Cancel, connection.Tls is not null);

@@ -169,6 +169,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
         {
             // Again, because a wake may have brought other parameters.
             prompt?.RequireTlsVersion(route.Policy);
+            startup.IsPooled = prompt is null ? startup.IsPooled : primary.State.Pool is not null && startup.Id is not null;
             using var attempt = BeginAttempt(primary, cancellation);
             login ??= await primary.Link.AskAsync(startup.User, attempt.Token) ?? throw Unavailable("its agent cannot look up roles");
             var decision = await _credentials.AdmitAsync(login, prompt, attempt.Token);

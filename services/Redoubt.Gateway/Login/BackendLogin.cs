@@ -21,6 +21,7 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
     private const int MaxMessageBytes = 1 << 20;
     private const int MaxGreetingBytes = 4 << 20;
     private readonly List<Message> _greeting = [];
+    private byte[]? _report;
     private int _greetingBytes;
     private bool _holdsSlot;
 
@@ -54,7 +55,11 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
 
             var keyData = await ReadAsync(connection, 'K', cancellation);
             await ReadAsync(connection, 'Z', cancellation);
-            return new Backend(connection, primary, CancelKey.Parse(keyData.Body) ?? throw Unexpected(keyData), _greeting);
+            return new Backend(connection, primary, CancelKey.Parse(keyData.Body) ?? throw Unexpected(keyData), _greeting)
+            {
+                Report = _report,
+                Admission = _report is null ? "" : DescribeAdmission(),
+            };
         }
         catch
         {
@@ -72,6 +77,11 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
 
     private static int CodeOf(Message request) =>
         BinaryPrimitives.TryReadInt32BigEndian(request.Body, out int code) ? code : throw Unexpected(request);
+
+    private string DescribeAdmission() => string.Join(
+        '\n',
+        login.Rules.Select(rule => $"{rule with { Databases = null }} {string.Join('\0', rule.Databases ?? ["\0"])}")
+            .Append(login.Verifier).Append(credentials.Request.Tls ? "TLS" : ""));
 
     /// <returns>Whether PostgreSQL has asked for a password.</returns>
     private async Task<bool> AuthenticateAsync(Connection connection, CancellationToken cancellation)
@@ -140,6 +150,9 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
                     throw new RefusedException(message);
                 case 'S' or 'N' when (_greetingBytes += message.Bytes.Length) <= MaxGreetingBytes:
                     _greeting.Add(message);
+                    break;
+                case Backend.ReportType:
+                    _report = message.Body.ToArray();
                     break;
                 case 'v':
                     // PostgreSQL 17 speaks 3.0. That differs from 3.2 only in the cancel key, and the client gets the gateway's own.

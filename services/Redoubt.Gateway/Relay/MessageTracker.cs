@@ -26,7 +26,7 @@ internal sealed class MessageTracker(int maxMessageBytes)
     private bool _keepsParse;
     private byte[]? _parameter;
 
-    public RequestLedger Ledger { get; } = new();
+    public RequestLedger Ledger { get; private set; } = new();
 
     /// <summary>The bodies of the last ParameterStatus messages that the client got.</summary>
     public ReportedParameters Parameters { get; } = new();
@@ -52,6 +52,14 @@ internal sealed class MessageTracker(int maxMessageBytes)
         'X' or 'C' or 'D' or 'E' or 'H' or 'S' or 'c' or 'f' => SmallMessageLimit,
         _ => throw new ProtocolViolationException(string.Create(CultureInfo.InvariantCulture, $"invalid frontend message type {type}")),
     };
+
+    /// <summary>Checks the type and the length of a client's next message, without following it.</summary>
+    /// <exception cref="ProtocolViolationException">One is invalid.</exception>
+    public void Check(ReadOnlySpan<byte> header) =>
+        CheckLength(BinaryPrimitives.ReadInt32BigEndian(header[1..]), Math.Min(LimitOf(header[0]), maxMessageBytes));
+
+    /// <summary>Forgets the unnamed statement, and what the client has sent since it was idle. None of that was answered.</summary>
+    public void Rewind() => (Ledger, _client, _keepsParse, HasTerminated) = (new RequestLedger(), default, false, false);
 
     /// <summary>Follows bytes from the client.</summary>
     /// <param name="data">The next bytes.</param>
@@ -86,11 +94,7 @@ internal sealed class MessageTracker(int maxMessageBytes)
             }
 
             int length = _client.Length;
-            if (length < sizeof(int) || length > limit)
-            {
-                throw new ProtocolViolationException(
-                    string.Create(CultureInfo.InvariantCulture, $"invalid message length {(uint)length}; the limit is {limit} bytes"));
-            }
+            CheckLength(length, limit);
 
             // The first bytes of Parse and Close tell whether they name a statement.
             char type = _client.Type;
@@ -168,6 +172,15 @@ internal sealed class MessageTracker(int maxMessageBytes)
             }
 
             _server.BeginBody();
+        }
+    }
+
+    private static void CheckLength(int length, int limit)
+    {
+        if (length < sizeof(int) || length > limit)
+        {
+            throw new ProtocolViolationException(
+                string.Create(CultureInfo.InvariantCulture, $"invalid message length {(uint)length}; the limit is {limit} bytes"));
         }
     }
 

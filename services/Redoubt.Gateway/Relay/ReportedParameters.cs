@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Redoubt.Gateway.Relay;
 
 /// <summary>The last ParameterStatus for each parameter, as message bodies: a name, a zero, a value and a zero.</summary>
@@ -8,6 +10,20 @@ internal sealed class ReportedParameters
     private readonly List<byte[]> _bodies = new(16);
 
     public IReadOnlyList<byte[]> Bodies => _bodies;
+
+    /// <summary>The value for a name with its zero; null without one.</summary>
+    public string? Find(ReadOnlySpan<byte> name)
+    {
+        foreach (byte[] body in _bodies)
+        {
+            if (body.Length > name.Length && body.AsSpan().StartsWith(name))
+            {
+                return Encoding.UTF8.GetString(body.AsSpan()[name.Length..^1]);
+            }
+        }
+
+        return null;
+    }
 
     /// <returns>Whether the value is new.</returns>
     public bool Set(byte[] body)

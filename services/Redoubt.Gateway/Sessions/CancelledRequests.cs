@@ -9,7 +9,8 @@ namespace Redoubt.Gateway.Sessions;
 /// Discards the held requests of a client that has cancelled, and makes their answers. All of them go, because a driver sends
 /// <c>BEGIN</c> or <c>DISCARD ALL</c> and the statement that relies on it in one write.
 /// </summary>
-internal sealed class CancelledRequests
+/// <param name="error">The answer to each request; null for that of a cancel request.</param>
+internal sealed class CancelledRequests(byte[]? error = null)
 {
     private const int MaxAnswerBytes = 4 << 20;
 
@@ -79,11 +80,11 @@ internal sealed class CancelledRequests
                 _skipsToSync = false;
                 break;
             case 'Q' or 'F' when !_skipsToSync:
-                _answers.Append(Error);
+                _answers.Append(error ?? Error);
                 _answers.Append(Frames.ReadyIdle);
                 break;
             case 'P' or 'B' or 'D' or 'E' or 'C' when !_skipsToSync:
-                _answers.Append(Error);
+                _answers.Append(error ?? Error);
                 _skipsToSync = true;
                 break;
         }

@@ -1,5 +1,6 @@
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Sessions.Pooling;
 
 namespace Redoubt.Gateway.Sessions;
 
@@ -27,7 +28,12 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     public SessionHost Host => host;
 
     /// <summary>From a drain request until the primary is ready again or is replaced.</summary>
-    public bool IsDraining { get; private set; }
+    public bool IsDraining { get => Pools.IsDraining; private set => Pools.IsDraining = value; }
+
+    public RoutePools Pools => field ??= new(host.PoolResources, route, () => _withBackend.ToList().ForEach(session => session.Advance()));
+
+    /// <summary>Whether idle sessions should give up their backends.</summary>
+    public bool IsAboveShare => Excess > 0;
 
     /// <summary>When a session last logged in or was used, on the loop's clock.</summary>
     public long LastActive { get; set; } = host.Loop.Now - int.MaxValue;
@@ -60,6 +66,9 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         }
     }
 
+    /// <summary>As <see cref="AddBackend"/>, for one that a pool has given it.</summary>
+    public void NoteBackend(Session session) => _withBackend.Add(session);
+
     public void RemoveBackend(Session session) => _withBackend.Remove(session);
 
     /// <summary>Ends all sessions if the route is closed, also those without a backend: their database is gone.</summary>
@@ -82,7 +91,11 @@ internal sealed class RouteSessions(SessionHost host, Route route)
             session.CheckPrimary();
             session.Advance();
         }
+
+        Pools.PrimaryChanged();
     }
+
+    public void DescribePools(PoolStatus status) => PoolCensus.Add(status, route.IsBranch ? route.Name : null, _sessions);
 
     public ActivityAnswer GetActivity(ActivityQuery query)
     {
@@ -122,7 +135,7 @@ internal sealed class RouteSessions(SessionHost host, Route route)
             _withBackend.ToList().ForEach(session => session.ForceOff());
         }
 
-        return _withBackend.Count + Attaching;
+        return _withBackend.Count + Attaching + Pools.Pending;
     }
 
     /// <summary>Closes the backend of the longest-idle session that can move.</summary>

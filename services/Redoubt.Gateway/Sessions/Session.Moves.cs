@@ -35,7 +35,8 @@ internal sealed partial class Session
     private Timer? _idleTimer;
 
     /// <summary>What is known to keep the session from moving.</summary>
-    public Obstacle? Obstacle => _birthObstacle ?? (_isSaved ? _savedObstacle ?? UnnamedObstacle : null);
+    public Obstacle? Obstacle => _birthObstacle
+        ?? (Member is not null ? (_tracker.IsIdle ? Member.Obstacle : null) : _isSaved ? _savedObstacle ?? UnnamedObstacle : null);
 
     /// <summary>Whether the gateway is saving it, or closing or opening its backend.</summary>
     public bool IsWorking => _isWorking;
@@ -44,7 +45,7 @@ internal sealed partial class Session
     public bool MayRelease => IsQuiet && Obstacle is null;
 
     /// <summary>When its state should be saved, on the loop's clock; null if there is nothing to save now.</summary>
-    public long? SaveAt => MayRelease && !_isSaved
+    public long? SaveAt => MayRelease && !IsSaved
         ? LastActive + (_needlessSaves < SavesBeforeSlowing ? SaveDelayMs : SlowSaveDelayMs)
         : null;
 
@@ -54,7 +55,12 @@ internal sealed partial class Session
 
     private bool IsQuiet => IsIdle && _server is not null && !_isWorking && _collected.IsEmpty;
 
-    private bool NeedsNoBackend => _tracker.IsIdle && Obstacle is null && _isSaved;
+    // A pooled session's state is always known. Saving it only flushes its backend's asynchronous commits.
+    private bool IsSaved => Member is null ? _isSaved : Member.Backend is not { HasUnflushed: true };
+
+    private int IdleTimeoutMs => Member?.Image.IdleTimeoutMs ?? _idleTimeoutMs;
+
+    private bool NeedsNoBackend => _tracker.IsIdle && Obstacle is null && IsSaved;
 
     public void Save() => Work(SaveAsync);
 
@@ -169,7 +175,7 @@ internal sealed partial class Session
         }
     }
 
-    private void Refuse(string reason)
+    public void Refuse(string reason)
     {
         if (_isEnded)
         {
@@ -230,7 +236,19 @@ internal sealed partial class Session
 
     private async Task SaveAsync()
     {
+        if (Member is { Backend: not { IsConfirmed: true } })
+        {
+            Member.Backend?.HasUnflushed = false;
+            return;
+        }
+
         byte[]? state = await new StateTransfer(ExchangeAsync).ReadAsync();
+        if (Member is not null)
+        {
+            Member.Backend?.HasUnflushed = false;
+            return;
+        }
+
         var parsed = SessionState.Parse(state);
         bool isSame = SessionState.WithoutUnnamed(state).SequenceEqual(SessionState.WithoutUnnamed(_state));
         _needlessSaves = isSame ? Math.Min(_needlessSaves + 1, SavesBeforeSlowing) : 0;
@@ -244,7 +262,7 @@ internal sealed partial class Session
 
     private async Task DrainAsync()
     {
-        await (_isSaved ? Task.CompletedTask : SaveAsync());
+        await (IsSaved ? Task.CompletedTask : SaveAsync());
         await (NeedsNoBackend && _group.IsDraining ? DetachAsync() : Task.CompletedTask);
     }
 
@@ -259,13 +277,13 @@ internal sealed partial class Session
     private void WatchIdleTime()
     {
         _idleTimer?.Dispose();
-        _idleTimer = _idleTimeoutMs == 0 || _isEnded
+        _idleTimer = IdleTimeoutMs == 0 || _isEnded
             ? null
-            : new Timer(_ => Loop.Post(Expire), null, Math.Max(0, LastActive + _idleTimeoutMs - Loop.Now), Timeout.Infinite);
+            : new Timer(_ => Loop.Post(Expire), null, Math.Max(0, LastActive + IdleTimeoutMs - Loop.Now), Timeout.Infinite);
 
         void Expire()
         {
-            if (_server is null && IsIdle)
+            if ((_server is null || Member is { Backend.NeedsHandover: true }) && IsIdle)
             {
                 End(ErrorResponse.Fatal("57P05", "terminating connection due to idle-session timeout"));
             }
@@ -282,8 +300,15 @@ internal sealed partial class Session
 
         try
         {
-            new MessageTracker(_group.Host.Options.MaxMessageBytes).FromClient(_held.Span[..MessageTracker.HeaderBytes]);
-            Work(AttachAsync);
+            _tracker.Check(_held.Span);
+            if (Member is null)
+            {
+                Work(AttachAsync);
+            }
+            else
+            {
+                Member.Pool.Wait(Member);
+            }
         }
         catch (ProtocolViolationException e)
         {
@@ -336,8 +361,7 @@ internal sealed partial class Session
         }
         catch (RefusedException e)
         {
-            _group.Host.NoteRefused();
-            End(e.Response);
+            EndRefused(e.Response);
             return null;
         }
         catch (OperationCanceledException)

@@ -34,6 +34,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private RelaySocket? _server;
     private Backend? _backend;
     private CancelledRequests? _cancelled;
+    private int _processId;
     private bool _isEnded;
 
     public Session(RouteSessions group, LoggedInClient client)
@@ -52,7 +53,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     public long LastActive { get; private set; }
 
     /// <summary>What <c>pg_stat_activity</c> shows for its present or its last backend.</summary>
-    public int ProcessId { get; private set; }
+    public int ProcessId => Member?.Backend?.ProcessId ?? _processId;
 
     /// <summary>Whether nothing is under way for the client, and no transaction is open.</summary>
     public bool IsIdle => _tracker.IsIdle && _held.IsEmpty;
@@ -76,7 +77,18 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             _tracker.Parameters.Set(message.Body.ToArray());
         }
 
-        Connect(backend);
+        if (backend.Report is null)
+        {
+            Connect(backend);
+        }
+        else
+        {
+            Member = _group.Pools.Join(this, backend, _birthObstacle);
+            (_server, _backend, _processId) = (Member.Backend!.Socket, backend, Member.Image.ProcessId);
+            _group.AddBackend(this);
+            _server.Start();
+        }
+
         _client.Start();
         Advance();
     }
@@ -87,6 +99,8 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     {
         if (!_tracker.IsIdle)
         {
+            // The signal may arrive late, so no other session gets that backend.
+            Member?.Backend?.IsPrivate = true;
             return _backend?.CancelAsync() ?? Task.CompletedTask;
         }
 
@@ -105,7 +119,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             FromServer(data);
         }
-        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !_group.IsDraining && _cancelled is null)
+        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null)
         {
             ToServer(data, holding: false);
             SetPauses();
@@ -146,6 +160,11 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             DiscardCancelled(_cancelled);
         }
 
+        if (_server is not null && Member is not null && IsAtRest && !_client.HasEnded)
+        {
+            Member.Pool.Offer(Member);
+        }
+
         if (_isEnded)
         {
             return;
@@ -172,15 +191,15 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             Work(DrainAsync);
         }
-        else if (_group.IsDraining && LacksOnlySync)
+        else if (HoldsRequests && LacksOnlySync)
         {
             Work(SyncAsync);
         }
         else if (!_held.IsEmpty)
         {
-            _held.Consume(ToServer(_held.Span, holding: _group.IsDraining && !isIdle));
+            _held.Consume(ToServer(_held.Span, holding: HoldsRequests && !isIdle));
         }
-        else if (isIdle && !_isSaved)
+        else if (isIdle && (!IsSaved || (Member is not null && _group.IsAboveShare)))
         {
             _group.Sweep();
         }
@@ -219,11 +238,13 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _idleTimer?.Dispose();
         _ = Disconnect(politely: _tracker.IsIdle && _exchange is null);
         _held.Clear();
+        Member?.Pool.Leave(Member);
+        Member?.Image.Release();
         _group.Remove(this);
         _ = LingeringClose.CloseAsync(Loop, _client, ClientCloseTimeout);
     }
 
-    // Only for a drain: until its Sync, a client that has prepared a statement holds locks that keep the statement valid.
+    // Only for a drain or a waiting session: until its Sync, a client that has prepared a statement holds locks that keep it valid.
     private async Task SyncAsync()
     {
         if (_tracker.LacksOnlySync)
@@ -235,6 +256,13 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void DiscardCancelled(CancelledRequests cancelled)
     {
+        if (Member is not null && _server is null)
+        {
+            Member.Pool.StopWaiting(Member);
+            LastActive = Loop.Now;
+            WatchIdleTime();
+        }
+
         try
         {
             cancelled.Discard(_held);
@@ -287,7 +315,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void Connect(Backend backend)
     {
-        (_backend, ProcessId) = (backend, SessionId.In(backend.Greeting) ?? backend.ProcessId);
+        (_backend, _processId) = (backend, SessionId.In(backend.Greeting) ?? backend.ProcessId);
         backend.Greeting.Clear();
         backend.Greeting.TrimExcess();
         _server = new RelaySocket(Loop, backend.Connection, this);
@@ -303,6 +331,11 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _collected.Clear();
         _exchange?.Abandon();
         _exchange = null;
+        if (server is not null)
+        {
+            Member?.Pool.NoteClosed(Member);
+        }
+
         if (server is null || !politely)
         {
             server?.Dispose();
@@ -316,6 +349,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private int ToServer(ReadOnlySpan<byte> data, bool holding)
     {
+        bool wasIdle = _tracker.IsIdle;
         int count;
         try
         {
@@ -327,10 +361,20 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             return 0;
         }
 
-        if (count > 0)
+        if (count == 0)
         {
-            NoteRequest();
+            return 0;
+        }
+
+        NoteRequest();
+        if (Member is null)
+        {
             _server!.Send(data[..count]);
+        }
+        else if (Member.Send(data[..count], wasIdle) is { } reason)
+        {
+            _tracker.Rewind();
+            Refuse(reason);
         }
 
         return count;
@@ -338,6 +382,11 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void FromServer(ReadOnlySpan<byte> data)
     {
+        if (Member is not null && (data = TakeReports(Member, data)).IsEmpty)
+        {
+            return;
+        }
+
         if (_exchange is null && !_isAttaching && !_tracker.IsIdle && _collected.IsEmpty)
         {
             _group.LastActive = LastActive = Loop.Now;

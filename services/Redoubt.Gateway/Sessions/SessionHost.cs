@@ -2,6 +2,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Sessions.Pooling;
 using Redoubt.Gateway.Wire;
 
 namespace Redoubt.Gateway.Sessions;
@@ -20,6 +21,8 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
     public int Count => Volatile.Read(ref _count);
 
     public EventLoop Loop { get; } = new();
+
+    public PoolResources PoolResources => field ??= new(Loop, options, metrics);
 
     public GatewayOptions Options => options;
 
@@ -75,6 +78,14 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
 
     public Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation) =>
         Loop.RunAsync(() => Of(route).MakeRoomAsync(cancellation));
+
+    public Task<PoolStatus> GetPoolsAsync() => Loop.RunAsync(() =>
+    {
+        var pooling = _routes.Values.Where(group => group.Pools.IsOn).ToList();
+        var status = new PoolStatus(pooling.Count > 0, [], []);
+        pooling.ForEach(group => group.DescribePools(status));
+        return Task.FromResult(status);
+    });
 
     public Task StopAsync(TimeSpan timeout) => Loop.RunAsync(async () =>
     {

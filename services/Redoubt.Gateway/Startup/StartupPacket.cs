@@ -13,10 +13,14 @@ internal sealed class StartupPacket
     /// <summary><c>NAMEDATALEN</c> - 1, pg_config_manual.h.</summary>
     private const int MaxNameBytes = 63;
 
-    // The packet for PostgreSQL, without its length and its terminator.
-    private readonly byte[] _forBackend;
+    // pgshim must see it before any option of the client, and PostgreSQL applies "options" first.
+    private const string PooledOption = "-c redoubt.pooled=on ";
 
-    private StartupPacket(byte[] forBackend) => _forBackend = forBackend;
+    // The packet for PostgreSQL, without its length, its "options" and its terminator.
+    private readonly byte[] _forBackend;
+    private readonly string _options;
+
+    private StartupPacket(byte[] forBackend, string options) => (_forBackend, _options) = (forBackend, options);
 
     /// <summary>The version that the gateway speaks with the client.</summary>
     public required int Protocol { get; init; }
@@ -34,9 +38,27 @@ internal sealed class StartupPacket
     public required byte[]? Negotiation { get; init; }
 
     /// <summary>The packet for PostgreSQL. It names user, database and replication once, exactly as the gateway has judged them.</summary>
-    public byte[] ForBackend => (Id is { } id
-        ? new MessageBuilder().Bytes(_forBackend).Text(SessionId.Parameter).Text(id.ToString(CultureInfo.InvariantCulture))
-        : new MessageBuilder().Bytes(_forBackend)).Byte('\0').ToArray();
+    public byte[] ForBackend
+    {
+        get
+        {
+            var packet = new MessageBuilder().Bytes(_forBackend);
+            if ((IsPooled ? PooledOption + _options : _options) is { Length: > 0 } options)
+            {
+                packet.Text("options").Text(Encoding.Latin1.GetBytes(options));
+            }
+
+            if (Id is { } id)
+            {
+                packet.Text(SessionId.Parameter).Text(id.ToString(CultureInfo.InvariantCulture));
+            }
+
+            return packet.Byte('\0').ToArray();
+        }
+    }
+
+    /// <summary>Whether the next backend is asked to be one of a pool.</summary>
+    public bool IsPooled { get; set; }
 
     /// <summary>The <see cref="SessionId"/> that the next backend is asked to take; null for none.</summary>
     public int? Id { get; set; }
@@ -95,13 +117,8 @@ internal sealed class StartupPacket
             packet.Text("replication").Text(logical ? "database" : "true");
         }
 
-        if (options.Length > 0)
-        {
-            others.Add(("options", options));
-        }
-
         others.ForEach(other => packet.Text(Encoding.Latin1.GetBytes(other.Name)).Text(Encoding.Latin1.GetBytes(other.Value)));
-        return new StartupPacket(packet.ToArray()[sizeof(int)..])
+        return new StartupPacket(packet.ToArray()[sizeof(int)..], options)
         {
             Protocol = protocol,
             User = user,

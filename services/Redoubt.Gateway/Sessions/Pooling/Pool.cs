@@ -1,0 +1,334 @@
+using System.Diagnostics.CodeAnalysis;
+using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Sessions.State;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions.Pooling;
+
+/// <summary>
+/// The sessions that share backends (docs/internals/pooling.md). Every backend belongs to a session, which keeps it until another waits.
+/// On the loop only.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and its token no handle.")]
+internal sealed class Pool(RoutePools pools, PoolKey key)
+{
+    private const int PauseAfterRefusalMs = 1000;
+
+    // With a backend, longest idle first. One that has become busy since is dropped when its turn comes.
+    private readonly LinkedList<PoolMember> _idle = new();
+    private readonly LinkedList<PoolMember> _queue = new();
+
+    // Without a backend, and without a request.
+    private readonly LinkedList<PoolMember> _parked = new();
+
+    private CancellationTokenSource _opens = new();
+    private int _members;
+    private int _backends;
+    private int _opening;
+    private long _opensAfter;
+    private bool _isServing;
+
+    public PoolKey Key => key;
+
+    public PoolResources Shared => pools.Shared;
+
+    public long Now => Shared.Loop.Now;
+
+    public int Waiting => _queue.Count;
+
+    /// <summary>Backends that are being opened.</summary>
+    public int Opening => _opening;
+
+    public long LongestWaitMs => _queue.First is { } first ? Now - first.Value.WaitingSince : 0;
+
+    private bool WantsBackend => _opening < Math.Min(_queue.Count, pools.Size - _backends) && (Now >= _opensAfter || _backends == 0);
+
+    /// <summary>Takes in a session with a backend that has just logged in.</summary>
+    public void Join(PoolMember member, PooledBackend backend)
+    {
+        (member.Pool, member.Backend, member.HasHadTurn) = (this, backend, false);
+        _members++;
+        Recount(member);
+    }
+
+    /// <summary>The session has no backend, and has ended or goes to another pool.</summary>
+    public void Leave(PoolMember member)
+    {
+        StopWaiting(member);
+        Place(member, null);
+        if (--_members == 0)
+        {
+            pools.Remove(this);
+        }
+    }
+
+    /// <summary>The session is at rest, and has a backend.</summary>
+    public void Offer(PoolMember member)
+    {
+        Recount(member);
+        if (member.CanYield && _backends > pools.Size)
+        {
+            Close(member);
+        }
+        else if (member.CanYield)
+        {
+            Place(member, _idle);
+        }
+
+        Serve();
+    }
+
+    /// <summary>The session's backend is closed, or is closing.</summary>
+    public void NoteClosed(PoolMember member)
+    {
+        Vacate(member);
+        Serve();
+    }
+
+    /// <summary>The session has a request, and no backend.</summary>
+    public void Wait(PoolMember member)
+    {
+        if (member.Node.List == _queue)
+        {
+            return;
+        }
+
+        Place(member, null);
+        if (member.IsRetrying)
+        {
+            _queue.AddFirst(member.Node);
+        }
+        else
+        {
+            member.WaitingSince = Now;
+            _queue.AddLast(member.Node);
+        }
+
+        Serve();
+        if (member.Node.List == _queue && _queue.Count > pools.QueueLength && !member.IsRetrying)
+        {
+            Reject(member, "full", $"{pools.QueueLength} sessions are already waiting for a backend of the gateway's pool");
+        }
+        else if (_queue.Count > 0)
+        {
+            pools.Watch();
+        }
+    }
+
+    /// <summary>The session has withdrawn its request. Nobody is woken for it any more.</summary>
+    public void StopWaiting(PoolMember member)
+    {
+        if (member.Node.List != _queue)
+        {
+            return;
+        }
+
+        Place(member, _parked);
+        member.ForgetFailures();
+        if (_queue.Count == 0 && _opening > 0)
+        {
+            _ = _opens.CancelAsync();
+            _opens = new CancellationTokenSource();
+        }
+    }
+
+    /// <summary>Fails the requests that have waited since before a time.</summary>
+    public void Expire(long before, long limitMs)
+    {
+        while (_queue.First?.Value is { } first && first.WaitingSince < before)
+        {
+            Reject(first, "timeout", $"no backend of the gateway's pool became free within {limitMs} ms");
+        }
+    }
+
+    /// <summary>Gives idle backends to waiting sessions in order, and opens or closes backends as the size demands.</summary>
+    public void Serve()
+    {
+        if (_isServing)
+        {
+            return;
+        }
+
+        _isServing = true;
+        try
+        {
+            while (!pools.IsDraining && (_queue.Count > 0 || _backends > pools.Size) && TakeIdle() is { } idle)
+            {
+                if (_backends > pools.Size || idle.Backend!.IsPrivate)
+                {
+                    Close(idle);
+                }
+                else
+                {
+                    var backend = idle.Backend;
+                    Vacate(idle);
+                    idle.Session.OnBackendChanged();
+                    Give(_queue.First!.Value, backend);
+                }
+            }
+
+            for (var node = _queue.First; node is not null && WantsBackend; node = node.Next)
+            {
+                if (!node.Value.IsOpening)
+                {
+                    Open(node.Value);
+                }
+            }
+        }
+        finally
+        {
+            _isServing = false;
+        }
+    }
+
+    private static void Place(PoolMember member, LinkedList<PoolMember>? list)
+    {
+        member.Node.List?.Remove(member.Node);
+        list?.AddLast(member.Node);
+    }
+
+    private void Recount(PoolMember member)
+    {
+        bool isPinned = member.Backend is not null && member.Obstacle is not null;
+        member.PinnedSince = isPinned ? member.PinnedSince ?? DateTimeOffset.UtcNow : null;
+        Count(member, member.Backend is not null && !isPinned);
+    }
+
+    private void Count(PoolMember member, bool isCounted)
+    {
+        _backends += (isCounted ? 1 : 0) - (member.IsCounted ? 1 : 0);
+        member.IsCounted = isCounted;
+    }
+
+    private PoolMember? TakeIdle()
+    {
+        while (_idle.First?.Value is { } member)
+        {
+            _idle.RemoveFirst();
+            if (member.CanYield)
+            {
+                return member;
+            }
+        }
+
+        return null;
+    }
+
+    private void Vacate(PoolMember member)
+    {
+        member.Backend?.Vacate();
+        member.Backend = null;
+        Recount(member);
+        Place(member, _parked);
+    }
+
+    private void Close(PoolMember member)
+    {
+        Count(member, false);
+        Place(member, null);
+        member.Session.CloseBackend();
+    }
+
+    private void Give(PoolMember member, PooledBackend backend)
+    {
+        if (member.Node.List == _queue && Now > member.WaitingSince)
+        {
+            Shared.WaitSeconds.Inc((Now - member.WaitingSince) / 1000.0);
+        }
+
+        Place(member, null);
+        (member.Backend, member.HasHadTurn, backend.Socket.Owner) = (backend, false, member.Session);
+        Recount(member);
+        member.Session.OnBackendChanged();
+    }
+
+    private void Reject(PoolMember member, string reason, string message)
+    {
+        Shared.Rejections.WithLabels(reason).Inc();
+        StopWaiting(member);
+        member.Session.FailRequests(ErrorResponse.Build(
+            "ERROR", SqlStates.TooManyConnections, $"{message}, so the statement was not run; try again, or raise the pool's size"));
+    }
+
+    // With the credentials of a waiting session, which keeps its place meanwhile.
+    private void Open(PoolMember lender)
+    {
+        var cancellation = _opens.Token;
+        lender.IsOpening = true;
+        _opening++;
+        Shared.Loop.Post(() => _ = OpenAsync(lender, cancellation));
+    }
+
+    private async Task OpenAsync(PoolMember lender, CancellationToken cancellation)
+    {
+        try
+        {
+            // The login's cryptography must not hold up the loop.
+            var backend = await Task.Run(() => lender.Session.Connector.OpenAsync(cancellation), cancellation);
+            Adopt(lender, backend);
+        }
+        catch (RefusedException e)
+        {
+            // As a direct session outlives a changed password, this one may use the backends from before the change while they last.
+            _opensAfter = Now + PauseAfterRefusalMs;
+            if (_backends == 0 && lender.Node.List == _queue)
+            {
+                lender.Session.EndRefused(e.Response);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // Nobody waits any more.
+        }
+        catch (Exception e)
+        {
+            lender.Session.OnFault(e);
+        }
+
+        lender.IsOpening = false;
+        _opening--;
+        Serve();
+    }
+
+    private void Adopt(PoolMember lender, Backend opened)
+    {
+        var route = lender.Session.Connector.Route;
+        bool waits = lender.Node.List == _queue, isOfUse = route.IsReady && !route.IsSuperseded(opened.Primary);
+        if (!isOfUse || opened.Report is null)
+        {
+            opened.Dispose();
+            if (isOfUse && waits)
+            {
+                lender.Session.Refuse(Obstacle.OlderServer.Reason);
+            }
+
+            return;
+        }
+
+        var backend = new PooledBackend(Shared.Loop, opened, lender.Session.Connector.Startup, lender.Session);
+        if (backend.Key == key && (_queue.First?.Value ?? _parked.LastOrDefault(member => member.Session.IsAtRest)) is { } next)
+        {
+            Give(next, backend);
+            backend.Socket.Start();
+        }
+        else if (backend.Key != key && lender.Image.Identity.SequenceEqual(backend.Identity)
+            && (waits || (lender.Node.List == _parked && lender.Session.IsAtRest)))
+        {
+            // The rules, the password or the defaults have changed, and the lender has been admitted under the new ones.
+            Place(lender, null);
+            Leave(lender);
+            pools.Of(backend.Key).Join(lender, backend);
+            lender.Session.OnBackendChanged();
+            backend.Socket.Start();
+        }
+        else
+        {
+            backend.Socket.Send(Relay.Frames.Terminate);
+            backend.Socket.Dispose();
+            if (waits)
+            {
+                lender.Session.Refuse("the name of its database or of its role now belongs to another one");
+            }
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using Redoubt.Gateway.Sessions.State;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions.Pooling;
+
+/// <summary>One session's place in its <see cref="Pooling.Pool"/>: its state, its backend if it has one, and its turn.</summary>
+internal sealed class PoolMember
+{
+    // How long a session may keep a backend between transactions while others wait, because it has sent its next request early.
+    private const int TurnMs = 100;
+
+    // A backend may refuse a handover for reasons of its own, such as a reload, and so may every other backend of the pool.
+    private const int MaxFailures = 256;
+    private const int MaxFailuresOfState = 2;
+
+    private readonly Obstacle? _birthObstacle;
+    private int _failures;
+    private int _failuresOfState;
+    private long _busySince;
+
+    public PoolMember(IPooledSession session, SessionImage image, Pool pool, Obstacle? birthObstacle)
+    {
+        (Session, Image, Pool, _birthObstacle) = (session, image, pool, birthObstacle);
+        Node = new LinkedListNode<PoolMember>(this);
+    }
+
+    public IPooledSession Session { get; }
+
+    public SessionImage Image { get; }
+
+    public Pool Pool { get; set; }
+
+    public PooledBackend? Backend { get; set; }
+
+    /// <summary>In one of the pool's lists, or in none.</summary>
+    public LinkedListNode<PoolMember> Node { get; }
+
+    /// <summary>As of the end of its last transaction.</summary>
+    public Obstacle? Obstacle => _birthObstacle ?? Image.Obstacle;
+
+    /// <summary>Null unless it is pinned.</summary>
+    public DateTimeOffset? PinnedSince { get; set; }
+
+    /// <summary>Whether its backend counts towards the pool's size.</summary>
+    public bool IsCounted { get; set; }
+
+    /// <summary>Whether its connector is opening a backend for the pool.</summary>
+    public bool IsOpening { get; set; }
+
+    /// <summary>Whether it has sent its backend a request.</summary>
+    public bool HasHadTurn { get; set; }
+
+    /// <summary>When it joined the queue, on the loop's clock.</summary>
+    public long WaitingSince { get; set; }
+
+    /// <summary>Whether it has reached the head of the queue, and its handover has failed.</summary>
+    public bool IsRetrying => _failures > 0;
+
+    /// <summary>Whether the session should come to rest soon, so that the next one gets its backend.</summary>
+    public bool IsOverdue => Pool.Waiting > 0 && IsCounted && Pool.Now - _busySince >= TurnMs;
+
+    /// <summary>Whether another session may have its backend now.</summary>
+    public bool CanYield => IsCounted && Session.IsAtRest && (HasHadTurn || !Session.HasRequest);
+
+    /// <summary>Sends the client's bytes to its backend, behind a handover if that has another state.</summary>
+    /// <param name="request">The bytes.</param>
+    /// <param name="isFirst">Whether the session was idle.</param>
+    /// <returns>Null, or why the session cannot move; nothing is sent then.</returns>
+    public string? Send(ReadOnlySpan<byte> request, bool isFirst)
+    {
+        var backend = Backend!;
+        (HasHadTurn, _busySince) = (true, isFirst ? Pool.Now : _busySince);
+        if (!backend.NeedsHandover)
+        {
+            backend.Send(request);
+        }
+        else if (Image.UnflushedIn is { } wal && wal.Generation != backend.Wal.Generation)
+        {
+            return "the server stopped, and its last asynchronous commits may be lost";
+        }
+        else
+        {
+            backend.HandOver(Image, request, Pool.Shared.TakeBuffer());
+            Pool.Shared.Handovers.Inc();
+        }
+
+        return null;
+    }
+
+    /// <summary>Takes pgshim's reports out of the backend's bytes.</summary>
+    /// <returns>Those for the client; valid until the next call for any session.</returns>
+    public ReadOnlySpan<byte> Filter(ReadOnlySpan<byte> data)
+    {
+        var backend = Backend!;
+        var rest = backend.Filter(data, Pool.Shared.Spare);
+        if (backend.IsConfirmed)
+        {
+            ForgetFailures();
+        }
+
+        return rest;
+    }
+
+    public void ForgetFailures() => _failures = _failuresOfState = 0;
+
+    /// <summary>Its backend has ended instead of confirming the handover.</summary>
+    /// <returns>Null if the request may be tried on another; else why the session cannot move.</returns>
+    public string? NoteRefusal(Message error, bool canRepeat)
+    {
+        Pool.Shared.FailedHandovers.Inc();
+        bool isOfBackend = ErrorResponse.Field(error.Body, 'C') is ['5', '7', ..] or "25P04";
+        _failuresOfState += isOfBackend ? 0 : 1;
+        return canRepeat && ++_failures < MaxFailures && _failuresOfState < MaxFailuresOfState
+            ? null
+            : $"its state cannot be restored: {ErrorResponse.Field(error.Body, 'M')}";
+    }
+}

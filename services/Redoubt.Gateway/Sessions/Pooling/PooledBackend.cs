@@ -1,0 +1,164 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Startup;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions.Pooling;
+
+/// <summary>A backend that can take over any <see cref="SessionImage"/> of its database and role, and keeps that image current.</summary>
+internal sealed class PooledBackend : ReportReader.IReceiver
+{
+    // A request that is longer is not sent again after a failed handover.
+    private const int MaxUnconfirmedBytes = 1 << 20;
+
+    private readonly ReportReader _reader = new();
+    private readonly StatementLibrary _library = new();
+    private readonly ByteQueue _unconfirmed = new();
+    private SessionImage? _image;
+    private bool _withUnnamed;
+
+    /// <summary>Takes over a backend with a <see cref="Backend.Report"/>; only in work that was posted to the loop.</summary>
+    public PooledBackend(EventLoop loop, Backend backend, StartupPacket startup, ISocketOwner owner)
+    {
+        var (key, generation) = ("", "");
+        for (ReadOnlySpan<byte> report = backend.Report; Sections.Take(ref report, out char tag, out var section);)
+        {
+            Identity = tag == Sections.Identity ? section.ToArray() : Identity;
+            key += tag is Sections.Identity or Sections.Key ? Encoding.Latin1.GetString(section) : "";
+            generation = tag == Sections.Generation ? Encoding.Latin1.GetString(section) : generation;
+        }
+
+        (Backend, Key, Wal) = (backend, new PoolKey(startup.Database, startup.User, backend.Admission, key), new FlushedWal(generation));
+        ProcessId = SessionId.In(backend.Greeting) ?? backend.ProcessId;
+        backend.Greeting.Clear();
+        Socket = new RelaySocket(loop, backend.Connection, owner);
+    }
+
+    public Backend Backend { get; }
+
+    public RelaySocket Socket { get; }
+
+    public PoolKey Key { get; }
+
+    /// <summary>See <see cref="Sections.Identity"/>.</summary>
+    public byte[] Identity { get; } = [];
+
+    public FlushedWal Wal { get; }
+
+    /// <summary>What <c>pg_stat_activity</c> shows for it.</summary>
+    public int ProcessId { get; private set; }
+
+    /// <summary>Whether it must be closed when its session gives it up.</summary>
+    public bool IsPrivate { get; set; }
+
+    /// <summary>Whether it has made an asynchronous commit that nobody has tried to flush.</summary>
+    public bool HasUnflushed { get; set; }
+
+    /// <summary>Whether it has its user's state. Until then nothing that it sends is meant for that client.</summary>
+    public bool IsConfirmed { get; private set; }
+
+    /// <summary>Whether the next request must go through <see cref="HandOver"/>.</summary>
+    public bool NeedsHandover => _image is null;
+
+    /// <summary>The error that ended it before it was confirmed. None of the client's messages has run.</summary>
+    public Message? Refusal { get; private set; }
+
+    /// <summary>What the client has sent behind a handover that is not confirmed; empty if that was too much to keep.</summary>
+    public ReadOnlySpan<byte> Unconfirmed => _unconfirmed.Span;
+
+    /// <summary>The bodies of the ParameterStatus messages that came with the confirmation; the user takes them.</summary>
+    public List<byte[]> Parameters { get; } = [];
+
+    bool ReportReader.IReceiver.TakesAll => !IsConfirmed;
+
+    /// <summary>Fills the image of the session that it has logged in for.</summary>
+    public void Found(SessionImage image)
+    {
+        (_image, IsConfirmed) = (image, true);
+        Apply(image, Backend.Report);
+    }
+
+    /// <summary>Its user has given it up.</summary>
+    public void Vacate() => (_image, IsConfirmed) = (null, false);
+
+    /// <summary>Sends a session's state and, in the same write, the first bytes of its request.</summary>
+    public void HandOver(SessionImage image, ReadOnlySpan<byte> request, ArrayBufferWriter<byte> buffer)
+    {
+        (_image, ProcessId) = (image, image.ProcessId);
+        _withUnnamed = request is not ([(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..]);
+        image.WriteHandover(buffer, _library, _withUnnamed);
+        buffer.Write(request);
+        _unconfirmed.Append(request);
+        Socket.Send(buffer.WrittenSpan);
+    }
+
+    /// <summary>Sends further bytes of the client.</summary>
+    public void Send(ReadOnlySpan<byte> request)
+    {
+        if (_unconfirmed.Length > MaxUnconfirmedBytes)
+        {
+            _unconfirmed.Clear();
+        }
+        else if (!_unconfirmed.IsEmpty)
+        {
+            _unconfirmed.Append(request);
+        }
+
+        Socket.Send(request);
+    }
+
+    /// <summary>See <see cref="ReportReader.Filter"/>.</summary>
+    public ReadOnlySpan<byte> Filter(ReadOnlySpan<byte> data, Span<byte> spare) => _reader.Filter(data, spare, this);
+
+    void ReportReader.IReceiver.Receive(ReadOnlySpan<byte> message)
+    {
+        var body = message[Message.HeaderLength..];
+        switch (message[0])
+        {
+            case ReportReader.Type when _image is not null:
+                Apply(_image, body);
+                break;
+            case (byte)'S' when _image is not null:
+                Parameters.Add(body.ToArray());
+                break;
+            case (byte)'E':
+            case (byte)'N' when ErrorResponse.Field(body, 'R') == "quickdie":
+                Refusal ??= new Message(message.ToArray());
+                break;
+        }
+    }
+
+    private void Apply(SessionImage image, ReadOnlySpan<byte> report)
+    {
+        while (Sections.Take(ref report, out char tag, out var section))
+        {
+            switch (tag)
+            {
+                case Sections.Confirmed:
+                    IsConfirmed = true;
+                    _unconfirmed.Clear();
+                    image.NoteHandover(Wal, _withUnnamed);
+                    break;
+                case Sections.Private:
+                    IsPrivate = true;
+                    break;
+                case Sections.Commit:
+                    long end = BinaryPrimitives.ReadInt64LittleEndian(section);
+                    Wal.End = BinaryPrimitives.ReadInt64LittleEndian(section[sizeof(long)..]);
+                    HasUnflushed = Wal.End < end;
+                    if (section[2 * sizeof(long)] != 0)
+                    {
+                        image.NoteCommit(Wal, end);
+                    }
+
+                    break;
+                default:
+                    image.Apply(tag, section);
+                    break;
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Sessions.State;
+using Redoubt.Gateway.Startup;
+
+namespace Redoubt.Gateway.Sessions.Pooling;
+
+/// <summary>The pools of one route, their limits, and the clock of their queues. On the loop only.</summary>
+/// <param name="shared">The gateway's.</param>
+/// <param name="route">Its primary's agent tells the limits.</param>
+/// <param name="hurry">Makes the sessions that have a backend look whether they are overdue.</param>
+internal sealed class RoutePools(PoolResources shared, Route route, Action hurry)
+{
+    private const int TickMs = 50;
+
+    private readonly Dictionary<PoolKey, Pool> _pools = [];
+    private PoolPolicy? _policy = route.Primary?.State.Pool;
+    private long _notReadyAt;
+    private bool _isWatching;
+
+    public PoolResources Shared => shared;
+
+    /// <summary>Whether the last primary wanted pooling.</summary>
+    public bool IsOn => _policy is not null;
+
+    /// <summary>When pooling has been turned off, every pooled session that needs a backend gets one.</summary>
+    public int Size => _policy?.Size ?? int.MaxValue;
+
+    public int QueueLength => _policy?.QueueLength ?? int.MaxValue;
+
+    /// <summary>No backend changes hands meanwhile.</summary>
+    public bool IsDraining { get; set; }
+
+    /// <summary>Sessions in the queues, and backends that are being opened for them.</summary>
+    public int Pending => _pools.Values.Sum(pool => Math.Max(pool.Waiting, pool.Opening));
+
+    /// <summary>Takes in a session whose first backend has a <see cref="Backend.Report"/>.</summary>
+    public PoolMember Join(IPooledSession session, Backend first, Obstacle? birthObstacle)
+    {
+        var backend = new PooledBackend(shared.Loop, first, session.Connector.Startup, session);
+        var image = new SessionImage(backend.ProcessId, backend.Identity, shared.Catalog);
+        backend.Found(image);
+        var member = new PoolMember(session, image, Of(backend.Key), birthObstacle);
+        member.Pool.Join(member, backend);
+
+        // A backend that it opens may serve another session first.
+        session.Connector.Startup.Id = SessionId.New;
+        return member;
+    }
+
+    public Pool Of(PoolKey key) => _pools.GetValueOrDefault(key) ?? (_pools[key] = new Pool(this, key));
+
+    public void Remove(Pool pool) => _pools.Remove(pool.Key);
+
+    public void PrimaryChanged()
+    {
+        _policy = route.Primary is { } primary ? primary.State.Pool : _policy;
+        _pools.Values.ToList().ForEach(pool => pool.Serve());
+    }
+
+    /// <summary>Makes sure that the queues are looked at soon. No timer runs while they are empty.</summary>
+    public void Watch()
+    {
+        if (!_isWatching)
+        {
+            _isWatching = true;
+            shared.Loop.Post(() => _ = WatchAsync());
+        }
+    }
+
+    private async Task WatchAsync()
+    {
+        do
+        {
+            await Task.Delay(TickMs);
+            long now = shared.Loop.Now, limit = _policy?.QueueTimeoutMs ?? shared.WaitTimeoutMs;
+
+            // A wake or a switchover has its own timeout, which ends the sessions that open backends. The others must not wait for ever.
+            _notReadyAt = route.IsReady ? _notReadyAt : now;
+            limit += now - _notReadyAt < limit ? shared.WaitTimeoutMs : 0;
+            foreach (var pool in _pools.Values.Where(pool => pool.Waiting > 0).ToList())
+            {
+                pool.Expire(now - limit, limit);
+                pool.Serve();
+            }
+
+            if (_pools.Values.Any(pool => pool.LongestWaitMs >= TickMs))
+            {
+                hurry();
+            }
+        }
+        while (_pools.Values.Any(pool => pool.Waiting > 0));
+        _isWatching = false;
+    }
+}

@@ -1,0 +1,101 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Net;
+
+namespace Redoubt.Gateway.Sessions.Pooling;
+
+/// <summary>
+/// The parts of pgshim's reports and of handovers (session_pool.c): a letter, a little-endian 32-bit length, and bytes. A report has only
+/// those that have changed. What the gateway merely keeps and sends back is opaque to it.
+/// </summary>
+internal static class Sections
+{
+    /// <summary>Reports: the OIDs of the database and of the role that logged in.</summary>
+    public const char Identity = 'I';
+
+    /// <summary>Reports: what no handover can change, so that it is part of a pool's key.</summary>
+    public const char Key = 'K';
+
+    /// <summary>Reports: lines <c>x</c> of <c>redoubt.session_state</c>.</summary>
+    public const char Obstacles = 'X';
+
+    /// <summary>Reports: no other session may get the backend.</summary>
+    public const char Private = 'R';
+
+    /// <summary>Reports: <c>idle_session_timeout</c> in ms.</summary>
+    public const char IdleTimeout = 'T';
+
+    /// <summary>Reports: a name, a zero, the time of the preparation in 8 bytes, and a definition.</summary>
+    public const char Prepared = '+';
+
+    /// <summary>Reports: a name and a zero.</summary>
+    public const char Deallocated = '-';
+
+    /// <summary>Reports: the handover has succeeded.</summary>
+    public const char Confirmed = 'A';
+
+    /// <summary>
+    /// Reports: the end of the backend's last commit, the flushed end of the WAL, and whether that commit is new, in 8 bytes each.
+    /// Handovers: the end of the session's last commit, unless that is known to be flushed.
+    /// </summary>
+    public const char Commit = 'C';
+
+    /// <summary>The line <c>g</c> of <c>redoubt.session_state</c>.</summary>
+    public const char Generation = 'G';
+
+    /// <summary>The definition of the unnamed statement; empty without one.</summary>
+    public const char Unnamed = 'U';
+
+    /// <summary>The other opaque ones, in a handover's order: defaults, settings, generation, parameters and sequences.</summary>
+    public const string Kept = "DSGPQ";
+
+    /// <summary>Handovers: the session's process ID.</summary>
+    public const char ProcessId = 'N';
+
+    /// <summary>Handovers: empties the backend's library of definitions.</summary>
+    public const char ClearLibrary = 'Z';
+
+    /// <summary>Handovers: a definition for the library's next slot.</summary>
+    public const char Definition = 'L';
+
+    /// <summary>Handovers: a slot, and then the name and the time as in <see cref="Prepared"/>.</summary>
+    public const char Binding = 'B';
+
+    private const int HeaderBytes = 5;
+
+    /// <summary>Takes the first section off a body.</summary>
+    /// <returns>False at the end.</returns>
+    /// <exception cref="ProtocolViolationException">The body ends within a section.</exception>
+    public static bool Take(scoped ref ReadOnlySpan<byte> body, out char tag, out ReadOnlySpan<byte> section)
+    {
+        tag = default;
+        section = default;
+        if (body.IsEmpty)
+        {
+            return false;
+        }
+
+        int length = body.Length < HeaderBytes ? -1 : BinaryPrimitives.ReadInt32LittleEndian(body[1..]);
+        if (length < 0 || length > body.Length - HeaderBytes)
+        {
+            throw new ProtocolViolationException("the server sent a malformed report of the session's state");
+        }
+
+        tag = (char)body[0];
+        section = body.Slice(HeaderBytes, length);
+        body = body[(HeaderBytes + length)..];
+        return true;
+    }
+
+    /// <summary>Writes a section whose bytes come in two pieces.</summary>
+    public static void Write(ArrayBufferWriter<byte> output, char tag, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second = default)
+    {
+        int length = first.Length + second.Length;
+        var space = output.GetSpan(HeaderBytes + length);
+        space[0] = (byte)tag;
+        BinaryPrimitives.WriteInt32LittleEndian(space[1..], length);
+        first.CopyTo(space[HeaderBytes..]);
+        second.CopyTo(space[(HeaderBytes + first.Length)..]);
+        output.Advance(HeaderBytes + length);
+    }
+}
