@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.History;
 
 /// <summary>What a command line asks of the history. A null member is not given.</summary>
@@ -49,11 +51,21 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>Recover: the present table gets the old rows.</summary>
     public bool Replace { get; init; }
 
+    /// <summary>
+    /// Recover: the caller takes the snapshot of the present. The command asks for it with this line on standard error. The caller
+    /// answers with a line on standard input, the sentence that tells the user how to get back.
+    /// </summary>
+    public string? SnapshotPrompt { get; init; }
+
     /// <summary>Undo: the SQL is run instead of printed.</summary>
     public bool Apply { get; init; }
 
     /// <summary>Undo: rows in conflict are left as they are.</summary>
     public bool SkipConflicts { get; init; }
+
+    /// <summary>Whether it changes the live database.</summary>
+    [JsonIgnore]
+    public bool Writes => Verb == HistoryVerb.Recover || Apply;
 
     /// <summary>A command line for a message, such as <c>./redoubt undo 8812 --apply --name shop</c>.</summary>
     public string Advice(string arguments) => $"{Command ?? "redoubt"} {arguments} {ClusterArguments}".TrimEnd();

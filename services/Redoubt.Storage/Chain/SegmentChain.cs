@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Chain;
 /// back, and counts no more.</param>
 public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
 {
-    private readonly List<LogRun> _runs = [];
+    private readonly RunList _runs = new();
     private readonly SortedDictionary<ulong, int> _files = [];  // runs in each log file
     private ulong _waitingEnd;
     private readonly SortedDictionary<(ulong From, ulong Epoch, ulong To), LogRun> _waiting = [];
@@ -115,7 +115,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
     /// <exception cref="ChainException">It cuts below where this segment's log begins.</exception>
     public void Rewrite(TruncationHistory history)
     {
-        int keep = _runs.FindIndex(r => r.To > history.Limit(r.Epoch));
+        int keep = _runs.FindVoid(history);
         LogRun? last = null;
         if (keep >= 0)
         {
@@ -209,7 +209,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
                 Count(_runs[i].At.File, -1);
             }
 
-            _runs.RemoveRange(0, count);
+            _runs.RemoveFirst(count);
         }
     }
 
@@ -236,24 +236,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
     }
 
     /// <summary>Index of the first run with entries that end above <paramref name="position"/>; <c>Runs.Count</c> when there is none.</summary>
-    public int IndexAfter(ulong position)
-    {
-        int low = 0, high = _runs.Count;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (_runs[middle].To > position)
-            {
-                high = middle;
-            }
-            else
-            {
-                low = middle + 1;
-            }
-        }
-
-        return low;
-    }
+    public int IndexAfter(ulong position) => _runs.IndexAfter(position);
 
     private static bool Continues(ReadOnlySpan<EntryMark> marks, ulong position)
     {
@@ -358,7 +341,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
             Count(_runs[i].At.File, -1);
         }
 
-        _runs.RemoveRange(index, _runs.Count - index);
+        _runs.RemoveFrom(index);
     }
 
     private void Count(ulong file, int change)

@@ -38,6 +38,10 @@ internal sealed partial class SegmentLedger
     /// <summary>The lowest LSN at which a new pin is taken.</summary>
     public ulong OldestPinnable => Math.Max(Volatile.Read(ref _file).Horizon, Volatile.Read(ref _pinFloor));
 
+    /// <summary>From where on pins should stay possible, for the history window; the largest value without one.</summary>
+    public ulong PinsWantedFrom =>
+        _context.Window is { IsSuspended: false } window ? Math.Max(window.Start, OldestPinnable) : ulong.MaxValue;
+
     /// <summary>Where the horizon would be if the other copies knew of no pin below; 0: it need not move.</summary>
     public ulong HorizonAsked => Locked(() => _horizonAsked);
 
@@ -175,6 +179,13 @@ internal sealed partial class SegmentLedger
 
             if (merge.Finish() is { } merged)
             {
+                if (_context.Options.Shape.Copies == 1)
+                {
+                    // A single copy has no rounds with others, in which tombstones are forgotten.
+                    long now = NowUnixMs();
+                    merged.RemoveAll(pin => PinMerge.IsStaleTemporary(pin, now));
+                }
+
                 PersistPins(merged);
                 merge.Deleted.ForEach(pin => _context.Logger.Unpinned(_context.Group, pin.Name, new Lsn(pin.At)));
                 PinsWanted.Set();

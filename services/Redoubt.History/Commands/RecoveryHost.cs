@@ -1,0 +1,73 @@
+using Redoubt.History.Changes;
+using Redoubt.History.Listing;
+using Redoubt.History.Past;
+using Redoubt.History.Recovery;
+using Redoubt.History.Servers;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+using Database = Redoubt.History.Servers.Database;
+
+namespace Redoubt.History.Commands;
+
+/// <summary>The cluster as a recovery sees it. The context closes the states that it opens.</summary>
+/// <param name="context">Of the command.</param>
+/// <param name="past">The state that the table comes from.</param>
+/// <param name="database">The OID of its database.</param>
+internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint database) : IRecoveryHost
+{
+    private PastServer? _later;
+    private CatalogReader? _catalog;
+
+    public Task<string> KeepPresentAsync(CancellationToken cancellation) => context.KeepPresentAsync(cancellation);
+
+    public async Task<(Database State, FileId? Next)?> LastStateAsync(uint sequence, FileId file, CancellationToken cancellation)
+    {
+        var request = new ListTransactionsRequest
+        {
+            Root = context.Log.Copies.Root,
+            After = past.Lsn,
+            Limit = 1,
+            Files = { new RelationFile { Spc = file.Tablespace, Db = database, Rel = file.Number } },
+        };
+        try
+        {
+            var found = await context.Log.Copies.AskAsync((to, with) => to.ListTransactionsAsync(request, with), cancellation);
+            if (found.Transactions is not [var drop])
+            {
+                return null;
+            }
+
+            var server = await OpenAsync(drop.End - 1, cancellation);
+            var state = server.Database((await server.DatabasesAsync(cancellation)).First(each => each.Oid == database).Name);
+            if (_catalog is null)
+            {
+                await using var session = await state.OpenAsync(cancellation);
+                _catalog = new(context.Log.Copies, (PgVersion)session.PostgreSqlVersion.Major, database, withSequences: true);
+            }
+
+            var next = (await _catalog.ReadAsync(drop.End, cancellation)).WithOid(sequence);
+            return (state, next is null ? null : new FileId(next.File.SpcOid, next.File.RelNumber));
+        }
+        catch (Exception e) when (e is PastGoneException or HistoryException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>At most one more server runs at a time.</summary>
+    private async Task<PastServer> OpenAsync(ulong lsn, CancellationToken cancellation)
+    {
+        if (lsn == past.Lsn)
+        {
+            return past;
+        }
+
+        if (_later is { } other && other.Lsn != lsn)
+        {
+            _later = null;
+            await other.DisposeAsync();
+        }
+
+        return _later ??= await context.Past.OpenAsync(new() { Lsn = lsn }, cancellation);
+    }
+}

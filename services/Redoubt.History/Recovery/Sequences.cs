@@ -1,0 +1,141 @@
+using Npgsql;
+using Redoubt.History.Changes;
+using Redoubt.History.Rows;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Recovery;
+
+/// <summary>Keeps sequences from handing out the values of recovered rows. None is ever set back.</summary>
+internal static class Sequences
+{
+    /// <summary>Each file of a sequence takes a server's start.</summary>
+    private const int MostFiles = 10;
+
+    private const string SetValue = "SELECT setval($1::oid, $2, $3)";
+
+    /// <summary>The sequences that the table $1 owns or has in its defaults, by column.</summary>
+    private const string OfColumns = """
+        SELECT number::int4, s.oid FROM (
+            SELECT refobjsubid, objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = classid AND refobjid = $1::oid
+            UNION SELECT adnum, refobjid FROM pg_attrdef d JOIN pg_depend ON (classid, objid) = (d.tableoid, d.oid)
+              WHERE adrelid = $1::oid AND refclassid = 'pg_class'::regclass) used (number, oid)
+          JOIN pg_class s ON s.oid = used.oid AND relkind = 'S'
+        """;
+
+    /// <summary>Advances, in the past state, the tables' sequences that have been dropped to where they were when that happened.</summary>
+    public static async Task CatchUpAsync(
+        Sessions sessions, Family family, IRecoveryHost host, RecoveryReport report, CancellationToken cancellation)
+    {
+        HashSet<uint> dropped = [];
+        foreach (var table in family.Members)
+        {
+            dropped.UnionWith((await ReadAsync(sessions.Past, table, cancellation)).SelectMany(column => column));
+        }
+
+        dropped.ExceptWith((await TableCatalog.ReadAsync(sessions.Live, dropped, cancellation)).Keys);
+        foreach (var sequence in (await TableCatalog.ReadAsync(sessions.Past, dropped, cancellation)).Values)
+        {
+            var furthest = (await StateAsync(sessions.Past, sequence.Oid, cancellation))!;
+
+            // ALTER SEQUENCE and TRUNCATE … RESTART IDENTITY give it another file, and may set it back.
+            FileId? file = sequence.File;
+            for (int count = 0; file is not null && count < MostFiles; count++)
+            {
+                if (await host.LastStateAsync(sequence.Oid, file.Value, cancellation) is not var (state, next))
+                {
+                    break;
+                }
+
+                await using var later = await state.OpenAsync(cancellation);
+                if (await StateAsync(later, sequence.Oid, cancellation) is not { IsUnlogged: false } last)
+                {
+                    break;
+                }
+
+                var reached = furthest with { Last = last.Last, IsCalled = last.IsCalled };
+                (furthest, file) = (reached.Used > furthest.Used ? reached : furthest, next);
+            }
+
+            if (file is not null && !sequence.IsUnlogged)
+            {
+                report.Notes.Add(
+                    $"The history does not tell how far sequence {sequence.Display} got after that point; advance it with setval() "
+                    + "if later values are still in use.");
+            }
+
+            var exhausted = furthest with { Last = furthest.Limit, IsCalled = true };
+            if (furthest.Used > exhausted.Used)
+            {
+                report.Notes.Add(
+                    FormattableString.Invariant($"Sequence {sequence.Display} later got to {furthest.Last}, beyond the limit it had then; ")
+                    + "raise the limit with ALTER SEQUENCE, and advance it with setval().");
+                furthest = exhausted;
+            }
+
+            await sessions.Past.ExecuteAsync(SetValue, cancellation, (long)sequence.Oid, furthest.Last, furthest.IsCalled);
+        }
+    }
+
+    /// <summary>Advances the sequences of the loaded columns to where the past ones were, or have got to since.</summary>
+    public static async Task AdvanceAsync(Sessions sessions, RowLoad load, RecoveryReport report, CancellationToken cancellation)
+    {
+        var then = await ReadAsync(sessions.Past, load.Source, cancellation);
+        var now = await ReadAsync(sessions.Live, load.Target, cancellation);
+        foreach (var (old, column) in load.Columns)
+        {
+            foreach (var (source, target) in then[old.Number].Order().Zip(now[column.Number].Order()))
+            {
+                await AdvanceAsync(sessions, source, target, report, cancellation);
+            }
+
+            if (!then.Contains(old.Number) && now.Contains(column.Number))
+            {
+                report.Notes.Add($"Column {column.Sql} of {load.Target.Display} had no sequence then; check its position.");
+            }
+        }
+    }
+
+    /// <summary>Advances a live sequence to a past one.</summary>
+    public static async Task AdvanceAsync(
+        Sessions sessions, uint source, uint target, RecoveryReport report, CancellationToken cancellation)
+    {
+        var live = sessions.Live;
+        var then = (await StateAsync(sessions.Past, source, cancellation))!;
+        var since = await StateAsync(live, source, cancellation);
+        var wanted = since is not null && since.Used > then.Used ? since : then;
+        var now = (await StateAsync(live, target, cancellation))!;
+        if (then.IsUnlogged && since is null)
+        {
+            report.Notes.Add($"Sequence {now.Name} is unlogged, so its position is not known; set it with setval().");
+        }
+
+        if (wanted.Used > now.Used)
+        {
+            // This blocks nextval(), and gives the sequence a new file, so that a rollback also undoes setval().
+            await live.ApplyAsync(FormattableString.Invariant($"ALTER SEQUENCE {now.Name} INCREMENT BY {now.Increment}"), cancellation);
+            if (wanted.Used > (await StateAsync(live, target, cancellation))!.Used)
+            {
+                await live.ExecuteAsync(SetValue, cancellation, (long)target, wanted.Last, wanted.IsCalled);
+            }
+        }
+    }
+
+    private static async Task<ILookup<int, uint>> ReadAsync(NpgsqlConnection connection, Table table, CancellationToken cancellation) =>
+        (await connection.RowsAsync(OfColumns, row => (row.GetInt32(0), row.GetFieldValue<uint>(1)), cancellation, (long)table.Oid))
+            .ToLookup(use => use.Item1, use => use.Item2);
+
+    private static async Task<State?> StateAsync(NpgsqlConnection connection, uint oid, CancellationToken cancellation) =>
+        await Relation.FindAsync(connection, oid, cancellation) is not { } sequence ? null : (await connection.RowsAsync(
+            $"""
+            SELECT last_value, is_called, seqincrement, c.relpersistence = 'u', CASE WHEN seqincrement > 0 THEN seqmax ELSE seqmin END
+            FROM {sequence.Sql} s, pg_sequence q JOIN pg_class c ON c.oid = seqrelid WHERE seqrelid = $1::oid
+            """,
+            row => new State(sequence.Display, row.GetInt64(0), row.GetBoolean(1), row.GetInt64(2), row.GetBoolean(3), row.GetInt64(4)),
+            cancellation, (long)oid))[0];
+
+    private sealed record State(string Name, long Last, bool IsCalled, long Increment, bool IsUnlogged, long Limit)
+    {
+        /// <summary>Grows as the sequence is used, in either direction.</summary>
+        public Int128 Used => ((Int128)Last * Math.Sign(Increment)) - (IsCalled ? 0 : 1);
+    }
+}

@@ -1,0 +1,145 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using Redoubt.History.Rows;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Schemas;
+
+/// <summary>
+/// A database's schema as <c>pg_dump</c> sees it. The custom format (pg_backup_archiver.c) has each object's statements, OID and owner
+/// in fields of their own, so no name or function body can be mistaken for the start of another object.
+/// </summary>
+internal static class DumpArchive
+{
+    /// <summary>The archives of PostgreSQL 17, 18 and 19 have version 1.16.</summary>
+    private const int Major = 1, Minor = 16;
+
+    /// <summary>Some builds of PostgreSQL lack <c>pg_dump</c>.</summary>
+    public static bool IsAvailable(Database database) => File.Exists(Path.Combine(database.Bin, "pg_dump"));
+
+    /// <summary>The entries in the order of a restore.</summary>
+    /// <param name="database">A state.</param>
+    /// <param name="only">A table, which is read with its partitions, children, indexes and the like; null: all.</param>
+    /// <param name="cancellation">Ends the program.</param>
+    public static async Task<List<DumpEntry>> ReadAsync(Database database, Table? only, CancellationToken cancellation)
+    {
+        List<string> arguments = [];
+        if (only is not null)
+        {
+            arguments.Add($"--table-and-children={Sql.Identifier(only.Schema)}.{Sql.Identifier(only.Name)}");
+        }
+
+        var entries = await DumpAsync(database, arguments, "", asBytes: false, cancellation);
+        return entries.Exists(entry => entry.Kind == "EXTENSION") ? await WithVersionsAsync(entries, database, cancellation) : entries;
+    }
+
+    /// <summary>The entries as <c>pg_dump</c> writes them, without those of the session and of the database itself.</summary>
+    /// <param name="database">A state.</param>
+    /// <param name="arguments">They choose the objects.</param>
+    /// <param name="input">For <c>--filter=-</c>.</param>
+    /// <param name="asBytes">A character of a string stands for one byte.</param>
+    /// <param name="cancellation">Ends the program.</param>
+    public static async Task<List<DumpEntry>> DumpAsync(
+        Database database, IEnumerable<string> arguments, string input, bool asBytes, CancellationToken cancellation)
+    {
+        string encoding = asBytes ? "SQL_ASCII" : "UTF8";
+        var start = database.Client(
+            "pg_dump", ["--schema-only", "--format=custom", "--compress=0", $"--encoding={encoding}", "--no-password", .. arguments]);
+        (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (true, true, true);
+        start.Environment["PGCLIENTENCODING"] = encoding;
+        using var process = Process.Start(start)!;
+        using var archive = new MemoryStream();
+        try
+        {
+            var errors = process.StandardError.ReadToEndAsync(cancellation);
+            try
+            {
+                await process.StandardInput.BaseStream.WriteAsync(Encoding.UTF8.GetBytes(input), cancellation);
+                process.StandardInput.Close();
+            }
+            catch (IOException)
+            {
+                // It has ended, and its errors say why.
+            }
+
+            await process.StandardOutput.BaseStream.CopyToAsync(archive, cancellation);
+            await process.WaitForExitAsync(cancellation);
+            if (process.ExitCode != 0)
+            {
+                throw new HistoryException(
+                    $"pg_dump cannot read the schema of database {database.Name}: {(await errors).Trim().ReplaceLineEndings(" ")}");
+            }
+        }
+        finally
+        {
+            process.Kill();
+        }
+
+        archive.Position = 0;
+        using var reader = new BinaryReader(archive);
+        return Parse(reader, asBytes ? Encoding.Latin1 : Encoding.UTF8);
+    }
+
+    /// <summary>A dump leaves an extension's version open.</summary>
+    private static async Task<List<DumpEntry>> WithVersionsAsync(List<DumpEntry> entries, Database database, CancellationToken cancellation)
+    {
+        await using var session = await database.OpenAsync(cancellation);
+        var versions = (await session.RowsAsync(
+            "SELECT oid, extversion FROM pg_extension", row => (row.GetFieldValue<uint>(0), row.GetString(1)), cancellation))
+            .ToDictionary();
+        return entries.ConvertAll(entry => entry.Kind == "EXTENSION"
+            ? entry with { Definition = $"{entry.Definition.TrimEnd().TrimEnd(';')} VERSION {Sql.Literal(versions[entry.Id.Oid])};\n" }
+            : entry);
+    }
+
+    private static List<DumpEntry> Parse(BinaryReader reader, Encoding encoding)
+    {
+        // After the magic: major, minor, revision, the sizes of an integer and an offset, the format, the compression.
+        if (reader.ReadBytes(12) is not [(byte)'P', (byte)'G', (byte)'D', (byte)'M', (byte)'P', Major, Minor, _, 4, var offsetSize, 1, _])
+        {
+            throw new HistoryException("This pg_dump writes an archive format that Redoubt does not know; use a newer release of Redoubt.");
+        }
+
+        int Number() => reader.ReadBoolean() ? -reader.ReadInt32() : reader.ReadInt32();
+        string? Nullable() => Number() is >= 0 and var length ? encoding.GetString(reader.ReadBytes(length)) : null;
+        string Text() => Nullable() ?? "";
+        uint Oid() => uint.Parse(Text(), CultureInfo.InvariantCulture);
+
+        // The time in seven numbers; the database and two versions.
+        reader.ReadBytes(7 * 5);
+        _ = (Text(), Text(), Text());
+        List<DumpEntry> entries = [];
+        Dictionary<(string, string, string, string, int), int> repeats = [];
+        for (int left = Number(); left > 0; left--)
+        {
+            var (number, _, id, tag, kind, section) = (Number(), Number(), (Oid(), Oid()), Text(), Text(), Number());
+            var (definition, drop, _, schema, tablespace, method) = (Text(), Text(), Text(), Text(), Text(), Text());
+            var (_, owner, _) = (Number(), Text(), Text());
+            List<int> needs = [];
+            while (Nullable() is { } need)
+            {
+                needs.Add(int.Parse(need, CultureInfo.InvariantCulture));
+            }
+
+            reader.ReadBytes(1 + offsetSize);
+            var entry = new DumpEntry(kind, schema, tag, definition, drop, owner)
+            {
+                Id = id,
+                Number = number,
+                Needs = needs,
+                Section = section,
+                Tablespace = tablespace,
+                AccessMethod = method,
+            };
+            if (kind is not ("ENCODING" or "STDSTRINGS" or "SEARCHPATH" or "DATABASE" or "DATABASE PROPERTIES")
+                && !(kind is "ACL" or "COMMENT" or "SECURITY LABEL" && tag.StartsWith("DATABASE ", StringComparison.Ordinal)))
+            {
+                entries.Add(entry with { Repeat = repeats[entry.Key] = repeats.GetValueOrDefault(entry.Key, -1) + 1 });
+            }
+        }
+
+        return entries;
+    }
+}
