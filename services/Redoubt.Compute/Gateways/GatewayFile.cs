@@ -62,6 +62,11 @@ internal sealed class GatewayFile(string path)
                 $"poolSize must be 1 to {PoolPolicy.MaxSize}, and poolQueueLength and poolQueueTimeoutMs positive, or left out");
         }
 
+        if (!Enum.IsDefined(settings.Reads))
+        {
+            throw new FormatException("reads must be Primary, ReadOnly or Auto, or left out");
+        }
+
         Gateways = [.. settings.Gateways.Select(Parse).Distinct()];
         (Settings, Problem) = (settings, "");
     }

@@ -196,6 +196,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
             GatewayVolume = _settings.Volume,
             Refusal = _status.ScriptError,
             Pool = PoolPolicy.Of(_settings),
+            Reads = _options.Branch is null ? _settings.Reads : GatewayReads.Primary,
         };
     }
 

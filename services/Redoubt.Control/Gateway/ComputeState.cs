@@ -33,4 +33,7 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
 
     /// <summary>How the gateway pools its backends; null: it does not.</summary>
     public PoolPolicy? Pool { get; init; }
+
+    /// <summary>Which reads the gateway may send to replicas. A branch has none.</summary>
+    public GatewayReads Reads { get; init; }
 }

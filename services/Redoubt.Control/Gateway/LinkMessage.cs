@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Gateway;
 
-/// <summary>A message between a primary's agent and a gateway (<see cref="GatewayLink"/>). An answer has its request's id.</summary>
+/// <summary>A message between an agent and a gateway (<see cref="GatewayLink"/>). An answer has its request's id.</summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind", IgnoreUnrecognizedTypeDiscriminators = true)]
 [JsonDerivedType(typeof(ComputeState), "state")]
 [JsonDerivedType(typeof(LoginQuery), "loginQuery")]
@@ -13,4 +13,7 @@ namespace Redoubt.Control.Gateway;
 [JsonDerivedType(typeof(DrainRequest), "drain")]
 [JsonDerivedType(typeof(DrainAnswer), "drained")]
 [JsonDerivedType(typeof(WakeRequest), "wake")]
+[JsonDerivedType(typeof(ReplicaState), "replica")]
+[JsonDerivedType(typeof(FloorQuery), "floorQuery")]
+[JsonDerivedType(typeof(FloorAnswer), "floorAnswer")]
 public record LinkMessage;

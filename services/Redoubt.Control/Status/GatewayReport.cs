@@ -38,4 +38,7 @@ public sealed record GatewayReport
 
     /// <summary>The sessions that have been pinned the longest; null without pooling. <see cref="PoolReport.Pinned"/> counts all.</summary>
     public IReadOnlyList<PinnedSession>? Pinned { get; init; }
+
+    /// <summary>Null while all reads go to the primary by choice.</summary>
+    public ReadsReport? Reads { get; init; }
 }
