@@ -780,6 +780,36 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^([1-9][0-9]{0,4}(s|m|min|h|d)|never)$')
                           message: spec.gateway.releasePodAfter is not a whole number of seconds, minutes, hours or days; write for example 30m or 1h, or never
+                    pool:
+                      description: Transaction pooling. Sessions share backends between their transactions, and keep their settings and prepared statements. An empty object turns it on for new sessions. A change restarts nothing.
+                      type: object
+                      properties:
+                        size:
+                          description: Most backends that the sessions of one database and role share, at each gateway. Backends of pinned sessions do not count.
+                          type: integer
+                          format: int32
+                          default: 20
+                          x-kubernetes-validations:
+                            - rule: self >= 1 && self <= 10000
+                              message: spec.gateway.pool.size is not a number from 1 to 10000; write for example 20, or remove spec.gateway.pool to run without pooling
+                        queueLength:
+                          description: Most sessions that wait for a backend of one pool. Further requests fail with SQLSTATE 53300. Defaults to 10000.
+                          type: integer
+                          format: int32
+                          x-kubernetes-validations:
+                            - rule: self >= 1 && self <= 1000000
+                              message: spec.gateway.pool.queueLength is not a number from 1 to 1000000; write for example 1000, or leave it out
+                        queueTimeout:
+                          description: Longest wait for a backend, such as 500ms or 30s. The request then fails with SQLSTATE 53300, and has not run. Defaults to 2min.
+                          type: string
+                          maxLength: 16
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[1-9][0-9]{0,3}(ms|s|m|min)$')
+                              message: spec.gateway.pool.queueTimeout is not a whole number of milliseconds, seconds or minutes below 10000; write for example 500ms, 30s or 2min
+                    reads:
+                      description: Reads that go to replicas. Primary, the default, sends none. ReadOnly sends read-only transactions. Auto also sends single statements that only read. A read sees every earlier commit. A change restarts nothing.
+                      type: string
+                      enum: [Primary, ReadOnly, Auto]
                 sleepAfter:
                   description: How long the primary is idle before PostgreSQL stops, such as 5m. A client of the gateway wakes it. Implies spec.gateway. By default, the primary sleeps only on request.
                   type: string
@@ -2203,6 +2233,51 @@ spec:
                       description: Gateways that run with an earlier image or pod spec. A new value of the annotation redoubt.dev/restart-gateways replaces them.
                       type: integer
                       format: int32
+                    pooling:
+                      description: The pools of all gateways, refreshed about every 10 s. Absent without spec.gateway.pool.
+                      type: object
+                      properties:
+                        size: {description: Size of each pool at each gateway., type: integer, format: int32}
+                        waiting: {description: Sessions that wait for a backend., type: integer, format: int32}
+                        pinned: {description: Sessions that keep a backend to themselves., type: integer, format: int32}
+                        message: {description: Why pooling is not in force at every gateway. Absent when it is., type: string}
+                        pools:
+                          description: The 20 pools with the most waiting sessions, then with the most sessions, summed over the gateways.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              branch: {description: Name of the branch. Absent for the cluster itself., type: string}
+                              database: {description: Name of the database., type: string}
+                              role: {description: Role that logged in., type: string}
+                              sessions: {description: Clients that have logged in., type: integer, format: int32}
+                              backends: {description: Shared backends., type: integer, format: int32}
+                              busy: {description: Shared backends in a transaction or a statement., type: integer, format: int32}
+                              waiting: {description: Sessions that wait for a backend., type: integer, format: int32}
+                              longestWaitMs: {description: "How long the first of them has waited, in milliseconds.", type: integer, format: int64}
+                              pinned: {description: Sessions that keep a backend to themselves., type: integer, format: int32}
+                        pinnedSessions:
+                          description: The 20 sessions that have been pinned the longest.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              processId: {description: Process ID as in pg_stat_activity., type: integer, format: int32}
+                              branch: {description: Name of the branch. Absent for the cluster itself., type: string}
+                              database: {description: Name of the database., type: string}
+                              role: {description: Role that logged in., type: string}
+                              application: {description: The session's application_name., type: string}
+                              reason: {description: What pins the session., type: string}
+                              since: {description: When it was pinned., type: string, format: date-time}
+                    reads:
+                      description: Where reads go. Absent unless spec.gateway.reads is ReadOnly or Auto.
+                      type: object
+                      properties:
+                        mode: {description: ReadOnly or Auto., type: string}
+                        replicas: {description: Replicas that take reads., type: array, items: {description: Name of the pod., type: string}}
+                        onReplicas: {description: Reads that replicas have answered since the gateways started., type: integer, format: int64}
+                        onPrimary: {description: "Requests that looked like reads and were left to the primary, in the same time.", type: integer, format: int64}
+                        message: {description: "Where reads go, with the remedy if the cluster has no replica.", type: string}
                 sleep:
                   description: Whether the primary sleeps. Absent if the cluster has no gateway.
                   type: object

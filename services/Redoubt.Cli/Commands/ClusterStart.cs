@@ -240,6 +240,11 @@ internal static class ClusterStart
             Console.WriteLine($"{status.Endpoints!.Shown(replica)} ({(past is null ? "reads" : $"{past.Name}, as of {past.AsOf}")})");
         }
 
+        if (status.Reads is { } routed && !GatewayStatus.HasReplica(status))
+        {
+            Console.Error.WriteLine($"{routed.Message}.");
+        }
+
         PrintWarnings(status, Console.Error);
         Streams.StreamText.PrintWarnings(status.Streams ?? [], Console.Error);
         foreach (var parameter in status.Processes.SelectMany(p => p.ParametersRejected ?? []).Distinct())

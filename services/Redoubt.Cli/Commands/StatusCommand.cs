@@ -106,6 +106,16 @@ internal static class StatusCommand
 
         AnsiConsole.Write(Table(status));
         ClusterStart.PrintWarnings(status, Console.Out);
+        if (status.Reads is { } reads)
+        {
+            Console.WriteLine($"{reads.Summary()}.");
+        }
+
+        if (status.Pooling is { } pooling)
+        {
+            Print(pooling);
+        }
+
         if (status.Import is { } import && (!import.IsSettled || import.Warnings is not null))
         {
             Console.WriteLine(string.Join('\n', [$"The {import.Title()} is in the phase {import.Progress()}", .. import.WarningLines()]));
@@ -119,6 +129,18 @@ internal static class StatusCommand
         if (status.Streams is { } streams)
         {
             Streams.StreamText.PrintTable(streams);
+        }
+    }
+
+    /// <summary>The columns are never wrapped, so that a search finds a name or a reason.</summary>
+    private static void Print(PoolingStatus pooling)
+    {
+        Console.WriteLine($"{pooling.Summary()}.");
+        foreach (string[][] rows in pooling.Tables())
+        {
+            int[] widths = [.. rows[0].Select((_, column) => rows.Max(row => row[column].Length) + 2)];
+            Console.WriteLine();
+            Array.ForEach(rows, row => Console.WriteLine(string.Concat(row.Zip(widths, (cell, width) => cell.PadRight(width))).TrimEnd()));
         }
     }
 

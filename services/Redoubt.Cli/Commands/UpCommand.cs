@@ -45,6 +45,16 @@ internal static class UpCommand
         gateway.AcceptOnlyFromAmong("on", "off");
         var gatewayPort = new Option<int?>("--gateway-port") { Description = "Gateway port; implies --gateway. If it is in use, the next free one is taken (default: a free port, which is kept)." };
         var sleepAfter = new Option<string?>("--sleep-after") { Description = "Stop PostgreSQL after this idle time, such as 5m, until a client needs it; implies --gateway. never turns that off." };
+        var pool = new Option<string?>("--pool")
+        {
+            Description = "Let the sessions of each database and role share this many backends, such as 20; implies --gateway. "
+                + "off ends that (default: off, or as before).",
+        };
+        var reads = new Option<string?>("--reads")
+        {
+            Description = "Reads that go to replicas. primary: none; read-only: read-only transactions; auto: also statements that only "
+                + "read. The last two imply --gateway (default: primary, or as before).",
+        };
         var history = new Option<string?>("--history")
         {
             Description = "Keep page versions and WAL for this long, such as 24h, for branches, diff and undo. "
@@ -60,7 +70,7 @@ internal static class UpCommand
         {
             name, dir, postgres, copies, groups, pageCopies, pageShards,
             replicas, port, manifest, archive, key, restoreKey, retention, tls, gateway, gatewayPort, sleepAfter,
-            history, historyMaxSize, detach,
+            pool, reads, history, historyMaxSize, detach,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -79,6 +89,8 @@ internal static class UpCommand
                 Gateway = parsed.IsGiven(gateway) ? parsed.GetValue(gateway) != "off" : null,
                 GatewayPort = parsed.GetValue(gatewayPort),
                 SleepAfter = parsed.GetValue(sleepAfter),
+                Pool = parsed.GetValue(pool),
+                Reads = parsed.GetValue(reads),
                 History = parsed.GetValue(history),
                 HistoryMaxBytes = BranchOptions.ReadSize(parsed.GetValue(historyMaxSize), historyMaxSize.Name),
                 Archive = parsed.GetValue(archive),

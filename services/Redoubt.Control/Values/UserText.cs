@@ -6,9 +6,9 @@ public static class UserText
     private const int Longest = 80;
 
     /// <summary>In single quotes, on one line, and cut when it is long.</summary>
-    public static string Quote(string text)
-    {
-        var shown = text.Take(Longest).Select(c => c == '\n' ? "\\n" : char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString());
-        return $"'{string.Concat(shown)}{(text.Length > Longest ? "…" : "")}'";
-    }
+    public static string Quote(string text) => $"'{Escape(text.Length > Longest ? text[..Longest] + "…" : text)}'";
+
+    /// <summary>On one line, and without control characters.</summary>
+    public static string Escape(string text) =>
+        string.Concat(text.Select(c => c == '\n' ? "\\n" : char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString()));
 }

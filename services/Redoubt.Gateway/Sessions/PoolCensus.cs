@@ -33,7 +33,7 @@ internal static class PoolCensus
                 Role = group.Key.User,
                 Application = session.ApplicationName,
                 Reason = (session.Member?.Obstacle ?? session.Obstacle)?.Reason ?? NotPooled,
-                Since = session.Member?.PinnedSince ?? session.LoggedInAt,
+                Since = (session.Member?.PinnedSince ?? session.LoggedInAt).UtcDateTime,
             }));
         }
     }

@@ -79,8 +79,14 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         string parameters = File.ReadAllText(host.Paths.Parameters) + "\n" + ParametersFile.Line("shared_buffers", SharedBuffers);
         ClusterFiles.Replace(In("parameters.conf"), parameters);
         var gateway = host.Gateway()?.Is.Environment ?? throw new CliException($"{host.Spec.Name} has no gateway.");
+
+        // A branch pools as its cluster does, and has no replicas.
+        var cluster = File.Exists(host.Paths.Gateway) ? GatewaySettings.Parse(File.ReadAllText(host.Paths.Gateway)) : null;
         var settings = new GatewaySettings([gateway[Variables.LinkListen]], sleepAfterMs == 0 ? null : sleepAfterMs)
         {
+            PoolSize = cluster?.PoolSize,
+            PoolQueueLength = cluster?.PoolQueueLength,
+            PoolQueueTimeoutMs = cluster?.PoolQueueTimeoutMs,
             ClientAddress = gateway[Variables.Listen],
             Volume = host.Spec.GatewayVolume?.ToString("D"),
         };

@@ -1,4 +1,5 @@
 using Redoubt.Control.Environments;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 
@@ -35,4 +36,24 @@ internal static class GatewayStatus
             ? status with { Phase = ClusterPhases.Unavailable, Message = $"the database sleeps, and {problem}" }
             : status with { Phase = ClusterPhases.Degraded, Message = problem };
     }
+
+    /// <summary>Adds the pools, and where reads go, if the spec asks for them.</summary>
+    public static ClusterStatus AddPoolingAndReads(ClusterStatus status, LocalGatewaySpec wanted, GatewayReport? report)
+    {
+        GatewayReport[] reports = report is null ? [] : [report];
+        return status with
+        {
+            Pooling = wanted.PoolSize is { } size ? PoolingStatus.Of(size, reports, GatewayReport.MaxListed) : null,
+            Reads = ReadsStatus.Of(wanted.Reads, reports, HasReplica(status) ? null : "add one with up --replicas 1"),
+        };
+    }
+
+    /// <summary>Whether a replica follows the primary.</summary>
+    public static bool HasReplica(ClusterStatus status) => status.Processes.Any(p => p is { Role: ProcessRoles.Replica, AsOf: null });
+
+    /// <summary>Whether a gateway has its link to the primary, and has learned from it what the spec asks for.</summary>
+    /// <remarks>A session that logs in before the gateway knows of the pool stays pinned.</remarks>
+    public static bool IsInformed(GatewayReport report, LocalGatewaySpec? wanted) => report.Primary is not null
+        && (wanted?.PoolSize is null || report.Pools is not null)
+        && (report.Reads?.Mode ?? nameof(GatewayReads.Primary)) == (wanted?.Reads ?? GatewayReads.Primary).ToString();
 }

@@ -58,7 +58,7 @@ internal sealed class StatusReader : IDisposable
     }
 
     /// <summary>Adds the gateway, if there is one.</summary>
-    public async Task<ClusterStatus> WithGatewayAsync(ClusterStatus status, ManagedProcess? gateway)
+    public async Task<ClusterStatus> WithGatewayAsync(ClusterStatus status, ManagedProcess? gateway, LocalGatewaySpec? wanted)
     {
         if (gateway is null)
         {
@@ -66,7 +66,8 @@ internal sealed class StatusReader : IDisposable
         }
 
         var observed = await ObserveAsync(gateway);
-        return GatewayStatus.Add(status, Describe(observed, []) with { Uri = GatewayStatus.UriOf(gateway) }, observed.Gateway);
+        status = GatewayStatus.Add(status, Describe(observed, []) with { Uri = GatewayStatus.UriOf(gateway) }, observed.Gateway);
+        return wanted is null ? status : GatewayStatus.AddPoolingAndReads(status, wanted, observed.Gateway);
     }
 
     /// <summary>The role that a compute says it has, and its state; null: it does not answer.</summary>

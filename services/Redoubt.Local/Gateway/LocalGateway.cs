@@ -27,12 +27,15 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
     };
 
     private ClusterSpec _cluster = cluster;
-    private LocalGatewaySpec? _wanted;
+    private volatile LocalGatewaySpec? _wanted;
     private LogFile? _log;
     private volatile ManagedProcess? _process;
 
     /// <summary>Null while the cluster has no gateway.</summary>
     public ManagedProcess? Process => _process;
+
+    /// <summary>What was last applied; null while the cluster has no gateway.</summary>
+    public LocalGatewaySpec? Wanted => _wanted;
 
     /// <summary>Starts or stops the process, and writes the file. A process that runs keeps its port. One caller at a time.</summary>
     /// <param name="wanted">Null: no gateway.</param>
@@ -64,6 +67,10 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
         {
             ClientAddress = variables[Variables.Listen],
             Volume = _cluster.GatewayVolume?.ToString("D"),
+            PoolSize = wanted.PoolSize,
+            PoolQueueLength = wanted.PoolQueueLength,
+            PoolQueueTimeoutMs = wanted.PoolQueueTimeoutMs,
+            Reads = wanted.Reads,
         };
         ClusterFiles.Replace(paths.Gateway, settings.ToJson());
     }

@@ -13,6 +13,7 @@ internal static class KubernetesOnly
         "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
         "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter", "spec.history",
         "spec.pointInTimeReplicas", "spec.settings", "spec.storage.pageCopies", "spec.storage.pageShards",
+        "spec.gateway.pool", "spec.gateway.reads",
     ];
 
     /// <summary>Fields that are not applied, and what does the same for a local cluster.</summary>
@@ -36,7 +37,6 @@ internal static class KubernetesOnly
     {
         _ when node?.Value is null => [],
         _ when Alternatives.TryGetValue(path, out string? alternative) => [$"{path} (here: {alternative})"],
-        "spec.gateway" => node.Fields!.SelectMany(field => Below(field.Value, $"{path}.{field.Key}")),
         _ when Applied.Concat(Alternatives.Keys).Any(known => IsBelow(known, path)) =>
             node.Fields!.SelectMany(field => Below(field.Value, $"{path}.{field.Key}")),
         _ when Applied.Any(applied => path == applied || IsBelow(path, applied)) => [],

@@ -216,11 +216,20 @@ internal sealed partial class Supervisor : IAsyncDisposable
         await _changing.WaitAsync(_stop.Token);
         try
         {
+            bool concernsReplicas = (wanted?.Reads).GetValueOrDefault() != (_gateway.Wanted?.Reads).GetValueOrDefault();
             await _gateway.ApplyAsync(wanted);
             Branches.Notify();
-            if (_processes[^1] is var primary && await _status.SaysAsync(primary) is (_, ProcessStates.Ready) && primary.Pid is { } pid)
+            foreach (var branch in wanted is null ? [] : Branches.Computes.All)
             {
-                _ = ProcessTree.Signal(pid, ProcessTree.Hangup); // it reads the file now, not within 2 s
+                branch.Reconfigure();
+            }
+
+            foreach (var compute in concernsReplicas ? ProcessesAndReplicas().Where(p => p.Is.Role != ProcessRoles.Storage) : [_processes[^1]])
+            {
+                if (await _status.SaysAsync(compute) is (_, ProcessStates.Ready) && compute.Pid is { } pid)
+                {
+                    _ = ProcessTree.Signal(pid, ProcessTree.Hangup); // it reads the file now, not within 2 s
+                }
             }
 
             await (_gateway.Process is { } gateway ? WaitUntilLinkedAsync(gateway) : Sleep().WakeAsync(_stop.Token));
@@ -352,14 +361,15 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     private Task<ClusterStatus> WithPortsAsync(ClusterStatus status) => _status.WithGatewayAsync(
         status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}"), Database = _spec.AppDatabase, PassFile = new SecretFolder(_paths).PassFile } },
-        _gateway.Process);
+        _gateway.Process, _gateway.Wanted);
 
     private async Task WaitUntilLinkedAsync(ManagedProcess gateway)
     {
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < AnswerPatience && await gateway.IsKeptAliveAsync() && gateway.Failure is null; await Task.Delay(StartingPause, _stop.Token))
         {
             if (await _status.AskGatewayAsync(gateway) is { State: ProcessStates.Ready } report
-                && (report.Primary is not null || await _status.SaysAsync(_processes[^1]) is not (ProcessRoles.Primary, ProcessStates.Ready)))
+                && (GatewayStatus.IsInformed(report, _gateway.Wanted)
+                    || await _status.SaysAsync(_processes[^1]) is not (ProcessRoles.Primary, ProcessStates.Ready)))
             {
                 return;
             }

@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Net;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Values;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
@@ -17,15 +19,20 @@ internal static class DesiredGateway
     {
         long? sleepAfter = request.SleepAfter is { } text
             ? Milliseconds(text, problem => new CliException($"--sleep-after {problem}", CliException.WrongUsage)) : null;
+        int? poolSize = request.Pool is null ? null : PoolSize(request.Pool);
+        GatewayReads? reads = request.Reads is null ? null : Reads(request.Reads);
+        string? implying = sleepAfter is not null ? "--sleep-after"
+            : request.GatewayPort is not null ? "--gateway-port"
+            : poolSize is not null ? "--pool"
+            : reads is GatewayReads.ReadOnly or GatewayReads.Auto ? "--reads" : null;
         if (request.Gateway == false)
         {
-            return sleepAfter is null && request.GatewayPort is null ? spec with { Gateway = null } : throw new CliException(
-                $"{(sleepAfter is null ? "--gateway-port" : "--sleep-after")} needs a gateway; leave it or --gateway off out.",
-                CliException.WrongUsage);
+            return implying is null ? spec with { Gateway = null }
+                : throw new CliException($"{implying} needs a gateway; leave it or --gateway off out.", CliException.WrongUsage);
         }
 
         var gateway = request.Manifest is { } manifest ? Declared(spec.Gateway, manifest) : spec.Gateway;
-        if (gateway is null && (request.Gateway == true || request.GatewayPort is not null || sleepAfter is not null))
+        if (gateway is null && (request.Gateway == true || implying is not null))
         {
             gateway = new LocalGatewaySpec(spec.Gateway?.Port ?? FreePorts.Take(1)[0]);
         }
@@ -34,6 +41,8 @@ internal static class DesiredGateway
         {
             Port = request.GatewayPort ?? gateway.Port,
             SleepAfterMs = request.SleepAfter is null ? gateway.SleepAfterMs : sleepAfter,
+            PoolSize = request.Pool is null ? gateway.PoolSize : poolSize,
+            Reads = reads ?? gateway.Reads,
         };
         return gateway?.Port switch
         {
@@ -50,6 +59,8 @@ internal static class DesiredGateway
     {
         null when Declares(manifest) => "spec.gateway and spec.sleepAfter are not applied: --gateway off takes precedence.",
         null when before?.Gateway is { IsDeclared: true } => "The manifest has no spec.gateway any more: the gateway ends.",
+        { PoolSize: null } when before?.Gateway?.PoolSize is not null && Declares(manifest) && manifest.Spec.Gateway?.Pool is null =>
+            "The manifest has no spec.gateway.pool: pooling ends.",
         _ => null,
     };
 
@@ -65,8 +76,31 @@ internal static class DesiredGateway
 
         long? sleepAfter = manifest.Written.At(SleepAfterPath) is { Value: not null } written
             ? Milliseconds(written.Text, problem => manifest.Refusal(SleepAfterPath, $"{SleepAfterPath} {problem.TrimEnd('.')}")) : null;
-        return new LocalGatewaySpec(existing?.Port ?? FreePorts.Take(1)[0], sleepAfter, IsDeclared: true);
+        var declared = manifest.Spec.Gateway;
+        return new LocalGatewaySpec(existing?.Port ?? FreePorts.Take(1)[0], sleepAfter, IsDeclared: true)
+        {
+            PoolSize = declared?.Pool?.Size,
+            PoolQueueLength = declared?.Pool?.QueueLength,
+            PoolQueueTimeoutMs = declared?.Pool?.QueueTimeoutMs(),
+            Reads = declared?.ReadsInForce() ?? GatewayReads.Primary,
+        };
     }
+
+    /// <returns>Null for off.</returns>
+    private static int? PoolSize(string text) => text.ToLowerInvariant() is "off" or "none" ? null
+        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int size) && size is > 0 and <= PoolPolicy.MaxSize ? size
+        : throw new CliException(
+            $"--pool {UserText.Quote(text)} is not a number of backends; write 1 to {PoolPolicy.MaxSize}, such as 20, or off.",
+            CliException.WrongUsage);
+
+    private static GatewayReads Reads(string text) => text.ToLowerInvariant() switch
+    {
+        "primary" => GatewayReads.Primary,
+        "read-only" or "readonly" => GatewayReads.ReadOnly,
+        "auto" => GatewayReads.Auto,
+        _ => throw new CliException(
+            $"--reads {UserText.Quote(text)} is not possible; write primary, read-only or auto.", CliException.WrongUsage),
+    };
 
     /// <returns>Null for never.</returns>
     private static long? Milliseconds(string text, Func<string, CliException> refusal)

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Values;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Up;
 
@@ -133,6 +135,14 @@ internal static class RunningCluster
                 $"{spec.Name} was started by a release without gateways; run ./redoubt down {options}, then ./redoubt up {options}");
         }
 
+        // A supervisor of an earlier release drops the members that it does not know.
+        if (spec.Gateway is { PoolSize: not null } or { Reads: not GatewayReads.Primary }
+            && await ControlClient.StatusAsync(paths, cancellation) is { Pooling: null, Reads: null })
+        {
+            throw new CliException($"{spec.Name} was started by a release without pooling and reads on replicas; "
+                + $"run ./redoubt down {paths.Options(spec.Name)}, then this command again.");
+        }
+
         if ((spec.Gateway is null) != (before.Gateway is null))
         {
             Console.WriteLine(spec.Gateway is null ? "Its gateway is stopped." : "Its gateway is started.");
@@ -143,6 +153,18 @@ internal static class RunningCluster
             Console.WriteLine(gateway.SleepAfterMs is { } ms
                 ? $"It sleeps when it has been idle for {Duration.Format(TimeSpan.FromMilliseconds(ms))}."
                 : "It no longer goes to sleep by itself.");
+        }
+
+        if (spec.Gateway is not null && spec.Gateway.PoolSize != before.Gateway?.PoolSize)
+        {
+            Console.WriteLine(spec.Gateway.PoolSize is not { } size ? "Its sessions no longer share backends."
+                : $"Its {(before.Gateway?.PoolSize is null ? "new " : "")}sessions share {Plural.Of(size, "backend")} for each database and role.");
+        }
+
+        if (spec.Gateway is { Reads: var reads } && reads != (before.Gateway?.Reads ?? GatewayReads.Primary))
+        {
+            Console.WriteLine(reads == GatewayReads.Primary ? "All its reads go to the primary."
+                : $"Its read-only transactions{(reads == GatewayReads.Auto ? " and statements" : "")} may go to replicas.");
         }
     }
 

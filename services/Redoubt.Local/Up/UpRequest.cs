@@ -29,6 +29,12 @@ internal sealed record UpRequest(string Name)
     /// <summary>A duration, or <c>never</c>.</summary>
     public string? SleepAfter { get; init; }
 
+    /// <summary>A number of backends, or <c>off</c>.</summary>
+    public string? Pool { get; init; }
+
+    /// <summary><c>primary</c>, <c>read-only</c> or <c>auto</c>.</summary>
+    public string? Reads { get; init; }
+
     /// <summary>A duration, or <c>off</c>.</summary>
     public string? History { get; init; }
 

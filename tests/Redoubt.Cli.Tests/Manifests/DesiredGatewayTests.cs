@@ -1,3 +1,4 @@
+using Redoubt.Control.Gateway;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
@@ -36,8 +37,58 @@ public sealed class DesiredGatewayTests
             ManifestNotices.Of(ManifestReaderTests.Read("{}"), declared, ended));
     }
 
+    [Fact]
+    public void Pool_and_reads_imply_the_gateway_and_stay_until_each_is_turned_off()
+    {
+        Assert.Null(DesiredSpec.Of(null, Plain with { Pool = "off", Reads = "primary" }).Gateway);
+        Assert.Equal(GatewayReads.ReadOnly, DesiredSpec.Of(null, Plain with { Reads = "read-only" }).Gateway!.Reads);
+        var both = DesiredSpec.Of(DesiredSpec.Of(null, Plain with { Pool = "20" }), Plain with { Reads = "auto" });
+        Assert.True(both.Gateway is { PoolSize: 20, Reads: GatewayReads.Auto });
+        Assert.Equal(both.Gateway, DesiredSpec.Of(both, Plain with { Gateway = true }).Gateway);
+        Assert.Equal(
+            new LocalGatewaySpec(both.Gateway.Port), DesiredSpec.Of(both, Plain with { Pool = "off", Reads = "primary" }).Gateway);
+        Assert.Null(DesiredSpec.Of(both, Plain with { Gateway = false, Pool = "off" }).Gateway);
+    }
+
+    [Fact]
+    public void A_declared_pool_and_declared_reads_follow_the_manifest()
+    {
+        var declared = Apply(null, "{gateway: {pool: {size: 5, queueLength: 7, queueTimeout: 2m}, reads: ReadOnly}}");
+        Assert.True(declared.Gateway is { PoolSize: 5, PoolQueueLength: 7, PoolQueueTimeoutMs: 120_000, Reads: GatewayReads.ReadOnly });
+        Assert.Equal(
+            new LocalGatewaySpec(declared.Gateway.Port, IsDeclared: true) { PoolSize = 20 },
+            Apply(declared, "{gateway: {pool: {}}}").Gateway);
+        Assert.Contains(
+            "The manifest has no spec.gateway.pool: pooling ends.",
+            ManifestNotices.Of(ManifestReaderTests.Read("{gateway: {}}"), declared, Apply(declared, "{gateway: {}}")));
+    }
+
+    [Theory]
+    [InlineData("{pool: {size: 0}}", "spec.gateway.pool.size is not a number from 1 to 10000")]
+    [InlineData("{pool: {queueLength: 0}}", "spec.gateway.pool.queueLength")]
+    [InlineData("{pool: {queueTimeout: 30d}}", "500ms, 30s or 2min")]
+    [InlineData("{reads: always}", "ReadOnly")]
+    public void A_manifest_with_an_impossible_pool_or_reads_is_refused(string gateway, string message) => Assert.Contains(
+        message, Assert.Throws<CliException>(() => Apply(null, $"{{gateway: {gateway}}}")).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(null, "0", null, "--pool '0' is not a number of backends; write 1 to 10000")]
+    [InlineData(null, "-1", null, "--pool '-1'")]
+    [InlineData(null, "10001", null, "--pool '10001'")]
+    [InlineData(null, "99999999999", null, "or off")]
+    [InlineData(null, null, "1", "write primary, read-only or auto")]
+    [InlineData(false, "20", null, "--pool needs a gateway")]
+    [InlineData(false, null, "auto", "--reads needs a gateway")]
+    public void An_impossible_pool_or_reads_is_wrong_usage(bool? gateway, string? pool, string? reads, string message)
+    {
+        var refusal = Assert.Throws<CliException>(() => DesiredSpec.Of(null, Plain with { Gateway = gateway, Pool = pool, Reads = reads }));
+        Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(CliException.WrongUsage, refusal.ExitCode);
+    }
+
     [Theory]
     [InlineData("{gateway: {}, sleepAfter: 5m}", null)]
+    [InlineData("{gateway: {pool: {size: 5, queueTimeout: 1s}, reads: Auto}}", null)]
     [InlineData("{gateway: {instances: 3, releasePodAfter: 1h}}", "spec.gateway.instances, spec.gateway.releasePodAfter")]
     public void What_only_Kubernetes_does_with_a_gateway_is_named(string spec, string? named) => Assert.Equal(
         named is null ? null : $"Not applied, because only Kubernetes supports them: {named}.",

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Values;
 
 namespace Redoubt.Control.Resources;
@@ -17,6 +18,15 @@ public sealed class GatewaySpec
 
     /// <summary>How long the primary sleeps before its pod is deleted, or <see cref="Never"/>.</summary>
     [JsonPropertyName("releasePodAfter")] public string ReleasePodAfter { get; set; } = "1h";
+
+    /// <summary>Null: each active session has its own backend.</summary>
+    [JsonPropertyName("pool")] public GatewayPoolSpec? Pool { get; set; }
+
+    /// <summary>The name of a <see cref="GatewayReads"/>; null: <see cref="GatewayReads.Primary"/>.</summary>
+    [JsonPropertyName("reads")] public string? Reads { get; set; }
+
+    /// <summary><see cref="Reads"/> as a value.</summary>
+    public GatewayReads ReadsInForce() => Reads is null ? GatewayReads.Primary : Enum.Parse<GatewayReads>(Reads);
 
     /// <summary><see cref="ReleasePodAfter"/> as a time; null: never.</summary>
     public TimeSpan? ReleaseDelay() => ReleasePodAfter == Never ? null : Duration.Parse(ReleasePodAfter).Length;

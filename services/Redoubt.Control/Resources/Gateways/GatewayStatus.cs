@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Control.Resources;
 
@@ -16,4 +17,10 @@ public sealed record GatewayStatus
 
     /// <summary>Gateways that run with an earlier image or pod spec.</summary>
     [JsonPropertyName("outdatedInstances")] public int OutdatedInstances { get; init; }
+
+    /// <summary>Null while pooling is off.</summary>
+    [JsonPropertyName("pooling")] public PoolingStatus? Pooling { get; init; }
+
+    /// <summary>Null while all reads are to go to the primary.</summary>
+    [JsonPropertyName("reads")] public ReadsStatus? Reads { get; init; }
 }
