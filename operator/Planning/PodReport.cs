@@ -22,6 +22,9 @@ public sealed record PodReport(StorageReport? Storage, ComputeReport? Compute, D
     /// <summary>UTC: when a primary last answered that it sleeps; null when it never has.</summary>
     public DateTime? AsleepAt { get; init; }
 
+    /// <summary>Of a gateway that pools or sends reads to replicas: its last status, which is read less often than it is probed.</summary>
+    public GatewayReport? Gateway { get; init; }
+
     /// <summary>
     /// Segments that a running writer has not on its stream, or whose log ends before the VDL of a second ago. A segment that
     /// has just started believes itself complete until somebody tells it of newer log; the writer knows better.

@@ -112,7 +112,9 @@ public sealed class ClusterReconciler(
         var busy = plan.Status?.Conditions?.Any(c => (c.Type == ConditionTypes.Progressing && c.Status == "True") || (c.Type == ConditionTypes.Degraded && c.Status == "True")) == true;
         var asleep = snapshot.Now - plan.Status?.Sleep?.Since > Settled
             && plan.Status!.Conditions!.All(c => c is not ({ Type: ConditionTypes.Progressing, Status: "True" } or { Type: ConditionTypes.Ready, Status: "False" }));
-        monitor.Track(key, pods, busy, asleep, plan.Draining, isPausing: plan.Status?.Upgrade?.Phase == UpgradePhases.Pausing);
+        monitor.Track(
+            key, pods, busy, asleep, plan.Draining, isPausing: plan.Status?.Upgrade?.Phase == UpgradePhases.Pausing,
+            readsGateways: Planning.Gateways.GatewayUsePlan.IsAskedFor(cluster.Spec));
         gateways.Track(key, plan.WatchesGateways ? pods : []);
         var done = await executor.DoAsync(cluster, plan.Steps, cancel);
         var refused = refusals.Of(key);

@@ -63,7 +63,10 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     /// <param name="asleep">Whether the primary sleeps and nothing is going on, so that storage has no news.</param>
     /// <param name="draining">A terminating primary whose successor waits for it.</param>
     /// <param name="isPausing">Whether clients wait for the pod of a major upgrade.</param>
-    public void Track(ObjectKey cluster, IEnumerable<V1Pod> pods, bool busy, bool asleep = false, string? draining = null, bool isPausing = false)
+    /// <param name="readsGateways">Whether the gateways' pools and reads are wanted.</param>
+    public void Track(
+        ObjectKey cluster, IEnumerable<V1Pod> pods, bool busy, bool asleep = false, string? draining = null, bool isPausing = false,
+        bool readsGateways = false)
     {
         var wanted = new Dictionary<TargetId, Target>();
         foreach (var pod in pods.Where(p => IsAsked(p) && p.Status is { Phase: "Running", PodIP.Length: > 0 }
@@ -76,6 +79,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             wanted[id] = target;
             target.HasStarted |= pod.IsReady();
             target.IsBehindService = pod.Role() is Names.Gateway or Names.Replica;
+            target.IsRead = readsGateways && kind == Kind.Gateway;
 
             // Clients wait for a replica that becomes the primary.
             var period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == ProcessRoles.Replica ? Hurried : busy ? Busy : Quiet;
@@ -203,6 +207,11 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             if (target is { Kind: Kind.Storage, FailingSince: null } && target.MeasureDue <= time.GetUtcNow())
             {
                 await MeasureAsync(target, cancel);
+            }
+
+            if (target is { IsRead: true, FailingSince: null } && target.MeasureDue <= time.GetUtcNow())
+            {
+                await ReadGatewayAsync(target, cancel);
             }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -347,6 +356,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             FillRate = target.Fill.BytesPerSecond,
             BackSince = target.Report is { IsReachable: false } ? now.UtcDateTime : target.Report?.BackSince,
             AsleepAt = compute?.State == ProcessStates.Sleeping ? now.UtcDateTime : target.Report?.AsleepAt,
+            Gateway = target.IsRead ? target.Report?.Gateway : null,
         };
         target.FailingSince = null;
         target.HasStarted = true;
@@ -367,6 +377,36 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         {
             // Whether the process answers at all, its status tells.
         }
+    }
+
+    /// <summary>Reads a gateway's pools and reads. That walks all its sessions, so it is rare, and no part of the probe.</summary>
+    private async Task ReadGatewayAsync(Target target, CancellationToken cancel)
+    {
+        target.MeasureDue = time.GetUtcNow() + Durations.Max(StatusWriter.LsnPeriod, Share * targets.Count * 10);
+        try
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(TimeSpan.FromSeconds(2));
+            var report = await http.GetFromJsonAsync(new Uri(target.Address, "status"), StatusJson.Gateway, limit.Token);
+            bool isNews;
+            lock (target.Gate)
+            {
+                isNews = Json(report) != Json(target.Report?.Gateway);
+                target.Report = target.Report is { } last ? last with { Gateway = report } : null;
+            }
+
+            if (isNews)
+            {
+                Changed?.Invoke(target.Cluster);
+            }
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or JsonException or NotSupportedException
+            || (e is OperationCanceledException && !cancel.IsCancellationRequested))
+        {
+            // Whether the gateway answers at all, its probe tells.
+        }
+
+        static string? Json(GatewayReport? report) => report is null ? null : JsonSerializer.Serialize(report, StatusJson.Gateway);
     }
 
     /// <summary>What the planner acts on, without the LSNs that move all the time.</summary>
@@ -401,6 +441,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         public Kind Kind { get; } = kind;
         public bool HasStarted { get; set; }
         public bool IsBehindService { get; set; }
+        public bool IsRead { get; set; }
         public DateTimeOffset AskedAt { get; set; }
         public string? Node { get; } = node;
         public TimeSpan Pace { get; set; }

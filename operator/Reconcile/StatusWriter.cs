@@ -119,6 +119,12 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
             copy["import"]?.AsObject().Remove(moving);
         }
 
+        foreach (string moving in (string[])["waiting", "pinned", "pools", "pinnedSessions", "onReplicas", "onPrimary"])
+        {
+            copy["gateway"]?["pooling"]?.AsObject().Remove(moving);
+            copy["gateway"]?["reads"]?.AsObject().Remove(moving);
+        }
+
         foreach (var replica in copy["replicaPods"]?.AsArray() ?? [])
         {
             replica!.AsObject().Remove("replayLsn");

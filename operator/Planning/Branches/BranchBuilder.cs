@@ -110,6 +110,7 @@ public static class BranchBuilder
             [PostgresConfigBuilder.GatewayKey] = (PostgresConfigBuilder.GatewaySettingsOf(cluster) with
             {
                 SleepAfterMs = (long?)Delay(branch.Spec.Compute.SleepAfter)?.TotalMilliseconds,
+                Reads = Control.Gateway.GatewayReads.Primary,
             }).ToJson(),
         };
 

@@ -67,6 +67,10 @@ public static class PostgresConfigBuilder
         {
             ClientAddress = $"{Names.ClientHost(cluster)}:{Ports.Postgres}",
             Volume = cluster.Status?.GatewayVolume?.VolumeId,
+            PoolSize = cluster.Spec.Gateway?.Pool?.Size,
+            PoolQueueLength = cluster.Spec.Gateway?.Pool?.QueueLength,
+            PoolQueueTimeoutMs = cluster.Spec.Gateway?.Pool?.QueueTimeoutMs(),
+            Reads = cluster.Spec.Gateway?.ReadsInForce() ?? GatewayReads.Primary,
         };
 
     /// <summary>What the spec gives a compute's disk, MiB.</summary>

@@ -110,18 +110,20 @@ internal static class GatewayPlan
             draft.Activities.Add($"Starting gateways ({ready} of {spec.Instances} ready)");
         }
 
-        return new GatewayStatus
+        var status = new GatewayStatus
         {
             Endpoint = $"{Names.ClientHost(draft.Cluster)}:{Ports.Postgres}",
             ReadyInstances = ready,
             OutdatedInstances = draft.OutdatedGateways ?? draft.OldStatus.Gateway?.OutdatedInstances ?? 0,
         };
+        return GatewayUsePlan.AddTo(status, draft, spec);
     }
 
     /// <summary>Reason and message of the condition <see cref="ConditionTypes.GatewayReady"/>.</summary>
     public static (string Reason, string Message) Describe(PlanDraft draft, GatewayStatus status, GatewaySpec spec)
     {
-        string ready = $"{status.ReadyInstances} of {Plural.Of(spec.Instances, "gateway")} ready at {status.Endpoint}";
+        string ready = $"{status.ReadyInstances} of {Plural.Of(spec.Instances, "gateway")} ready at {status.Endpoint}"
+            + (status.Reads is not null && draft.Spec.Replicas == 0 ? "; spec.gateway.reads has no effect without spec.replicas" : "");
         return status.ReadyInstances == 0 ? ("NoneReady", ready)
             : status.OutdatedInstances == 0 ? ("AcceptingConnections", ready)
             : ("Outdated", $"{ready}; {status.OutdatedInstances} outdated, and left running for their sessions: "

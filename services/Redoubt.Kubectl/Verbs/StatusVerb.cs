@@ -21,7 +21,7 @@ internal sealed class StatusVerb : Verb
     public override string Summary => "List the clusters, or show one in detail.";
 
     public override string Details =>
-        "With NAME: the storage copies, the primary, replicas, gateways, branches, streams, archive, history window and events.";
+        "With NAME: the storage copies, the primary, replicas, gateways, pools, branches, streams, archive, history window and events.";
 
     public override IReadOnlyList<string> Examples => ["status shop"];
 
@@ -72,6 +72,20 @@ internal sealed class StatusVerb : Verb
         if (cluster.Condition(ConditionTypes.GatewayReady) is { } gateways)
         {
             Section(string.Join('\n', [gateways.Message, .. Sleep(status.Sleep)]));
+        }
+
+        if (status.Gateway?.Reads is { } reads)
+        {
+            Section(reads.Summary());
+        }
+
+        if (status.Gateway?.Pooling is { } pooling)
+        {
+            Section(pooling.Summary());
+            foreach (string[][] rows in pooling.Tables())
+            {
+                Section(Table.Format([[.. rows[0].Select(heading => heading.ToUpperInvariant())], .. rows[1..]]));
+            }
         }
 
         if (await api.VisibleBranchesAsync(name) is [_, ..] branches)

@@ -17,6 +17,9 @@ internal sealed class FakeGateways(Func<string> authority)
     private volatile string[] _wanted = [];
     private volatile News _news = new();
 
+    /// <summary>What each reports beside its routes.</summary>
+    public GatewayReport Report { get; init; } = new();
+
     /// <summary>The route of a name at each gateway that has it.</summary>
     public IReadOnlyList<BranchRoute> Routes(string name) =>
         [.. _lists.Values.SelectMany(body => RouteList.Parse(body).Routes).Where(r => r.Name == name)];
@@ -55,7 +58,7 @@ internal sealed class FakeGateways(Func<string> authority)
             await news.Newer.Task.WaitAsync(cancel);
         }
 
-        var report = new GatewayReport { Version = _news.Version, Wanted = _wanted, RoutesHash = Hash(pod), RoutesNonce = pod + Hash(pod) };
+        var report = Report with { Version = _news.Version, Wanted = _wanted, RoutesHash = Hash(pod), RoutesNonce = pod + Hash(pod) };
         return new HttpResponseMessage(HttpStatusCode.OK) { Content = JsonContent.Create(report, StatusJson.Gateway) };
     }
 

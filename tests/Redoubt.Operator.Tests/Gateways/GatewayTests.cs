@@ -117,6 +117,28 @@ public sealed class GatewayTests
             () => $"the Service selects {string.Join(", ", names)}");
     }
 
+    [Fact]
+    public async Task The_gateways_pools_reach_the_status_and_leave_it_with_the_spec()
+    {
+        await using var harness = await OperatorHarness.StartAsync();
+        harness.Node.Gateways = new Branches.FakeGateways(() => "")
+        {
+            Report = new()
+            {
+                Pools = [new() { Database = "app", Role = "app", Sessions = 3, Pinned = 1 }],
+                Pinned = [new() { ProcessId = 10_000_001, Reason = "it listens", Since = DateTime.UtcNow }],
+            },
+        };
+        harness.Apply("{storage: {copies: 1}, gateway: {pool: {}, reads: Auto}}");
+        await harness.UntilAsync(
+            () => harness.Cluster()!.Status?.Gateway is { Pooling: { Size: 20, Pools: [{ Sessions: 6 }], PinnedSessions: [_, _] } },
+            () => "the status has the pools of both gateways");
+        Assert.Equal("Auto", harness.Cluster()!.Status!.Gateway!.Reads!.Mode);
+
+        harness.Apply("{storage: {copies: 1}, gateway: {}}");
+        await harness.UntilAsync(() => harness.Cluster()!.Status!.Gateway is { Pooling: null, Reads: null }, () => "both are gone");
+    }
+
     private static async Task ReleaseAsync(OperatorHarness harness, string primary)
     {
         harness.Apply("{storage: {copies: 1}, gateway: {releasePodAfter: 1s}}");

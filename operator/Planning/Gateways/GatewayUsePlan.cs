@@ -1,0 +1,51 @@
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Failover;
+using Redoubt.Processes;
+
+namespace Redoubt.Operator.Planning.Gateways;
+
+/// <summary>The status of pooling and of reads on replicas. The gateways learn of both from the primary, so no pod changes.</summary>
+internal static class GatewayUsePlan
+{
+    /// <summary>Reason of the event that says that no read can go to a replica.</summary>
+    public const string NoReplica = "ReadsWithoutReplica";
+
+    private const int MaxListed = 20;
+
+    /// <summary>Whether the status needs the gateways' reports.</summary>
+    public static bool IsAskedFor(DatabaseClusterSpec spec) =>
+        spec.Gateway is { } gateway && (gateway.Pool is not null || gateway.ReadsInForce() != GatewayReads.Primary);
+
+    public static GatewayStatus AddTo(GatewayStatus status, PlanDraft draft, GatewaySpec spec)
+    {
+        List<GatewayReport> reports =
+            [.. GatewayPlan.Ready(draft).Where(draft.Answers).Select(pod => draft.ReportOf(pod)!.Gateway).OfType<GatewayReport>()];
+        string? remedy = draft.Spec.Replicas > 0 ? null : "set spec.replicas to 1 or more";
+        var reads = ReadsStatus.Of(spec.ReadsInForce(), reports, remedy);
+        if (reads is not null && remedy is not null && reads.Message != draft.OldStatus.Gateway?.Reads?.Message)
+        {
+            draft.Event(NoReplica, reads.Message!, warning: true);
+        }
+        else if (reads is not null && remedy is null && Lacking(report => report.Reads is null, "spec.gateway.reads") is { } notice)
+        {
+            reads = reads with { Message = $"{reads.Message}; {notice}" };
+        }
+
+        string? unpooled = Lacking(report => report.Pools is null, "spec.gateway.pool");
+        return status with
+        {
+            Pooling = spec.Pool is null ? null
+                : PoolingStatus.Of(spec.Pool.Size, reports, MaxListed) with { Message = unpooled },
+            Reads = reads,
+        };
+
+        // A gateway outlives an upgrade, and one of an earlier release ignores both settings.
+        string? Lacking(Func<GatewayReport, bool> lacks, string what) =>
+            reports.Count(report => report.Primary is not null && lacks(report)) is > 0 and var count
+                ? $"{what} is not in force yet at {Plural.Of(count, "gateway")}"
+                    + (status.OutdatedInstances > 0 ? $": run kubectl redoubt restart-gateways {draft.Name}" : "")
+                : null;
+    }
+}
