@@ -102,6 +102,16 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} uses {{ $value | humanizePercentage }} of max_connections"
           runbook_url: RUNBOOKS/RedoubtConnectionsRunOut.md
+      - alert: RedoubtPoolClientsWait
+        # A short queue is what a pool is for. Rejections count too: a small queueTimeout keeps every wait short.
+        expr: |
+          max by (namespace, cluster, redoubt_cluster) (redoubt_gateway_pool_longest_wait_seconds) > 1
+          or sum by (namespace, cluster, redoubt_cluster) (rate(redoubt_gateway_pool_rejections_total[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} wait too long for a backend of a pool"
+          runbook_url: RUNBOOKS/RedoubtPoolClientsWait.md
       - alert: RedoubtTransactionIdsRunOut
         expr: pg_database_xid_age > 1e9
         for: 10m

@@ -8,6 +8,11 @@ tests:
       - {series: 'redoubt_cluster_ready{namespace="n", name="good"}', values: '1x9 0 1x200'}
       - {series: 'redoubt_cluster_gateways_ready{namespace="n", name="bad"}', values: '2x9 0x200'}
       - {series: 'redoubt_cluster_gateways_ready{namespace="n", name="good"}', values: '2x9 0 1x200'}
+      - {series: 'redoubt_gateway_pool_longest_wait_seconds{namespace="n", cluster="bad", pod="a"}', values: '0x9 3x200'}
+      - {series: 'redoubt_gateway_pool_longest_wait_seconds{namespace="n", cluster="bad", pod="b"}', values: '0x210'}
+      - {series: 'redoubt_gateway_pool_longest_wait_seconds{namespace="n", cluster="good", pod="g"}', values: '0.3x9 9 9 0.3x200'}
+      - {series: 'redoubt_gateway_pool_rejections_total{namespace="n", cluster="rejecting", reason="full"}', values: '0x9 5+5x200'}
+      - {series: 'redoubt_gateway_pool_rejections_total{namespace="n", cluster="good", reason="timeout"}', values: '0x9 5x200'}
       - {series: 'redoubt_quorum_wait_seconds{namespace="n", cluster="bad"}', values: '0x9 7+60x200'}
       - {series: 'redoubt_quorum_wait_seconds{namespace="n", cluster="good"}', values: '0x9 7 0x200'}
       - {series: 'redoubt_operator_leader{pod="o"}', values: '1x9 0x200'}
@@ -88,6 +93,7 @@ tests:
           - {labels: '{alertname="RedoubtCopySlow"}', value: 1}
           - {labels: '{alertname="RedoubtReplicaLags"}', value: 1}
           - {labels: '{alertname="RedoubtConnectionsRunOut"}', value: 1}
+          - {labels: '{alertname="RedoubtPoolClientsWait"}', value: 2}
           - {labels: '{alertname="RedoubtTransactionIdsRunOut"}', value: 1}
           - {labels: '{alertname="RedoubtCollationMismatch"}', value: 1}
           - {labels: '{alertname="RedoubtLongTransaction"}', value: 1}
