@@ -216,18 +216,19 @@ internal static class BenchCommand
     {
         var seconds = Seconds(3);
         var wakes = new Option<int>("--wakes") { Description = "Number of wakes of each kind. A new agent and a switchover are measured a quarter as often.", DefaultValueFactory = _ => 20 }.Within(1, 1000);
-        var connections = new Option<int>("--connections") { Description = "Number of idle connections, without TLS and then with it.", DefaultValueFactory = _ => 10_000 }.Within(1, 20_000);
+        var connections = new Option<int>("--connections") { Description = "Number of idle connections, without TLS and then with it. In the part pool, a fifth of them are active.", DefaultValueFactory = _ => 10_000 }.Within(1, 20_000);
         var part = new Option<string?>("--part")
         {
             Description = "Run one part. wake: the time to the first answer; idle: memory and CPU time while the database sleeps; "
-                + "throughput: pgbench -S; connections: memory per idle connection; switchover: a client's longest pause.",
+                + "throughput: pgbench -S; connections: memory per idle connection; pool: many clients on 20 backends; "
+                + "reads: reads on a replica at 500 writes a second; switchover: a client's longest pause.",
         };
         part.AcceptOnlyFromAmong(GatewayBench.Parts);
         const string does = "Measure the time to wake and the cost of sleep, and the gateway's throughput and memory against PgBouncer.";
         return Make("gateway", does, "gateway --part wake", [seconds, wakes, connections, part], (options, parsed, cancellation) =>
         {
             string? only = parsed.GetValue(part);
-            Option[] used = only switch { null => [seconds, wakes, connections], "idle" or "throughput" => [seconds], "connections" => [connections], _ => [wakes] };
+            Option[] used = only switch { null => [seconds, wakes, connections], "idle" or "throughput" or "reads" => [seconds], "connections" => [connections], "pool" => [seconds, connections], _ => [wakes] };
             parsed.WarnNoEffect($"with --part {only}", [.. new Option[] { seconds, wakes, connections }.Except(used)]);
             return GatewayBench.RunAsync(
                 options with { Seconds = parsed.GetValue(seconds) }, new GatewayBenchOptions(only, parsed.GetValue(wakes), parsed.GetValue(connections)), cancellation);

@@ -38,6 +38,10 @@ internal sealed partial class PgBench
     public async Task<Result> SelectAsync(int clients, int seconds, string protocol, CancellationToken cancellation) =>
         Parse(await RunAsync([.. Transactions(clients, seconds, protocol), "-S"], cancellation));
 
+    /// <summary>Runs a number of select-only transactions for each client. A limit of time would count the logins of many clients.</summary>
+    public async Task<Result> SelectEachAsync(int clients, int transactions, string protocol, CancellationToken cancellation) => Parse(
+        await RunAsync(["-n", "-S", "-M", protocol, "-c", $"{clients}", "-j", $"{Math.Min(clients, 2)}", "-t", $"{transactions}"], cancellation));
+
     /// <summary>Changes single rows by their key, at random, each in a transaction of its own.</summary>
     /// <param name="clients">How many write.</param>
     /// <param name="seconds">How long.</param>
@@ -53,14 +57,19 @@ internal sealed partial class PgBench
         RunScriptAsync($"\\set aid random(1, {rows})\nSELECT abalance FROM pgbench_accounts WHERE aid = :aid;\n", Transactions(clients, seconds), cancellation);
 
     /// <summary>The latencies of a script at a fixed rate, after a second of warm-up. Each counts from when it was due.</summary>
-    public async Task<LatencyFigures> LatenciesAsync(string script, int clients, int seconds, int rate, CancellationToken cancellation)
+    public async Task<LatencyFigures> LatenciesAsync(string script, int clients, int seconds, int rate, CancellationToken cancellation) =>
+        (await RunAtRateAsync(script, clients, seconds, rate, cancellation)).Latencies;
+
+    /// <summary>The same, with the figures of the whole run.</summary>
+    public async Task<(Result Whole, LatencyFigures Latencies)> RunAtRateAsync(
+        string script, int clients, int seconds, int rate, CancellationToken cancellation)
     {
         var logs = Directory.CreateTempSubdirectory("redoubt-pgbench-");
         try
         {
             string[] logging = ["-l", $"--log-prefix={Path.Combine(logs.FullName, "log")}"];
-            await RunScriptAsync(script, [.. Transactions(clients, seconds + 1), "-R", $"{rate}", .. logging], cancellation);
-            return ParseLog(logs.GetFiles().SelectMany(file => File.ReadLines(file.FullName)), seconds);
+            var whole = await RunScriptAsync(script, [.. Transactions(clients, seconds + 1), "-R", $"{rate}", .. logging], cancellation);
+            return (whole, ParseLog(logs.GetFiles().SelectMany(file => File.ReadLines(file.FullName)), seconds));
         }
         finally
         {

@@ -7,12 +7,14 @@ namespace Redoubt.Tools.Bench.Gateway;
 internal static class GatewayBench
 {
     /// <summary>The values of <c>--part</c>.</summary>
-    public static readonly string[] Parts = [Wake, Idle, Throughput, Connections, Switchover];
+    public static readonly string[] Parts = [Wake, Idle, Throughput, Connections, Pool, Reads, Switchover];
 
     private const string Wake = "wake";
     private const string Idle = "idle";
     private const string Throughput = "throughput";
     private const string Connections = "connections";
+    private const string Pool = "pool";
+    private const string Reads = "reads";
     private const string Switchover = "switchover";
 
     public static async Task<BenchReport> RunAsync(BenchOptions options, GatewayBenchOptions own, CancellationToken cancellation)
@@ -28,6 +30,8 @@ internal static class GatewayBench
             (Idle, () => IdleCost.RunAsync(report, cluster, options, cancellation)),
             (Throughput, () => ProxyThroughput.RunAsync(report, cluster, options, cancellation)),
             (Connections, () => IdleConnections.RunAsync(report, cluster, options, own.Connections, cancellation)),
+            (Pool, () => new PoolBench(cluster, options, own.Connections).RunAsync(report, cancellation)),
+            (Reads, () => new ReplicaReadsBench(cluster, options).RunAsync(report, cancellation)),
             (Switchover, () => SwitchoverPause.RunAsync(report, cluster, options, own.SlowRounds, cancellation)),
         ];
         foreach (var (_, run) in parts.Where(part => own.Part is null || part.Name == own.Part))
@@ -36,7 +40,7 @@ internal static class GatewayBench
             await run();
         }
 
-        if (own.Part is null or Throughput or Connections && PgBouncer.Program is null)
+        if (own.Part is null or Throughput or Connections or Pool && PgBouncer.Program is null)
         {
             report.Notes.Add("PgBouncer is missing, so throughput and memory have no baseline; install it: apt-get install pgbouncer");
         }
@@ -46,6 +50,14 @@ internal static class GatewayBench
 
     /// <summary>The port on which the cluster's gateway takes clients.</summary>
     public static int PortOf(BenchCluster cluster) => new Uri(cluster.Status.Endpoints!.Gateway!).Port;
+
+    /// <summary>Gives the gateway a new process, and returns its id. One that has served before would fill memory that it has.</summary>
+    public static async Task<int> RestartAsync(BenchCluster cluster, bool usesTls, CancellationToken cancellation)
+    {
+        await cluster.KillAsync(ClusterPaths.GatewayRole);
+        await BenchSql.UntilDoneAsync(ConnectionString(PortOf(cluster), usesTls), "SELECT 1", TimeSpan.FromMinutes(1), cancellation);
+        return (await cluster.StatusAsync()).Processes.Single(p => p.Name == ClusterPaths.GatewayRole).Pid!.Value;
+    }
 
     /// <summary>Npgsql's connection string to a port of this machine.</summary>
     public static string ConnectionString(int port, bool usesTls = false) =>

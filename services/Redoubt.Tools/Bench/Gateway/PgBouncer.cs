@@ -7,11 +7,14 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>The gateway's baseline: PgBouncer in session mode, in front of the same server.</summary>
+/// <summary>The gateway's baseline: PgBouncer in front of the same server.</summary>
 internal sealed class PgBouncer : IAsyncDisposable
 {
     /// <summary>What a report calls it.</summary>
     public const string Name = "PgBouncer, session mode";
+
+    /// <summary>What a report calls one with a pool size.</summary>
+    public const string PoolName = "PgBouncer, transaction mode";
 
     private const string DebianProgram = "/usr/sbin/pgbouncer";
     private static readonly Spawner Spawner = new();
@@ -32,22 +35,32 @@ internal sealed class PgBouncer : IAsyncDisposable
     /// <summary>Its process id.</summary>
     public int Pid => _process!.Id;
 
+    /// <summary>Whether its transaction mode keeps the protocol's named statements, as it does from version 1.21 on.</summary>
+    public bool KeepsStatements { get; private init; }
+
     /// <summary>Starts it and waits until it answers; null when it is not installed.</summary>
     /// <param name="cluster">Has the server and the certificate.</param>
     /// <param name="usesTls">Toward clients and toward the server, as the gateway does for a client that uses TLS.</param>
     /// <param name="cancellation">Gives up.</param>
+    /// <param name="poolSize">Backends in transaction mode; null: session mode.</param>
     /// <exception cref="CliException">It does not start.</exception>
-    public static async Task<PgBouncer?> StartAsync(BenchCluster cluster, bool usesTls, CancellationToken cancellation)
+    public static async Task<PgBouncer?> StartAsync(
+        BenchCluster cluster, bool usesTls, CancellationToken cancellation, int? poolSize = null)
     {
         if (Program is not { } program)
         {
             return null;
         }
 
-        var bouncer = new PgBouncer();
+        // "PgBouncer 1.18.0"
+        string[] words = (await Tool.RunAsync(program, ["--version"], cancellation: cancellation)).Output.Split(' ', '\n');
+        var bouncer = new PgBouncer
+        {
+            KeepsStatements = words is [_, var number, ..] && Version.TryParse(number, out var version) && version >= new Version(1, 21),
+        };
         try
         {
-            await bouncer.RunAsync(program, bouncer.Configure(cluster, usesTls), usesTls, cancellation);
+            await bouncer.RunAsync(program, bouncer.Configure(cluster, usesTls, poolSize), usesTls, cancellation);
             return bouncer;
         }
         catch
@@ -70,7 +83,7 @@ internal sealed class PgBouncer : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private string Configure(BenchCluster cluster, bool usesTls)
+    private string Configure(BenchCluster cluster, bool usesTls, int? poolSize)
     {
         string file = Path.Combine(_folder, "pgbouncer.ini"), mode = usesTls ? "require" : "disable";
         foreach (string name in usesTls ? [TlsIdentity.CertificateFile, TlsIdentity.KeyFile] : Array.Empty<string>())
@@ -78,6 +91,15 @@ internal sealed class PgBouncer : IAsyncDisposable
             File.Copy(Path.Combine(cluster.ServerTlsFolder, name), Path.Combine(_folder, name));
         }
 
+        // The pool is opened in advance, and neither resets nor checks a backend between two transactions.
+        string pooling = poolSize is null ? "pool_mode = session" : $"""
+            pool_mode = transaction
+            default_pool_size = {poolSize}
+            min_pool_size = {poolSize}
+            server_check_query =
+            listen_backlog = 4096
+            {(KeepsStatements ? "max_prepared_statements = 200" : "")}
+            """;
         File.WriteAllText(Path.Combine(_folder, "users"), "\"postgres\" \"\"\n");
         File.WriteAllText(file, $"""
             [databases]
@@ -88,7 +110,7 @@ internal sealed class PgBouncer : IAsyncDisposable
             unix_socket_dir =
             auth_type = trust
             auth_file = users
-            pool_mode = session
+            {pooling}
             max_client_conn = 200000
             log_connections = 0
             log_disconnections = 0

@@ -1,0 +1,71 @@
+using System.Diagnostics;
+using Redoubt.Control.Gateway;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+
+namespace Redoubt.Tools.Bench.Gateway;
+
+/// <summary>Reads through the gateway beside a steady stream of commits: with <c>--reads auto</c>, and all on the primary.</summary>
+internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions options)
+{
+    private const int WritesPerSecond = 500;
+    private const int ReadsPerSecond = 500;
+    private const int Clients = 8;
+    private const int Rounds = 3;
+    private const string Read = "\\set aid random(1, 100000)\nSELECT abalance FROM pgbench_accounts WHERE aid = :aid;\n";
+    private const string Baseline = "the gateway with --reads primary";
+    private static readonly TimeSpan LinkTimeout = TimeSpan.FromMinutes(1);
+
+    public async Task RunAsync(BenchReport report, CancellationToken cancellation)
+    {
+        await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, cancellation);
+
+        // The primary has the rows in its buffers, so the replica gets them too.
+        await BenchSql.ExecuteAsync(await cluster.AddReplicaAsync(), "SELECT sum(abalance), count(aid) FROM pgbench_accounts", cancellation);
+        var rounds = new List<(Figures Auto, Figures Primary)>();
+        for (int round = 0; round < Rounds; round++)
+        {
+            options.Say($"reads: round {round + 1} of {Rounds}");
+            rounds.Add(await (options with { Round = round }).InTurnAsync(
+                () => MeasureAsync(GatewayReads.Auto, cancellation), () => MeasureAsync(GatewayReads.Primary, cancellation)));
+        }
+
+        await SetAsync(GatewayReads.Primary, cancellation);
+        await cluster.RemoveReplicasAsync();
+        report.Add("reads on the replica", "%", 100.0 * rounds.Sum(r => r.Auto.OnReplica) / rounds.Sum(r => r.Auto.Reads));
+        report.Add("read, p50", "ms", rounds.Select(r => (r.Auto.Latencies.MedianMs, r.Primary.Latencies.MedianMs)), Baseline);
+        report.Add("read, p99", "ms", rounds.Select(r => (r.Auto.Latencies.P99Ms, r.Primary.Latencies.P99Ms)), Baseline);
+        report.Add("writes beside the reads", "tps", rounds.Select(r => (r.Auto.WriteRate, r.Primary.WriteRate)), Baseline);
+    }
+
+    private async Task<Figures> MeasureAsync(GatewayReads mode, CancellationToken cancellation)
+    {
+        await SetAsync(mode, cancellation);
+        long before = await OnReplicaAsync();
+
+        // The writes last longer than the reads and their second of warm-up.
+        var writing = new PgBench(cluster.ConnectionString)
+            .WriteRowsAsync(Clients, options.Seconds + 2, WritesPerSecond, scale: 1, cancellation);
+        var reading = new PgBench(GatewayBench.ConnectionString(GatewayBench.PortOf(cluster), usesTls: !options.WithoutTls))
+            .RunAtRateAsync(Read, Clients, options.Seconds, ReadsPerSecond, cancellation);
+        await Task.WhenAll(writing, reading);
+        var (whole, latencies) = await reading;
+        return new Figures(whole.Transactions, await OnReplicaAsync() - before, latencies, (await writing).Tps);
+    }
+
+    private async Task SetAsync(GatewayReads mode, CancellationToken cancellation)
+    {
+        await cluster.Supervisor.SetGatewayAsync(new LocalGatewaySpec(GatewayBench.PortOf(cluster)) { Reads = mode });
+        for (var clock = Stopwatch.StartNew(); (await cluster.StatusAsync()).Reads is { Replicas: [] }; await Task.Delay(50, cancellation))
+        {
+            if (clock.Elapsed > LinkTimeout)
+            {
+                throw new CliException("The replica took no reads from the gateway within a minute; report this as a bug.");
+            }
+        }
+    }
+
+    private async Task<long> OnReplicaAsync() => (await cluster.StatusAsync()).Reads?.OnReplicas ?? 0;
+
+    private sealed record Figures(long Reads, long OnReplica, LatencyFigures Latencies, double WriteRate);
+}
