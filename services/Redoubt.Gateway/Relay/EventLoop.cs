@@ -32,6 +32,9 @@ internal sealed class EventLoop : SynchronizationContext, IDisposable
 
     public byte[] Decrypted { get; } = new byte[BufferBytes];
 
+    /// <summary>Holds the records of <see cref="BufferBytes"/> of plaintext.</summary>
+    public byte[] Encrypted { get; } = new byte[BufferBytes / TlsRecords.MaxPlaintext * TlsRecords.MaxEncrypted];
+
     public override void Post(SendOrPostCallback d, object? state)
     {
         _posted.Enqueue((d, state));

@@ -5,7 +5,8 @@ namespace Redoubt.Gateway.Relay;
 
 /// <summary>
 /// A connection on the <see cref="EventLoop"/>: one <c>recv</c> for each event, and one <c>send</c> for each write. With TLS, the stream
-/// always has a read pending on this object, which the loop completes in place with what it has received.
+/// always has a read pending on this object, which the loop completes in place with what it has received. At the first record
+/// boundary <see cref="TlsRecords"/> takes over from the stream, if it can.
 /// </summary>
 internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
 {
@@ -17,6 +18,7 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
     private Memory<byte>? _tapBuffer;
     private ReadOnlyMemory<byte> _encrypted;
     private ValueTask<int>? _decryption;
+    private TlsRecords? _records;
     private uint _watched;
     private uint _wanted = Native.Readable;
     private bool _closed;
@@ -38,6 +40,9 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
 
     /// <summary>Whether the input has ended.</summary>
     public bool HasEnded { get; private set; }
+
+    /// <summary>Whether TLS records bypass the TLS stream.</summary>
+    public bool HasOwnRecords => _records is not null;
 
     /// <summary>Whether received bytes wait in the socket.</summary>
     public bool HasInput => !_closed && Native.Receive(_descriptor, stackalloc byte[1], peek: true) > 0;
@@ -75,6 +80,12 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
         if (_connection.Tls is not { } tls)
         {
             Write(bytes);
+            return;
+        }
+
+        if (_records is { } records)
+        {
+            Encrypt(records, bytes);
             return;
         }
 
@@ -200,6 +211,10 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
         {
             Owner.OnData(this, _loop.Received.AsSpan(0, count));
         }
+        else if (_records is { } records)
+        {
+            Decrypt(records, _loop.Received.AsSpan(0, count));
+        }
         else
         {
             _encrypted = _loop.Received.AsMemory(0, count);
@@ -227,6 +242,7 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
                 _decryption = read.IsCompleted ? null : read;
                 if (_decryption is not null)
                 {
+                    TakeRecords();
                     return;
                 }
 
@@ -247,9 +263,73 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
         }
     }
 
+    // The stream's pending read is never completed from here on.
+    private void TakeRecords()
+    {
+        if (_tapBuffer is not null && _encrypted.IsEmpty && _connection.Transport.Framing is { IsAtBoundary: true })
+        {
+            _connection.Transport.Framing = null;
+            _records = TlsRecords.TryTake(_connection.Tls!);
+        }
+    }
+
+    // The owner gets the records of one receive together, so that it passes them on with one send.
+    private void Decrypt(TlsRecords records, ReadOnlySpan<byte> encrypted)
+    {
+        int filled = 0, count = 0;
+        while (count >= 0 && !_closed && !encrypted.IsEmpty)
+        {
+            int piece = Math.Min(encrypted.Length, TlsRecords.MaxPlaintext);
+            count = records.Feed(encrypted[..piece]) ? 0 : -1;
+            encrypted = encrypted[piece..];
+            for (bool hasInput = count == 0; hasInput && !_closed; hasInput = count >= 0 && records.HasInput)
+            {
+                count = records.Decrypt(_loop.Decrypted.AsSpan(filled));
+                filled += Math.Max(count, 0);
+                if (filled == _loop.Decrypted.Length)
+                {
+                    filled = 0;
+                    Owner.OnData(this, _loop.Decrypted);
+                }
+                else if (count == 0)
+                {
+                    break;
+                }
+            }
+        }
+
+        if (filled > 0 && !_closed)
+        {
+            Owner.OnData(this, _loop.Decrypted.AsSpan(0, filled));
+        }
+
+        if (count < 0 && !_closed)
+        {
+            End();
+        }
+    }
+
+    private void Encrypt(TlsRecords records, ReadOnlySpan<byte> bytes)
+    {
+        for (int filled = 0; !bytes.IsEmpty && !IsBroken;)
+        {
+            int piece = Math.Min(bytes.Length, TlsRecords.MaxPlaintext);
+            int count = records.Encrypt(bytes[..piece], _loop.Encrypted.AsSpan(filled));
+            IsBroken = count < 0;
+            filled += count;
+            bytes = bytes[piece..];
+            if (!IsBroken && (bytes.IsEmpty || _loop.Encrypted.Length - filled < TlsRecords.MaxEncrypted))
+            {
+                Write(_loop.Encrypted.AsSpan(0, filled));
+                filled = 0;
+            }
+        }
+    }
+
     private int TakeEncrypted(Memory<byte> buffer)
     {
         int count = Math.Min(buffer.Length, _encrypted.Length);
+        _connection.Transport.Framing?.Note(_encrypted.Span[..count]);
         _encrypted[..count].CopyTo(buffer);
         _encrypted = _encrypted[count..];
         return count;

@@ -28,6 +28,9 @@ internal sealed class WireStream : Stream
 
     public int Descriptor { get; }
 
+    /// <summary>Is told of all bytes that are read; null before TLS begins.</summary>
+    public TlsFraming? Framing { get; set; }
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -170,6 +173,7 @@ internal sealed class WireStream : Stream
 
             if (received != Native.WouldBlock)
             {
+                Framing?.Note(buffer.Span[..(peek ? 0 : Math.Max(received, 0))]);
                 return Native.Check(received);
             }
 

@@ -74,10 +74,10 @@ internal static class Connections
             AllowRenegotiation = false,
             AllowTlsResume = OpenSslTuning.IsInForce,
         };
-        connection.Tls = new SslStream(connection.Transport);
+        var tls = connection.BeginTls();
         try
         {
-            await connection.Tls.AuthenticateAsServerAsync(
+            await tls.AuthenticateAsServerAsync(
                 (_, hello, _, _) =>
                 {
                     serverName = hello.ServerName ?? "";
@@ -128,7 +128,7 @@ internal static class Connections
                 : new IOException("the server answered an SSLRequest with an error");
         }
 
-        connection.Tls = new SslStream(connection.Transport);
+        var tls = connection.BeginTls();
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = "",
@@ -143,6 +143,6 @@ internal static class Connections
             },
             RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
         };
-        await connection.Tls.AuthenticateAsClientAsync(options, cancellation);
+        await tls.AuthenticateAsClientAsync(options, cancellation);
     }
 }

@@ -1,0 +1,124 @@
+using System.Net.Security;
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+
+namespace Redoubt.Gateway.Relay;
+
+/// <summary>
+/// Encrypts and decrypts with the OpenSSL connection of an established <see cref="SslStream"/>, without the stream's asynchronous
+/// reads, buffers and locks (docs/decisions/0211). The stream still owns the connection, and sends the closing alert. One thread only.
+/// </summary>
+internal sealed unsafe partial class TlsRecords
+{
+    /// <summary>The most plaintext in a record. Larger pieces would grow OpenSSL's memory buffers, which never shrink.</summary>
+    public const int MaxPlaintext = 16 << 10;
+
+    /// <summary>The most bytes that one <see cref="Encrypt"/> gives: a record, and a key update before it.</summary>
+    public const int MaxEncrypted = MaxPlaintext + 1024;
+
+    private const string Ssl = "libssl.so.3";
+    private const string Crypto = "libcrypto.so.3";
+    private const int MemoryBio = 1 | 0x0400; // BIO_TYPE_MEM, bio.h
+    private const int Reading = 3; // SSL_READING, ssl.h
+
+    private static readonly FieldInfo? Context =
+        typeof(SslStream).GetField("_securityContext", BindingFlags.Instance | BindingFlags.NonPublic);
+
+    private readonly SafeHandle _owner;
+    private readonly nint _ssl;
+    private readonly nint _input;
+    private readonly nint _output;
+
+    private TlsRecords(SafeHandle owner)
+    {
+        (_owner, _ssl) = (owner, owner.DangerousGetHandle());
+        (_input, _output) = (GetReadBio(_ssl), GetWriteBio(_ssl));
+    }
+
+    /// <summary>Whether <see cref="Decrypt"/> may give more without another <see cref="Feed"/>.</summary>
+    public bool HasInput => !_owner.IsClosed && (BioPending(_input) > 0 || SslPending(_ssl) > 0);
+
+    /// <summary>Null if the runtime is built otherwise than expected, and before TLS 1.3, where a peer could renegotiate.</summary>
+    /// <param name="stream">Has delivered all that it has read, and holds no part of a record.</param>
+    public static TlsRecords? TryTake(SslStream stream) =>
+        stream.SslProtocol == SslProtocols.Tls13 && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3
+        && Context?.GetValue(stream) is SafeHandle { IsClosed: false, IsInvalid: false } handle && handle.GetType().Name == "SafeSslHandle"
+        && new TlsRecords(handle) is { _input: not 0, _output: not 0 } records
+        && BioType(records._input) == MemoryBio && BioType(records._output) == MemoryBio
+            ? records
+            : null;
+
+    /// <summary>Takes received bytes, which need not be whole records.</summary>
+    /// <returns>False: the connection has failed.</returns>
+    public bool Feed(ReadOnlySpan<byte> encrypted)
+    {
+        fixed (byte* bytes = encrypted)
+        {
+            return !_owner.IsClosed && BioWrite(_input, bytes, encrypted.Length) == encrypted.Length;
+        }
+    }
+
+    /// <summary>Decrypts at most one record.</summary>
+    /// <returns>The number of bytes; 0: it needs more input; -1: the peer has closed, or the connection has failed.</returns>
+    public int Decrypt(Span<byte> plaintext)
+    {
+        fixed (byte* bytes = plaintext)
+        {
+            // SSL_get_error would need the thread's error queue cleared before every call.
+            int count = _owner.IsClosed ? 0 : SslRead(_ssl, bytes, plaintext.Length);
+            return count > 0 ? count : count < 0 && SslWant(_ssl) == Reading ? 0 : Failed();
+        }
+    }
+
+    /// <summary>Encrypts 1 to <see cref="MaxPlaintext"/> bytes into a buffer of at least <see cref="MaxEncrypted"/>.</summary>
+    /// <returns>The number of bytes; -1: the connection has failed.</returns>
+    public int Encrypt(ReadOnlySpan<byte> plaintext, Span<byte> encrypted)
+    {
+        fixed (byte* source = plaintext, target = encrypted)
+        {
+            return !_owner.IsClosed && SslWrite(_ssl, source, plaintext.Length) == plaintext.Length
+                && BioRead(_output, target, encrypted.Length) is > 0 and var count && count < encrypted.Length ? count : Failed();
+        }
+    }
+
+    private static int Failed()
+    {
+        ClearErrors();
+        return -1;
+    }
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_get_rbio")]
+    private static partial nint GetReadBio(nint ssl);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_get_wbio")]
+    private static partial nint GetWriteBio(nint ssl);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_read")]
+    private static partial int SslRead(nint ssl, byte* buffer, int length);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_write")]
+    private static partial int SslWrite(nint ssl, byte* buffer, int length);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_pending")]
+    private static partial int SslPending(nint ssl);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_want")]
+    private static partial int SslWant(nint ssl);
+
+    [LibraryImport(Crypto, EntryPoint = "BIO_method_type")]
+    private static partial int BioType(nint bio);
+
+    [LibraryImport(Crypto, EntryPoint = "BIO_read")]
+    private static partial int BioRead(nint bio, byte* buffer, int length);
+
+    [LibraryImport(Crypto, EntryPoint = "BIO_write")]
+    private static partial int BioWrite(nint bio, byte* buffer, int length);
+
+    [LibraryImport(Crypto, EntryPoint = "BIO_ctrl_pending")]
+    private static partial nuint BioPending(nint bio);
+
+    [LibraryImport(Crypto, EntryPoint = "ERR_clear_error")]
+    private static partial void ClearErrors();
+}
