@@ -291,10 +291,6 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
                     filled = 0;
                     Owner.OnData(this, _loop.Decrypted);
                 }
-                else if (count == 0)
-                {
-                    break;
-                }
             }
         }
 

@@ -76,6 +76,8 @@ public sealed class SessionTests(InstalledFixture installed)
 
             await using var whoAmI = new NpgsqlCommand("SELECT current_user::text", app);
             Assert.Equal("app", await whoAmI.ExecuteScalarAsync());
+            await PoolAndReadOnAReplicaAsync(database);
+            await Task.WhenAll(clients.Select(client => client.OrderAsync()));
             Assert.Equal(gateways, (await database.PodsAsync("gateway")).Select(p => p.Uid()));
         }
         catch (Exception e)
@@ -84,6 +86,38 @@ public sealed class SessionTests(InstalledFixture installed)
         }
 
         await database.DeleteNamespaceAsync();
+    }
+
+    /// <summary>Turns both on while the gateways run. The sessions from before are pinned.</summary>
+    private static async Task PoolAndReadOnAReplicaAsync(Database database)
+    {
+        await database.PatchAsync("""{"gateway": {"pool": {"size": 1}, "reads": "Auto"}}""");
+        await UntilAsync(database, "a pool at each gateway", s => s["gateway"]?["pooling"] is { } pooling
+            && pooling["message"] is null && (int?)pooling["pinned"] >= 4);
+        Assert.Contains("the cluster has no replica", await database.PluginAsync("status"), StringComparison.Ordinal);
+        await database.PatchAsync("""{"replicas": 1}""");
+        await UntilAsync(database, "a replica that takes reads", s => s["gateway"]?["reads"]?["replicas"]?.AsArray().Count == 1);
+
+        await using var writer = await database.ConnectAsync(service: "gateway");
+        await using var reader = await database.ConnectAsync(service: "gateway");
+        await ScalarAsync(writer, "CREATE TABLE marks (n int)");
+        await ScalarAsync(reader, "SET app.tenant = 'reader'");
+        int written = 0;
+        await database.UntilAsync("reads on the replica in the status", async () =>
+        {
+            await ScalarAsync(writer, $"INSERT INTO marks VALUES ({++written})");
+            Assert.Equal(written, await ScalarAsync(reader, "SELECT max(n) FROM marks"));
+            return (long?)(await database.ReadAsync())["status"]?["gateway"]?["reads"]?["onReplicas"] > 0;
+        });
+        Assert.Equal("reader", await ScalarAsync(reader, "SHOW app.tenant"));
+        Assert.Equal(DBNull.Value, await ScalarAsync(writer, "SELECT current_setting('app.tenant', true)"));
+        Assert.Contains("it logged in while the server offered no pooling", await database.PluginAsync("status"), StringComparison.Ordinal);
+    }
+
+    private static async Task<object?> ScalarAsync(NpgsqlConnection session, string sql)
+    {
+        await using var command = new NpgsqlCommand(sql, session);
+        return await command.ExecuteScalarAsync();
     }
 
     private static async Task SleepAndWakeAsync(Database database, TenantClient client, bool hasPod)
