@@ -37,6 +37,7 @@ static struct callbacks { void (*call[MAX_CALLBACKS])(void); int count; } config
 static const char *const consequences[] = {
     [SESSION_MOVES] = "Session moves are off, so a switchover or a restart ends every session",
     [POOLING] = "Pooling is off, so every session keeps its backend",
+    [REPLICA_READS] = "Reads on replicas are off, so the primary serves every read",
     [RECORD_SKIPPING] = "Record skipping is off, so a replica fetches every page that changes",
     [USAGE_REPORTS] = "Page usage is not recorded, so a new compute starts with a cold cache",
 };

@@ -158,6 +158,7 @@ struct log_page
     uint32_t no_room;                                       /* by the agent: storage is nearly full, relations do not grow */
     uint32_t not_kept;                                      /* by readers: pages that were fetched and could not be put into their file */
     uint32_t earlier_comes;                                 /* by the agent: it is still putting log from before the first page there */
+    uint64_t commit_end __attribute__((aligned(64)));       /* by backends: end of the newest commit, set before its client hears of it */
 };
 #define LOG_MAGIC 0x474C4452u
 
@@ -719,6 +720,17 @@ static ssize_t log_read(int fd, void *buf, size_t count, off_t off)
     told = 1;
     errno = ENODATA;
     return -1;
+}
+
+__attribute__((visibility("hidden"))) uint64_t newest_commit_end(void)
+{
+    return log_page ? __atomic_load_n(&log_page->commit_end, __ATOMIC_SEQ_CST) : 0;
+}
+
+__attribute__((visibility("hidden"))) void note_commit_end(uint64_t end)
+{
+    for (uint64_t seen = newest_commit_end(); log_page && seen < end;)
+        if (__atomic_compare_exchange_n(&log_page->commit_end, &seen, end, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)) return;
 }
 
 /* True while clients may be answered. */

@@ -308,6 +308,22 @@ struct abi_table_options { uint64_t opaque[16]; };
 struct abi_sequence { uint32_t relid, filenumber, lxid; _Bool last_valid; int64_t last, cached, increment; };
 struct abi_notify { int type; char *conditionname, *payload; };
 
+/* utils/guc.h. nodes/parsenodes.h: the beginning of RTEPermissionInfo and DeclareCursorStmt. executor/execdesc.h, tcop/dest.h. */
+struct abi_enum_entry { const char *name; int val; _Bool hidden; };
+struct abi_permission { int type; uint32_t relid; };
+struct abi_declare { uint64_t before[2]; int options; };
+struct abi_receiver { void *before[4]; int mydest; };
+struct abi_running_query { uint64_t before[5]; struct abi_receiver *dest; };
+#define ABI_CURSOR_OPT_HOLD 0x0020
+#define ABI_DestRemote 2
+#define ABI_DestRemoteExecute 3
+
+/* catalog/objectaccess.h, tcop/utility.h, access/transam.h, catalog/pg_type.h. */
+#define ABI_OAT_FUNCTION_EXECUTE 4
+#define ABI_PROCESS_UTILITY_TOPLEVEL 0
+#define ABI_FirstNormalObjectId 16384
+#define ABI_FDW_HANDLEROID 3115
+
 /* utils/syscache.h, and catalog/: pg_proc.h, pg_language.h, pg_type.h, pg_control.h. */
 #define ABI_PROCOID(major) ((major) == 17 ? 45 : 47)
 #define ABI_Anum_pg_proc_prolang 5

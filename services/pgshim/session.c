@@ -39,7 +39,7 @@ uint64_t last_commit_end;
 static void after_transaction(int event, void *argument)
 {
     (void)argument;
-    if (event == ABI_XACT_EVENT_COMMIT && pg.GetTopTransactionIdIfAny()) last_commit_end = *pg.XactLastCommitEnd;
+    if (event == ABI_XACT_EVENT_COMMIT && pg.GetTopTransactionIdIfAny()) note_commit_end(last_commit_end = *pg.XactLastCommitEnd);
 }
 
 static void after_analysis(void *parse_state, void *query, void *jumble)

@@ -142,6 +142,10 @@ extern _Bool is_pooled;
 void start_pooling(void);
 void end_analysis(void *parse_state);
 
+/* pgshim.c: the end of the newest commit of any process, which the agent reads too */
+void note_commit_end(uint64_t end);
+uint64_t newest_commit_end(void);
+
 /* session_checks.c */
 int check_session_layouts(void);
 

@@ -272,7 +272,7 @@ static void take_over(void)
     {
         switch (tag)
         {
-        case 'N': take_number(section, &id, sizeof id), exchange_id(id); break;
+        case 'N': take_number(section, &id, sizeof id), is_reader ? (void) 0 : exchange_id(id); break;
         case 'D': defaults = section; break;
         case 'S':
             if (take_settings(defaults, section) || has_set) drop_plans(), has_set = has_foreign_plans = 0;
@@ -368,6 +368,7 @@ static _Bool check_pooled(_Bool *value, void **extra, int source)
 {
     (void)extra;
     if (source != ABI_PGC_S_CLIENT) return !*value;
+    if (*value) begin_reads();
     if (!*value || !is_usable || is_pooled || !*pg.MyProcPort) return 1;
     locks = find_table(*px.TopMemoryContext, "LOCALLOCK hash"), portals = find_table(*px.TopMemoryContext, "Portal hash");
     if (!check_that(POOLING, locks && portals && begin_statement_notes(), "set of hash tables")) return 1;
@@ -389,6 +390,7 @@ void start_pooling(void)
 #define REPLACE(name, before) original_##name = replace_builtin(#name, replaced_##name);
     is_usable = find_pool_api() && check_settings() FUNCTIONS(EXISTS) && start_sequences();
     if (is_usable) { FUNCTIONS(REPLACE) }
+    start_reads(is_usable);
     pg.DefineCustomBoolVariable("redoubt.pooled", "Lets the gateway hand this backend from session to session.", NULL, &is_asked, 0,
                                 ABI_PGC_BACKEND, ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE | ABI_GUC_DISALLOW_IN_FILE, check_pooled, NULL,
                                 NULL);

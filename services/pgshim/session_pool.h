@@ -113,5 +113,10 @@ int report_sequences(struct abi_text *out);
 void forget_sequences(void);
 void take_sequences(struct span values);
 
+/* session_reads.c */
+extern _Bool is_reader; /* a pooled backend of a replica, or its parallel worker */
+void start_reads(int can_pool);
+void begin_reads(void);
+
 #pragma GCC visibility pop
 #endif

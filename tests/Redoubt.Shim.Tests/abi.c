@@ -18,6 +18,7 @@
 #include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
 #include "catalog/namespace.h"
+#include "catalog/objectaccess.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_control.h"
 #include "catalog/pg_language.h"
@@ -349,6 +350,17 @@ IS(setup_parse_fixed_parameters, void (ParseState *, const uint32 *, int)); IS(D
 IS(DirectFunctionCall1Coll, Datum (PGFunction, uint32, Datum)); IS(appendBinaryStringInfo, void (StringInfo, const void *, int));
 IS(hash_search, void *(HTAB *, const void *, HASHACTION, bool *)); IS(hash_seq_init, void (HASH_SEQ_STATUS *, HTAB *));
 CHECK(sizeof hash_get_num_entries(NULL) == sizeof (long));
+
+/* session_reads.c */
+SIZE(abi_enum_entry, struct config_enum_entry); FIELD(abi_enum_entry, struct config_enum_entry, val);
+FIELD(abi_permission, RTEPermissionInfo, relid); FIELD(abi_declare, DeclareCursorStmt, options); FIELD(abi_receiver, DestReceiver, mydest);
+FIELD(abi_running_query, QueryDesc, dest); VALUE(CURSOR_OPT_HOLD); VALUE(DestRemote); VALUE(DestRemoteExecute); VALUE(OAT_FUNCTION_EXECUTE);
+VALUE(PROCESS_UTILITY_TOPLEVEL); VALUE(FirstNormalObjectId); VALUE(FDW_HANDLEROID); IS(FirstSnapshotSet, bool); IS(XactReadOnly, bool);
+IS(object_access_hook, void (*)(ObjectAccessType, uint32, uint32, int, void *)); IS(MyStartTimestamp, int64);
+IS(ExecutorCheckPerms_hook, bool (*)(List *, List *, bool)); IS(GetXLogReplayRecPtr, uint64 (uint32 *)); IS(get_rel_relkind, char (uint32));
+IS(get_func_name, char *(uint32)); IS(get_func_rettype, uint32 (uint32)); IS(IsTransactionBlock, bool (void));
+IS(DefineCustomEnumVariable, void (const char *, const char *, const char *, int *, int, const struct config_enum_entry *, GucContext, int,
+                                   GucEnumCheckHook, GucEnumAssignHook, GucShowHook));
 
 /* Bit fields have no offset that a constant expression could name, and neither have the columns of a TupleDesc or an LSN's halves. */
 int main(void)

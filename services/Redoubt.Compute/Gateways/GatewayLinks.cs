@@ -65,6 +65,9 @@ internal sealed class GatewayLinks : IAsyncDisposable
         }
     }
 
+    /// <summary>Answers a <see cref="FloorQuery"/>; null unless PostgreSQL admits clients.</summary>
+    public ReadFloor? Floor { get; set; }
+
     /// <summary>Reads the gateway file now.</summary>
     public void Reread() => _look.Set();
 
@@ -260,6 +263,11 @@ internal sealed class GatewayLinks : IAsyncDisposable
             else if (message is LoginQuery query)
             {
                 _ = AnswerAsync(connection, query, cancellation);
+            }
+            else if (message is FloorQuery asked)
+            {
+                _ = Task.Run(async () => connection.Post(
+                    new FloorAnswer(asked.Id, Floor is { } floor ? await floor.FindAsync().ConfigureAwait(false) : 0)), cancellation);
             }
         }
     }

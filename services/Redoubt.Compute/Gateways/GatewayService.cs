@@ -2,6 +2,7 @@ using System.Globalization;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Gateways.Login;
 using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Shipping;
 
 namespace Redoubt.Compute.Gateways;
 
@@ -35,7 +36,11 @@ internal sealed class GatewayService : IDisposable
     public LoginReader Logins { get; }
 
     /// <summary>PostgreSQL admits clients.</summary>
-    public void Begin() => _links.Serve(Logins);
+    public void Begin(VolumeWriter writer, LogPage page)
+    {
+        _links.Floor = new ReadFloor(writer, page, Session);
+        _links.Serve(Logins);
+    }
 
     /// <summary>Tells the gateways how many backends there are, once.</summary>
     public async Task TellConnectionsAsync(CancellationToken cancellation)
@@ -65,6 +70,7 @@ internal sealed class GatewayService : IDisposable
     /// <summary>PostgreSQL is about to stop, or has ended: the gateways are told.</summary>
     public void Dispose()
     {
+        _links.Floor = null;
         _links.Serve(null);
         _links.Release();
         Session.Dispose();

@@ -15,6 +15,7 @@ internal static partial class PodDrain
     public static async Task RunAsync(AgentStatus status, ILogger logger, CancellationToken cancellation)
     {
         Draining(logger, ReplicaDrain.Limit.TotalSeconds);
+        status.Agent?.Withdraw();
         bool isIdle = await ReplicaDrain.WaitAsync(Settling, end => CountAsync(status.Login, end), TimeProvider.System, cancellation)
             .ConfigureAwait(false);
         if (!isIdle)

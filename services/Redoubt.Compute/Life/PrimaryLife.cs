@@ -710,7 +710,7 @@ internal sealed class PrimaryLife(
                 remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token), standbys.WatchAsync(_serving.Token),
                 import?.RunAsync(_serving.Token) ?? Task.CompletedTask,
                 new CollationWatch(status.Login, status, logger) { Delay = collationsAfter }.RunAsync(_serving.Token));
-            _gateways.Begin();
+            _gateways.Begin(_writer, _page!);
             status.Set(ProcessStates.Ready);
             logger.Ready(_server.Pid, options.Port, volume.Epoch, clock.TotalMs, clock.ToString());
             sleeper.Started(clock);

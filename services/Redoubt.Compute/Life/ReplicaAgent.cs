@@ -1,4 +1,5 @@
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
@@ -24,6 +25,9 @@ public sealed class ReplicaAgent(
 {
     private const int QuickDeathMs = 10_000;
 
+    /// <summary>For the gateways' REPEATABLE READ transactions. Writers wait for a promotion.</summary>
+    private const int DrainBeforeStopMs = 5_000, DrainBeforePromotionMs = 200;
+
     /// <summary>After so long a replica that was prepared has dirty pages again.</summary>
     private const int PreparedForMs = 30_000;
     private readonly Lock _gate = new();
@@ -31,6 +35,7 @@ public sealed class ReplicaAgent(
     private readonly StandbyMinimums _minimums = new(options.PgVersion);
     private readonly CancellationTokenSource _promoted = new();
     private ReplicaLife? _life;
+    private ReplicaLinks? _links;
     private Task _preparing = Task.CompletedTask;
     private long _preparedUntil;
 
@@ -73,6 +78,9 @@ public sealed class ReplicaAgent(
         _ = _promoted.CancelAsync();
     }
 
+    /// <summary>Makes the gateways send no new reads here, because it will stop.</summary>
+    internal void Withdraw() => _links?.Withdraw();
+
     /// <summary>Writes the dirty pages that a promotion would have to write while clients wait. Does nothing without a write quorum.</summary>
     public Task PrepareAsync()
     {
@@ -97,6 +105,11 @@ public sealed class ReplicaAgent(
         ProcessTree.BeginKillIn(options.PgData);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, _promoted.Token);
         var follower = options.Follow is { } followed ? new ArchiveFollower(options, followed, storage, metrics, status, logger) : null;
+
+        // One that hears too few copies might not notice that storage has another history.
+        await using var links = _links = new ReplicaLinks(
+            options, () => status.State == ProcessStates.Ready && _life is { IsInterim: false, HearsWriteQuorum: true }, logger);
+        status.Changed += links.Publish;
         try
         {
             follower?.Start();
@@ -113,6 +126,7 @@ public sealed class ReplicaAgent(
                     catch (OperationCanceledException) when (end.IsCancellationRequested)
                     {
                         await (follower?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+                        await links.DrainAsync(stop.IsCancellationRequested ? DrainBeforeStopMs : DrainBeforePromotionMs).ConfigureAwait(false);
                         await (stop.IsCancellationRequested ? life.StopAsync() : life.PromoteAsync(stop)).ConfigureAwait(false);
                         throw;
                     }
@@ -154,6 +168,7 @@ public sealed class ReplicaAgent(
         }
         finally
         {
+            status.Changed -= links.Publish;
             await (follower?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             foreach (var process in storage)
             {

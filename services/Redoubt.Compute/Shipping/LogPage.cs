@@ -25,6 +25,7 @@ public sealed unsafe class LogPage : IDisposable
     private const int NoRoom = 208;
     private const int NotKeptAt = 212;
     private const int EarlierComes = 216;
+    private const int CommitEndAt = 256;
 
     /// <summary>Beyond what pgshim knows.</summary>
     private const int VdlAt = 2048;
@@ -58,6 +59,20 @@ public sealed unsafe class LogPage : IDisposable
             lock (_closing)
             {
                 return _isClosed ? 0 : Volatile.Read(ref *(uint*)(_memory + NotKeptAt));
+            }
+        }
+    }
+
+    /// <summary>End of the newest commit, durable or not, of which a client may have heard.</summary>
+    /// <exception cref="ObjectDisposedException">PostgreSQL has ended.</exception>
+    internal ulong CommitEnd
+    {
+        get
+        {
+            lock (_closing)
+            {
+                ObjectDisposedException.ThrowIf(_isClosed, this);
+                return Volatile.Read(ref *(ulong*)(_memory + CommitEndAt));
             }
         }
     }

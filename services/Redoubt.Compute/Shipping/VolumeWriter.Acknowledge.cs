@@ -112,6 +112,7 @@ public sealed partial class VolumeWriter : IVolumeOwner
 
             // A connecting copy moves the quorum without reporting it; so compare with what was reported, not with what was.
             _quorum.Acknowledge(g, seat, scl.Value, confirmedMs);
+            CompleteProofsLocked();
             TrimLocked(g);
             if (_groups[g].HasGathered && MayShip(g))
             {

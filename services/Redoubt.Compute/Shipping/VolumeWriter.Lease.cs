@@ -14,6 +14,8 @@ public sealed partial class VolumeWriter
 
     private static readonly TimeSpan ConfirmTimeout = TimeSpan.FromSeconds(5);
     private readonly Lease _lease = new();
+    private readonly List<(ulong After, TaskCompletionSource Done)> _proofs = [];
+    private volatile bool _awaitsProof;
     private ulong _askedAt;
 
     /// <summary>How long after a confirmation this writer may be believed, ms.</summary>
@@ -27,6 +29,57 @@ public sealed partial class VolumeWriter
 
     /// <summary>End of the lease, ms of <see cref="BootClock"/>; 0: it was never held.</summary>
     public ulong LeaseUntilMs => _lease.UntilMs;
+
+    /// <summary>Completes when copies have confirmed the epoch after the call, so that no other writer had the volume before it.</summary>
+    internal async Task ProveEpochAsync(CancellationToken cancellation)
+    {
+        var proof = (After: BootClock.NowMs, Done: new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        lock (_gate)
+        {
+            _proofs.Add(proof);
+            _awaitsProof = true;
+        }
+
+        try
+        {
+            // A batch's clock counts milliseconds, and a timer would take several.
+            while (BootClock.NowMs <= proof.After)
+            {
+                Thread.Sleep(1);
+            }
+
+            for (int g = 0; g < _groups.Length && !proof.Done.Task.IsCompleted; g++)
+            {
+                Shipment beat;
+                lock (_gate)
+                {
+                    beat = MakeBeatLocked(g, BootClock.NowMs);
+                }
+
+                Array.ForEach(_streams[g], stream => stream.Heartbeat(beat));
+                beat.Release();
+            }
+
+            await proof.Done.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _proofs.Remove(proof);
+                _awaitsProof = _proofs.Count > 0;
+            }
+        }
+    }
+
+    private void CompleteProofsLocked()
+    {
+        ulong confirmed = _proofs.Count > 0 ? _quorum.Confirmed(out _) : 0;
+        foreach (var (after, done) in _proofs)
+        {
+            _ = confirmed > after && done.TrySetResult();
+        }
+    }
 
     private void KeepLease()
     {

@@ -69,7 +69,7 @@ public sealed partial class VolumeWriter
             }
         }
 
-        return last == stream || Volatile.Read(ref _lateAt) == 0;
+        return last == stream || Volatile.Read(ref _lateAt) == 0 || _awaitsProof;
     }
 
     /// <summary>Sends the other copies what they lack, when it is time.</summary>

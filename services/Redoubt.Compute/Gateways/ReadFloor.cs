@@ -1,0 +1,37 @@
+using Redoubt.Compute.Shipping;
+
+namespace Redoubt.Compute.Gateways;
+
+/// <summary>Tells the gateways how far a replica must have replayed (docs/internals/replica-reads.md).</summary>
+/// <param name="writer">Of this run of PostgreSQL.</param>
+/// <param name="page">Of the same run.</param>
+/// <param name="session">For flushing asynchronous commits.</param>
+internal sealed class ReadFloor(VolumeWriter writer, LogPage page, KeptSession session)
+{
+    /// <summary>The gateway has given up by then.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>A durable LSN after every commit that any primary has acknowledged before the call; 0 if that cannot be proved.</summary>
+    public async Task<ulong> FindAsync()
+    {
+        using var timeout = new CancellationTokenSource(Timeout);
+        try
+        {
+            ulong committed = page.CommitEnd;
+            if (committed > writer.Vdl)
+            {
+                await session.QueryAsync("SHOW redoubt.flush_commits", CancellationToken.None).WaitAsync(timeout.Token)
+                    .ConfigureAwait(false);
+            }
+
+            // The lease is no proof: a successor does not wait for its end.
+            ulong floor = writer.Vdl;
+            await writer.ProveEpochAsync(timeout.Token).ConfigureAwait(false);
+            return floor >= committed ? floor : 0;
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException || KeptSession.IsFailure(e))
+        {
+            return 0;
+        }
+    }
+}
