@@ -1,3 +1,4 @@
+using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 
 namespace Redoubt.Gateway;

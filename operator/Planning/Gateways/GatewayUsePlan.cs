@@ -23,7 +23,7 @@ internal static class GatewayUsePlan
         List<GatewayReport> reports =
             [.. GatewayPlan.Ready(draft).Where(draft.Answers).Select(pod => draft.ReportOf(pod)!.Gateway).OfType<GatewayReport>()];
         string? remedy = draft.Spec.Replicas > 0 ? null : "set spec.replicas to 1 or more";
-        var reads = ReadsStatus.Of(spec.ReadsInForce(), reports, remedy);
+        var reads = GatewayTotals.Reads(spec.ReadsInForce(), reports, remedy);
         if (reads is not null && remedy is not null && reads.Message != draft.OldStatus.Gateway?.Reads?.Message)
         {
             draft.Event(NoReplica, reads.Message!, warning: true);
@@ -37,7 +37,7 @@ internal static class GatewayUsePlan
         return status with
         {
             Pooling = spec.Pool is null ? null
-                : PoolingStatus.Of(spec.Pool.Size, reports, MaxListed) with { Message = unpooled },
+                : GatewayTotals.Pooling(spec.Pool.Size, reports, MaxListed) with { Message = unpooled },
             Reads = reads,
         };
 

@@ -133,7 +133,7 @@ internal static class StatusCommand
     }
 
     /// <summary>The columns are never wrapped, so that a search finds a name or a reason.</summary>
-    private static void Print(PoolingStatus pooling)
+    private static void Print(Control.Resources.PoolingStatus pooling)
     {
         Console.WriteLine($"{pooling.Summary()}.");
         foreach (string[][] rows in pooling.Tables())

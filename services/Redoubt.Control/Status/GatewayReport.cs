@@ -1,3 +1,5 @@
+using Redoubt.Control.Resources;
+
 namespace Redoubt.Control.Status;
 
 /// <summary>The <c>/status</c> document of a gateway.</summary>

@@ -1,4 +1,4 @@
-using Redoubt.Control.Status;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Gateway.Sessions;
 

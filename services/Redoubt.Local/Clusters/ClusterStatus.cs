@@ -68,10 +68,10 @@ public sealed record ClusterStatus
     public Control.Resources.HistoryStatus? History { get; init; }
 
     /// <summary>Null while pooling is off.</summary>
-    public PoolingStatus? Pooling { get; init; }
+    public Control.Resources.PoolingStatus? Pooling { get; init; }
 
     /// <summary>Null while all reads are to go to the primary.</summary>
-    public ReadsStatus? Reads { get; init; }
+    public Control.Resources.ReadsStatus? Reads { get; init; }
 
     /// <summary>Where a client connects unless it asks for a replica: the gateway if there is one. It serves no standby cluster.</summary>
     internal string? DefaultUri => (Processes is [{ Role: ProcessRoles.Primary }, ..] ? Endpoints?.Gateway : null) ?? Endpoints?.Primary;

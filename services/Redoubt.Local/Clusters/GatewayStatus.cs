@@ -43,8 +43,9 @@ internal static class GatewayStatus
         GatewayReport[] reports = report is null ? [] : [report];
         return status with
         {
-            Pooling = wanted.PoolSize is { } size ? PoolingStatus.Of(size, reports, GatewayReport.MaxListed) : null,
-            Reads = ReadsStatus.Of(wanted.Reads, reports, HasReplica(status) ? null : "add one with up --replicas 1"),
+            Pooling = wanted.PoolSize is { } size
+                ? GatewayTotals.Pooling(size, reports, GatewayReport.MaxListed) : null,
+            Reads = GatewayTotals.Reads(wanted.Reads, reports, HasReplica(status) ? null : "add one with up --replicas 1"),
         };
     }
 

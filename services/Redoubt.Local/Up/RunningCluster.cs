@@ -158,7 +158,8 @@ internal static class RunningCluster
         if (spec.Gateway is not null && spec.Gateway.PoolSize != before.Gateway?.PoolSize)
         {
             Console.WriteLine(spec.Gateway.PoolSize is not { } size ? "Its sessions no longer share backends."
-                : $"Its {(before.Gateway?.PoolSize is null ? "new " : "")}sessions share {Plural.Of(size, "backend")} for each database and role.");
+                : $"Its {(before.Gateway?.PoolSize is null ? "new " : "")}sessions share "
+                    + $"{Plural.Of(size, "backend")} for each database and role.");
         }
 
         if (spec.Gateway is { Reads: var reads } && reads != (before.Gateway?.Reads ?? GatewayReads.Primary))

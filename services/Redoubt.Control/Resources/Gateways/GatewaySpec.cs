@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Redoubt.Control.Gateway;
 using Redoubt.Control.Values;
 
 namespace Redoubt.Control.Resources;
@@ -22,11 +21,8 @@ public sealed class GatewaySpec
     /// <summary>Null: each active session has its own backend.</summary>
     [JsonPropertyName("pool")] public GatewayPoolSpec? Pool { get; set; }
 
-    /// <summary>The name of a <see cref="GatewayReads"/>; null: <see cref="GatewayReads.Primary"/>.</summary>
+    /// <summary><c>Primary</c>, <c>ReadOnly</c> or <c>Auto</c>; null: <c>Primary</c>.</summary>
     [JsonPropertyName("reads")] public string? Reads { get; set; }
-
-    /// <summary><see cref="Reads"/> as a value.</summary>
-    public GatewayReads ReadsInForce() => Reads is null ? GatewayReads.Primary : Enum.Parse<GatewayReads>(Reads);
 
     /// <summary><see cref="ReleasePodAfter"/> as a time; null: never.</summary>
     public TimeSpan? ReleaseDelay() => ReleasePodAfter == Never ? null : Duration.Parse(ReleasePodAfter).Length;

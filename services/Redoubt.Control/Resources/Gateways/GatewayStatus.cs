@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Redoubt.Control.Status;
 
 namespace Redoubt.Control.Resources;
 

@@ -21,7 +21,8 @@ internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions optio
         await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, cancellation);
 
         // The primary has the rows in its buffers, so the replica gets them too.
-        await BenchSql.ExecuteAsync(await cluster.AddReplicaAsync(), "SELECT sum(abalance), count(aid) FROM pgbench_accounts", cancellation);
+        string replica = await cluster.AddReplicaAsync();
+        await BenchSql.ExecuteAsync(replica, "SELECT sum(abalance) FROM pgbench_accounts", cancellation);
         var rounds = new List<(Figures Auto, Figures Primary)>();
         for (int round = 0; round < Rounds; round++)
         {

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json.Serialization;
 using Redoubt.Control.Values;
 
-namespace Redoubt.Control.Status;
+namespace Redoubt.Control.Resources;
 
 /// <summary>The pools of all gateways of a cluster: <c>status.gateway.pooling</c>, and <c>pooling</c> of <c>status -o json</c>.</summary>
 public sealed record PoolingStatus
@@ -24,24 +24,6 @@ public sealed record PoolingStatus
 
     /// <summary>Why pooling is not in force everywhere; null: it is.</summary>
     [JsonPropertyName("message")] public string? Message { get; init; }
-
-    /// <summary>Sums what the gateways report.</summary>
-    /// <param name="size">The size that is asked for.</param>
-    /// <param name="gateways">The reports of those that answer.</param>
-    /// <param name="most">The most entries of each list.</param>
-    public static PoolingStatus Of(int size, IReadOnlyList<GatewayReport> gateways, int most)
-    {
-        var pools = gateways.SelectMany(gateway => gateway.Pools ?? []).GroupBy(pool => (pool.Branch, pool.Database, pool.Role))
-            .Select(same => same.Aggregate(Sum)).OrderByDescending(pool => (pool.Waiting, pool.Sessions)).ToList();
-        return new PoolingStatus
-        {
-            Size = size,
-            Waiting = pools.Sum(pool => pool.Waiting),
-            Pinned = pools.Sum(pool => pool.Pinned),
-            Pools = [.. pools.Take(most)],
-            PinnedSessions = [.. gateways.SelectMany(gateway => gateway.Pinned ?? []).OrderBy(session => session.Since).Take(most)],
-        };
-    }
 
     /// <summary>One line for people.</summary>
     public string Summary() => string.Create(
@@ -77,16 +59,6 @@ public sealed record PoolingStatus
             ];
         }
     }
-
-    private static PoolReport Sum(PoolReport one, PoolReport other) => one with
-    {
-        Sessions = one.Sessions + other.Sessions,
-        Backends = one.Backends + other.Backends,
-        Busy = one.Busy + other.Busy,
-        Waiting = one.Waiting + other.Waiting,
-        LongestWaitMs = Math.Max(one.LongestWaitMs, other.LongestWaitMs),
-        Pinned = one.Pinned + other.Pinned,
-    };
 
     private static string Place(string? branch, string? database) => Shown(branch is null ? database : $"{database} (branch {branch})");
 

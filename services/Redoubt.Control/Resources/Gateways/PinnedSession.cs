@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Redoubt.Control.Status;
+namespace Redoubt.Control.Resources;
 
 /// <summary>A session that keeps its backend although pooling is on. Its names may have control characters.</summary>
 public sealed record PinnedSession

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Redoubt.Control.Status;
+namespace Redoubt.Control.Resources;
 
 /// <summary>The backends that the sessions of one database and role share at one gateway.</summary>
 public sealed record PoolReport

@@ -1,0 +1,57 @@
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Control.Status;
+
+/// <summary>Makes a cluster's status of pooling and of reads from its gateways' reports.</summary>
+public static class GatewayTotals
+{
+    /// <summary>Sums the pools.</summary>
+    /// <param name="size">The size that is asked for.</param>
+    /// <param name="gateways">The reports of those that answer.</param>
+    /// <param name="most">The most entries of each list.</param>
+    public static PoolingStatus Pooling(int size, IReadOnlyList<GatewayReport> gateways, int most)
+    {
+        var pools = gateways.SelectMany(gateway => gateway.Pools ?? []).GroupBy(pool => (pool.Branch, pool.Database, pool.Role))
+            .Select(same => same.Aggregate(Sum)).OrderByDescending(pool => (pool.Waiting, pool.Sessions)).ToList();
+        return new PoolingStatus
+        {
+            Size = size,
+            Waiting = pools.Sum(pool => pool.Waiting),
+            Pinned = pools.Sum(pool => pool.Pinned),
+            Pools = [.. pools.Take(most)],
+            PinnedSessions = [.. gateways.SelectMany(gateway => gateway.Pinned ?? []).OrderBy(session => session.Since).Take(most)],
+        };
+    }
+
+    /// <summary>Sums the reads; null for <see cref="GatewayReads.Primary"/>.</summary>
+    /// <param name="mode">What is asked for.</param>
+    /// <param name="gateways">The reports of those that answer.</param>
+    /// <param name="remedy">How to add a replica; null: the cluster has one.</param>
+    public static ReadsStatus? Reads(GatewayReads mode, IReadOnlyList<GatewayReport> gateways, string? remedy)
+    {
+        var reports = gateways.Select(gateway => gateway.Reads).OfType<ReadsReport>().ToList();
+        List<string> replicas = [.. reports.SelectMany(report => report.Replicas ?? []).Distinct().Order(StringComparer.Ordinal)];
+        string what = mode == GatewayReads.Auto ? "Read-only transactions and statements" : "Read-only transactions";
+        return mode == GatewayReads.Primary ? null : new ReadsStatus
+        {
+            Mode = mode.ToString(),
+            Replicas = replicas,
+            OnReplicas = reports.Sum(report => report.OnReplicas),
+            OnPrimary = reports.Sum(report => report.OnPrimary),
+            Message = remedy is not null ? $"All reads go to the primary, because the cluster has no replica; {remedy}"
+                : replicas.Count > 0 ? $"{what} go to {string.Join(", ", replicas)}"
+                : "All reads go to the primary until a replica is ready for them",
+        };
+    }
+
+    private static PoolReport Sum(PoolReport one, PoolReport other) => one with
+    {
+        Sessions = one.Sessions + other.Sessions,
+        Backends = one.Backends + other.Backends,
+        Busy = one.Busy + other.Busy,
+        Waiting = one.Waiting + other.Waiting,
+        LongestWaitMs = Math.Max(one.LongestWaitMs, other.LongestWaitMs),
+        Pinned = one.Pinned + other.Pinned,
+    };
+}
