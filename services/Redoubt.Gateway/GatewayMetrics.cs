@@ -46,6 +46,20 @@ public sealed class GatewayMetrics
         Handovers = factory.CreateCounter("redoubt_gateway_pool_handovers_total", "Times that a backend was given a session's state.");
         FailedHandovers = factory.CreateCounter(
             "redoubt_gateway_pool_failed_handovers_total", "Handovers that the backend ended instead of confirming.");
+        var reads = factory.CreateCounter(
+            "redoubt_gateway_reads_total", "Requests that were meant for a replica, by who served them: replica or primary.", "server");
+        (ReadsOnReplicas, ReadsOnPrimary) = (reads.WithLabels("replica"), reads.WithLabels("primary"));
+        ReadFallbacks = factory.CreateCounter(
+            "redoubt_gateway_read_fallbacks_total",
+            "Reads that were left to the primary by reason: unsuitable, large, error, behind, floor, busy, unavailable or lost.",
+            "reason");
+        ReadMoves = factory.CreateCounter(
+            "redoubt_gateway_read_moves_total", "Open transactions that left a replica by result: moved or failed.", "result");
+        ReadReplicas = factory.CreateGauge("redoubt_gateway_read_replicas", "Replicas that take reads from this gateway.");
+        FloorSeconds = factory.CreateHistogram(
+            "redoubt_gateway_read_floor_duration_seconds",
+            "Time that the primary took to say how far a replica must have replayed.",
+            new HistogramConfiguration { Buckets = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2] });
     }
 
     /// <summary>These metrics and no others.</summary>
@@ -92,4 +106,16 @@ public sealed class GatewayMetrics
     internal Counter Handovers { get; }
 
     internal Counter FailedHandovers { get; }
+
+    internal Counter.Child ReadsOnReplicas { get; }
+
+    internal Counter.Child ReadsOnPrimary { get; }
+
+    internal Counter ReadFallbacks { get; }
+
+    internal Counter ReadMoves { get; }
+
+    internal Gauge ReadReplicas { get; }
+
+    internal Histogram FloorSeconds { get; }
 }

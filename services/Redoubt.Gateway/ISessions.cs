@@ -20,6 +20,9 @@ internal interface ISessions : IAsyncDisposable
     /// <remarks>The sessions of a closed route end with 57P01.</remarks>
     void PrimaryChanged(Route route);
 
+    /// <summary>Called after every change of <see cref="Route.Replicas"/>.</summary>
+    void ReplicasChanged(Route route);
+
     /// <summary>Answers the primary of a route. The caller adds the logins under way.</summary>
     Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query);
 

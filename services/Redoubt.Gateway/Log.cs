@@ -11,6 +11,9 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Information, "Agent {Agent} at {Address} is {State} in epoch {Epoch}")]
     public static partial void AgentChanged(this ILogger logger, string agent, IPAddress address, string state, long epoch);
 
+    [LoggerMessage(LogLevel.Information, "Replica {Agent} at {Address} {Change}")]
+    public static partial void ReplicaChanged(this ILogger logger, string agent, IPAddress address, string change);
+
     [LoggerMessage(LogLevel.Information, "The link to agent {Agent} has ended: {Reason}")]
     public static partial void LinkEnded(this ILogger logger, string agent, string reason);
 

@@ -31,7 +31,7 @@ static struct
     _Bool (**ExecutorCheckPerms_hook)(void *range_table, struct abi_list *permissions, _Bool raises);
     void (*DefineCustomEnumVariable)(const char *name, const char *summary, const char *details, int *value, int initial,
                                      const struct abi_enum_entry *, int context, int flags, void *check, void *assign, void *show);
-    _Bool *FirstSnapshotSet, *XactReadOnly, (*IsTransactionBlock)(void);
+    _Bool *FirstSnapshotSet, *XactReadOnly;
     int64_t *MyStartTimestamp;
     uint64_t (*GetXLogReplayRecPtr)(uint32_t *timeline);
     char (*get_rel_relkind)(uint32_t relation), *(*get_func_name)(uint32_t function);
@@ -42,7 +42,7 @@ _Bool is_reader;
 
 static int consistency;
 static char *unused_value;
-static _Bool is_usable, has_begun, has_greeted, is_guarded;
+static _Bool is_usable, has_begun, has_greeted, is_guarded, is_after_begin;
 static struct abi_comm_methods *plain, methods;
 static struct abi_text message;
 static __typeof__(*pr.object_access_hook) next_access;
@@ -79,7 +79,7 @@ static int has_snapshot(void) { return *pr.FirstSnapshotSet && *px.XactIsoLevel 
 /* Statistics and facts of one server are only STABLE. Most are not parallel safe, and the others begin with pg_ or txid_. */
 static int is_portable_builtin(const char *name, char volatility, char parallel)
 {
-    if (volatility == 'v') return pr.IsTransactionBlock() && IS(name, "pg_sleep", "pg_is_in_recovery");
+    if (volatility == 'v') return is_after_begin && IS(name, "pg_sleep", "pg_is_in_recovery");
     if (strncmp(name, "pg_", strlen("pg_")) && strncmp(name, "txid_", strlen("txid_")))
         return parallel == 's' && !IS(name, "mxid_age", "version");
     return IS(name, "pg_typeof", "pg_has_role", "pg_column_size", "pg_input_is_valid", "pg_collation_for");
@@ -100,7 +100,7 @@ static int is_portable(uint32_t function)
     if (language == ABI_ClanguageId || language == ABI_INTERNALlanguageId)
         return volatility == 'i' || (volatility == 's' && parallel == 's');
     return (language == ABI_SQLlanguageId || !strcmp(pg.get_language_name(language, 0), "plpgsql"))
-        && (volatility != 'v' || pr.IsTransactionBlock());
+        && (volatility != 'v' || is_after_begin);
 }
 
 /* PostgreSQL tells of each function before an expression can call it: also of operators, and after it has inlined others. */
@@ -178,7 +178,9 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
     const char *tag = is_guarded || order.kind ? pg.GetCommandTagName(pg.CreateCommandTag(statement)) : "";
     if (is_guarded && (context != ABI_PROCESS_UTILITY_TOPLEVEL || !is_portable_command(tag, statement))) refuse(UNSUITABLE);
     next_utility(statement, text, read_only, context, values, environment, destination, completion);
-    if (!is_reader && IS(tag, "BEGIN", "START TRANSACTION")) take_time();
+    if (!IS(tag, "BEGIN", "START TRANSACTION")) return;
+    if (is_reader) is_after_begin = 1;
+    else take_time();
 }
 
 /* The client has the rows already. The query has taken its locks, and leaves nothing else. */
@@ -246,7 +248,7 @@ static int put_message(char type, const char *body, size_t length)
 static void after_transaction(int event, void *argument)
 {
     (void)event, (void)argument;
-    verdict.has_snapshot = 0;
+    verdict.has_snapshot = is_after_begin = 0;
 }
 
 /* ---- start ---- */
@@ -292,7 +294,7 @@ void start_reads(int can_pool)
     pg.DefineCustomStringVariable("redoubt.flush_commits", "Flushes all asynchronous commits when it is shown.", NULL, &unused_value, "",
                                   ABI_PGC_INTERNAL, hidden | ABI_GUC_DISALLOW_IN_FILE, NULL, NULL, flush_commits);
     is_usable = can_pool && FIND(object_access_hook) && FIND(ExecutorCheckPerms_hook) && FIND(FirstSnapshotSet) && FIND(XactReadOnly)
-        && FIND(IsTransactionBlock) && FIND(MyStartTimestamp) && FIND(GetXLogReplayRecPtr) && FIND(get_rel_relkind) && FIND(get_func_name)
+        && FIND(MyStartTimestamp) && FIND(GetXLogReplayRecPtr) && FIND(get_rel_relkind) && FIND(get_func_name)
         && FIND(get_func_rettype) && has_builtin("show_config_by_name") && has_builtin("show_config_by_name_missing_ok");
     if (!is_usable) return;
     original_setting = replace_builtin("show_config_by_name", replaced_setting);

@@ -358,7 +358,7 @@ FIELD(abi_running_query, QueryDesc, dest); VALUE(CURSOR_OPT_HOLD); VALUE(DestRem
 VALUE(PROCESS_UTILITY_TOPLEVEL); VALUE(FirstNormalObjectId); VALUE(FDW_HANDLEROID); IS(FirstSnapshotSet, bool); IS(XactReadOnly, bool);
 IS(object_access_hook, void (*)(ObjectAccessType, uint32, uint32, int, void *)); IS(MyStartTimestamp, int64);
 IS(ExecutorCheckPerms_hook, bool (*)(List *, List *, bool)); IS(GetXLogReplayRecPtr, uint64 (uint32 *)); IS(get_rel_relkind, char (uint32));
-IS(get_func_name, char *(uint32)); IS(get_func_rettype, uint32 (uint32)); IS(IsTransactionBlock, bool (void));
+IS(get_func_name, char *(uint32)); IS(get_func_rettype, uint32 (uint32));
 IS(DefineCustomEnumVariable, void (const char *, const char *, const char *, int *, int, const struct config_enum_entry *, GucContext, int,
                                    GucEnumCheckHook, GucEnumAssignHook, GucShowHook));
 

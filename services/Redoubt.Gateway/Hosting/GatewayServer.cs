@@ -18,6 +18,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     private static readonly TimeSpan PoolsTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly GatewayOptions _options;
+    private readonly GatewayMetrics _metrics;
     private readonly ILogger _logger;
     private readonly Listener _clientPort;
     private readonly Listener _linkPort;
@@ -32,7 +33,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     /// <exception cref="IOException">A port is not available.</exception>
     public GatewayServer(GatewayOptions options, GatewayMetrics metrics, ILogger logger)
     {
-        (_options, _logger) = (options, logger);
+        (_options, _metrics, _logger) = (options, metrics, logger);
         _clientPort = new Listener(options.Listen, Variables.Listen, logger);
         try
         {
@@ -129,7 +130,17 @@ internal sealed class GatewayServer : IAsyncDisposable
         RoutesHash = routes.Hash,
         RoutesNonce = routes.Nonce,
         Version = routes.Version,
+        Reads = Routes.Cluster.Primary?.State.Reads is null or GatewayReads.Primary ? null : new ReadsReport
+        {
+            Mode = Routes.Cluster.Primary?.State.Reads.ToString(),
+            Replicas = ServingReplicas(),
+            OnReplicas = (long)_metrics.ReadsOnReplicas.Value,
+            OnPrimary = (long)_metrics.ReadsOnPrimary.Value,
+        },
     };
+
+    private string[] ServingReplicas() =>
+        [.. Routes.Cluster.Replicas.All.Where(r => r.Serves(Routes.Cluster.Primary)).Select(r => r.Name).Order(StringComparer.Ordinal)];
 
     private async Task EndLoginsAsync()
     {
@@ -164,6 +175,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     {
         metrics.Sessions.Set(Sessions.Count);
         metrics.Waiting.Set(Routes.Cluster.Waiting + Routes.Branches.Sum(route => route.Waiting));
+        metrics.ReadReplicas.Set(ServingReplicas().Length);
         metrics.Branches.Set(Routes.Branches.Count);
         if (_options.ServerTls is { } server)
         {

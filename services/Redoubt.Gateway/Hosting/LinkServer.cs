@@ -32,7 +32,20 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         stream = options.Tls is null ? stream : new SslStream(stream);
         using var link = new GatewayLink(stream);
         var agent = new AgentLink(link, address);
-        if (await AcceptAsync(stream, link, agent, closing) is not { } first || Admit(first, stream, agent) is not { } route)
+        var greeting = await AcceptAsync(stream, link, agent, closing);
+        if (greeting is ReplicaState { Name: not null, Port: > 0 and <= IPEndPoint.MaxPort } replica)
+        {
+            var identity = new ComputeState(replica.Name, Epoch: 0, State: "", replica.Port)
+            {
+                Volume = replica.Volume,
+                GatewayVolume = replica.GatewayVolume,
+            };
+            await (Admit(identity, stream, agent) is { } cluster
+                ? new ReplicaLinkServer(cluster, sessions, logger).ServeAsync(link, agent, replica, closing)
+                : Task.CompletedTask);
+        }
+
+        if (greeting is not ComputeState first || Admit(first, stream, agent) is not { } route)
         {
             return;
         }
@@ -92,7 +105,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
     }
 
     /// <summary>Makes the handshake and reads the first state; null when the peer is no agent of this cluster or its branches.</summary>
-    private async Task<ComputeState?> AcceptAsync(Stream stream, GatewayLink link, AgentLink agent, CancellationToken closing)
+    private async Task<LinkMessage?> AcceptAsync(Stream stream, GatewayLink link, AgentLink agent, CancellationToken closing)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(closing);
         timeout.CancelAfter(options.LoginTimeout);
@@ -111,7 +124,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
                 first = await link.ReceiveAsync(timeout.Token);
             }
 
-            return first as ComputeState;
+            return first;
         }
         catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException or ObjectDisposedException)
         {
@@ -147,6 +160,9 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
                         break;
                     case LoginAnswer answer:
                         agent.Receive(answer);
+                        break;
+                    case FloorAnswer floor:
+                        agent.Receive(floor);
                         break;
                     case ActivityQuery query:
                         _ = AnswerAsync(agent, GetActivityAsync(agent, route, query));

@@ -31,6 +31,16 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     /// <exception cref="RefusedException">The session gets no backend; this is the only failure besides cancellation.</exception>
     public Task<Backend> OpenAsync(CancellationToken cancellation) => OpenAsync(prompt: null, known: null, cancellation);
 
+    /// <summary>Tries once to open a pooled session's backend on a replica. The primary's rules and verifier judge it.</summary>
+    /// <remarks>It may run beside another call: after the login, nothing here changes.</remarks>
+    public async Task<Backend> OpenOnReplicaAsync(Primary replica, CancellationToken cancellation)
+    {
+        var login = (route.Primary is { } primary ? await primary.Link.AskAsync(startup.User, cancellation) : null)
+            ?? throw Unavailable("its agent cannot look up roles");
+        var decision = await _credentials.AdmitAsync(login, prompt: null, cancellation);
+        return await new BackendLogin(route, _credentials, login, prompt: null).RunAsync(replica, startup, decision, cancellation);
+    }
+
     /// <summary>Authenticates a new client, without waking a database whose logins are known, and opens its first backend.</summary>
     /// <param name="prompt">Asks the client.</param>
     /// <param name="authenticated">Called when the gateway's own checks have passed.</param>
@@ -169,7 +179,8 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
         {
             // Again, because a wake may have brought other parameters.
             prompt?.RequireTlsVersion(route.Policy);
-            startup.IsPooled = prompt is null ? startup.IsPooled : primary.State.Pool is not null && startup.Id is not null;
+            startup.IsPooled = prompt is null ? startup.IsPooled
+                : primary.State is not { Pool: null, Reads: GatewayReads.Primary } && startup.Id is not null;
             using var attempt = BeginAttempt(primary, cancellation);
             login ??= await primary.Link.AskAsync(startup.User, attempt.Token) ?? throw Unavailable("its agent cannot look up roles");
             var decision = await _credentials.AdmitAsync(login, prompt, attempt.Token);

@@ -57,6 +57,9 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     /// <summary>Whether the primary takes connections and new transactions: it is ready, and is not draining.</summary>
     public bool IsReady => _isReady;
 
+    /// <summary>Empty for a branch.</summary>
+    public ReplicaSet Replicas { get; } = new();
+
     /// <summary>Whether the last primary ran on the gateway's machine.</summary>
     public bool IsLocal { get; private set; }
 

@@ -24,10 +24,15 @@ internal sealed class CancelledRequests(byte[]? error = null)
     /// <summary>Whether the last request that began is discarded to its end.</summary>
     public bool IsComplete => IsBetweenMessages && !_skipsToSync;
 
+    /// <summary>Whether the error fails an open transaction.</summary>
+    public bool IsInTransaction { get; set; }
+
     public bool IsBetweenMessages => _remaining == 0;
 
     /// <summary>Whether the client has seen the error and has ended its request, so that what follows is new.</summary>
     public bool IsOver => _isReported && IsComplete;
+
+    private ReadOnlySpan<byte> Ready => IsInTransaction ? "Z\0\0\0\u0005E"u8 : Frames.ReadyIdle;
 
     /// <summary>Takes messages from the front, up to a Terminate or an incomplete header.</summary>
     /// <exception cref="ProtocolViolationException">A type or a length is invalid, or the requests do not end.</exception>
@@ -76,12 +81,12 @@ internal sealed class CancelledRequests(byte[]? error = null)
         switch ((char)type)
         {
             case 'S':
-                _answers.Append(Frames.ReadyIdle);
+                _answers.Append(Ready);
                 _skipsToSync = false;
                 break;
             case 'Q' or 'F' when !_skipsToSync:
                 _answers.Append(error ?? Error);
-                _answers.Append(Frames.ReadyIdle);
+                _answers.Append(Ready);
                 break;
             case 'P' or 'B' or 'D' or 'E' or 'C' when !_skipsToSync:
                 _answers.Append(error ?? Error);

@@ -1,6 +1,7 @@
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Sessions.Pooling;
+using Redoubt.Gateway.Sessions.Reads;
 
 namespace Redoubt.Gateway.Sessions;
 
@@ -31,6 +32,8 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     public bool IsDraining { get => Pools.IsDraining; private set => Pools.IsDraining = value; }
 
     public RoutePools Pools => field ??= new(host.PoolResources, route, () => _withBackend.ToList().ForEach(session => session.Advance()));
+
+    public RouteReads Reads => field ??= new(host.PoolResources, route, host.Metrics);
 
     /// <summary>Whether idle sessions should give up their backends.</summary>
     public bool IsAboveShare => Excess > 0;

@@ -128,9 +128,18 @@ internal sealed partial class Session
         {
             LoseBackend(message.Bytes);
         }
+        else if (message.Type == 'E' && Member is { Backend.IsOutdated: true } && ErrorResponse.Field(message.Body, 'C') == "57P05")
+        {
+            // The backend has been idle, but the session has read on replicas since.
+            LoseBackend();
+        }
         else if (message.Type == 'E' && ErrorResponse.Field(message.Body, 'V') is "FATAL" or "PANIC")
         {
             End(message.Bytes);
+        }
+        else if (_reads?.Move is { IsRepeating: true } log)
+        {
+            ReceiveRepeated(log, message);
         }
         else if (message.Type == 'S' && _newParameters is not null)
         {

@@ -19,7 +19,7 @@ internal sealed partial class Session : IPooledSession
 
     public bool IsAtRest => _tracker.IsIdle && !_isWorking && _collected.IsEmpty && !_isEnded;
 
-    public bool HasRequest => !_held.IsEmpty;
+    public bool HasRequest => !_held.IsEmpty && (!IsReading || _reads!.Move is not null);
 
     // Further requests wait until the transaction has ended.
     private bool HoldsRequests => _group.IsDraining || Member is { IsOverdue: true };
@@ -96,7 +96,8 @@ internal sealed partial class Session : IPooledSession
                 return;
             }
 
-            byte[] requests = [.. backend.Unconfirmed, .. _held.Span];
+            byte[] requests = [.. IsReading ? [] : backend.Unconfirmed, .. _held.Span];
+            _reads?.Move?.IsRepeating = false;
             _held.Clear();
             _held.Append(requests);
 

@@ -56,7 +56,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     public int ProcessId => Member?.Backend?.ProcessId ?? _processId;
 
     /// <summary>Whether nothing is under way for the client, and no transaction is open.</summary>
-    public bool IsIdle => _tracker.IsIdle && _held.IsEmpty;
+    public bool IsIdle => _tracker.IsIdle && _held.IsEmpty && !IsReading;
 
     /// <summary>Whether it keeps the database awake.</summary>
     public bool IsBusy => !(IsIdle || LacksOnlySync) || Obstacle is not null;
@@ -104,6 +104,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             return _backend?.CancelAsync() ?? Task.CompletedTask;
         }
 
+        _reads?.Cancel();
         if (!_held.IsEmpty && _cancelled is null)
         {
             _cancelled = new CancelledRequests();
@@ -119,7 +120,8 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             FromServer(data);
         }
-        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null)
+        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null
+            && !MayRoute)
         {
             ToServer(data, holding: false);
             SetPauses();
@@ -171,11 +173,12 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
 
         bool isIdle = _tracker.IsIdle;
-        if (_client.IsBroken || HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X')))
+        if (_client.IsBroken
+            || (_reads is not { IsUnderWay: true } && (HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X')))))
         {
             Dispose();
         }
-        else if (isIdle && _group.Host.IsStopping && (_held.IsEmpty || _server is null))
+        else if (isIdle && _group.Host.IsStopping && !IsReading && (_held.IsEmpty || _server is null))
         {
             Expel();
         }
@@ -183,13 +186,25 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             // Each ends in another call.
         }
+        else if (isIdle && _server is not null && _group.IsDraining && Obstacle is null)
+        {
+            Work(DrainAsync);
+        }
+        else if (TakeRead())
+        {
+            // A replica has the session's request or its transaction. One that the client has left incomplete never runs.
+            if (_client.HasEnded && !_reads!.IsUnderWay && !_client.IsCongested)
+            {
+                Dispose();
+            }
+        }
         else if (_server is null)
         {
             AttachIfWanted();
         }
-        else if (isIdle && _group.IsDraining && Obstacle is null)
+        else if (_reads?.Move is { } log)
         {
-            Work(DrainAsync);
+            ContinueMove(log);
         }
         else if (HoldsRequests && LacksOnlySync)
         {
@@ -205,7 +220,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
 
         // As with a direct connection, the backend finishes what it has got, and then finds the end.
-        if (_client.HasEnded && _held.IsEmpty && _server is { IsCongested: false })
+        if (_client.HasEnded && _held.IsEmpty && _server is { IsCongested: false } && !IsReading)
         {
             _server.EndSending();
         }
@@ -236,6 +251,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _isEnded = true;
         _waiting?.Cancel();
         _idleTimer?.Dispose();
+        _reads?.Dispose();
         _ = Disconnect(politely: _tracker.IsIdle && _exchange is null);
         _held.Clear();
         Member?.Pool.Leave(Member);
@@ -256,6 +272,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void DiscardCancelled(CancelledRequests cancelled)
     {
+        cancelled.IsInTransaction |= _reads?.NoteDiscarded() == true;
         if (Member is not null && _server is null)
         {
             Member.Pool.StopWaiting(Member);
@@ -367,6 +384,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
 
         NoteRequest();
+        _reads?.NotePrimary();
         if (Member is null)
         {
             _server!.Send(data[..count]);
@@ -387,7 +405,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             return;
         }
 
-        if (_exchange is null && !_isAttaching && !_tracker.IsIdle && _collected.IsEmpty)
+        if (_exchange is null && !_isAttaching && !_tracker.IsIdle && _collected.IsEmpty && !IsReading)
         {
             _group.LastActive = LastActive = Loop.Now;
             ToClient(data);

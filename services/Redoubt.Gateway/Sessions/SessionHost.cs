@@ -26,6 +26,8 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
 
     public GatewayOptions Options => options;
 
+    public GatewayMetrics Metrics => metrics;
+
     public ILogger Logger => logger;
 
     public bool IsStopping { get; private set; }
@@ -63,6 +65,8 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
 
         group.PrimaryChanged();
     });
+
+    public void ReplicasChanged(Route route) => Loop.Post(() => Of(route).Reads.Update());
 
     public Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query) =>
         Loop.RunAsync(() => Task.FromResult(Of(route).GetActivity(query)));

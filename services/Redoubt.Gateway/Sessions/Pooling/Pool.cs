@@ -152,7 +152,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         _isServing = true;
         try
         {
-            while (!pools.IsDraining && (_queue.Count > 0 || _backends > pools.Size) && TakeIdle() is { } idle)
+            while (pools.SharesBackends && !pools.IsDraining && (_queue.Count > 0 || _backends > pools.Size) && TakeIdle() is { } idle)
             {
                 if (_backends > pools.Size || idle.Backend!.IsPrivate)
                 {

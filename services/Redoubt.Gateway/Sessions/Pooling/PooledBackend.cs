@@ -61,7 +61,10 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     public bool IsConfirmed { get; private set; }
 
     /// <summary>Whether the next request must go through <see cref="HandOver"/>.</summary>
-    public bool NeedsHandover => _image is null;
+    public bool NeedsHandover => _image is null || IsOutdated;
+
+    /// <summary>Whether its session has been to a replica since, and may have changed there.</summary>
+    public bool IsOutdated { get; set; }
 
     /// <summary>The error that ended it before it was confirmed. None of the client's messages has run.</summary>
     public Message? Refusal { get; private set; }
@@ -88,6 +91,7 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     public void HandOver(SessionImage image, ReadOnlySpan<byte> request, ArrayBufferWriter<byte> buffer)
     {
         (_image, ProcessId) = (image, image.ProcessId);
+        IsConfirmed = IsOutdated = false;
         _withUnnamed = request is not ([(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..]);
         image.WriteHandover(buffer, _library, _withUnnamed);
         buffer.Write(request);

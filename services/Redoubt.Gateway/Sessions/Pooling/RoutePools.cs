@@ -27,6 +27,9 @@ internal sealed class RoutePools(PoolResources shared, Route route, Action hurry
     /// <summary>When pooling has been turned off, every pooled session that needs a backend gets one.</summary>
     public int Size => _policy?.Size ?? int.MaxValue;
 
+    /// <summary>False while sessions report their state only for reads on replicas. None then gets another's backend.</summary>
+    public bool SharesBackends { get => field |= IsOn; }
+
     public int QueueLength => _policy?.QueueLength ?? int.MaxValue;
 
     /// <summary>No backend changes hands meanwhile.</summary>

@@ -68,6 +68,10 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
         }
     }
 
+    /// <summary>A statement's definition, which begins with its text and a zero; empty if there is none.</summary>
+    public ReadOnlySpan<byte> DefinitionOf(string name) =>
+        name.Length == 0 ? _unnamed.Span : _statements.TryGetValue(name, out var statement) ? statement.Definition.Bytes : default;
+
     public void NoteCommit(FlushedWal wal, long end) => (_commitIn, _commitEnd) = (wal, end);
 
     /// <summary>The backend has confirmed a handover.</summary>

@@ -1,0 +1,62 @@
+using System.Diagnostics;
+using System.Net;
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Hosting;
+
+/// <summary>Serves the link of a replica's agent once it is admitted.</summary>
+internal sealed class ReplicaLinkServer(Route route, ISessions sessions, ILogger logger)
+{
+    private const int MaxSilenceMs = 3 * ReplicaState.PeriodMs;
+    private const int DrainPollMs = 2;
+
+    public async Task ServeAsync(GatewayLink link, AgentLink agent, ReplicaState first, CancellationToken closing)
+    {
+        using var gone = CancellationTokenSource.CreateLinkedTokenSource(closing);
+        var replica = new Replica(agent, first, gone.Token);
+        string reason = "the agent has closed it";
+        route.Replicas.Add(replica);
+        try
+        {
+            for (LinkMessage? message = first; message is not null; message = await link.ReceiveAsync(gone.Token))
+            {
+                gone.CancelAfter(MaxSilenceMs);
+                if (message is DrainRequest request)
+                {
+                    _ = DrainAsync(agent, replica, request);
+                }
+                else if (message is ReplicaState { Port: > 0 and <= IPEndPoint.MaxPort } state && state.IsServing != replica.IsServing)
+                {
+                    replica.IsServing = state.IsServing;
+                    logger.ReplicaChanged(replica.Name, agent.Address, state.IsServing ? "takes reads" : "takes no new reads");
+                    sessions.ReplicasChanged(route);
+                }
+            }
+        }
+        catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
+        {
+            reason = closing.IsCancellationRequested ? "the gateway stops" : gone.IsCancellationRequested ? "it is silent" : e.Message;
+        }
+        finally
+        {
+            replica.IsServing = false;
+            route.Replicas.Remove(replica);
+            await gone.CancelAsync();
+            sessions.ReplicasChanged(route);
+        }
+
+        logger.LinkEnded(replica.Name, reason);
+    }
+
+    private static async Task DrainAsync(AgentLink agent, Replica replica, DrainRequest request)
+    {
+        for (var waited = Stopwatch.StartNew(); replica.Snapshots > 0 && waited.ElapsedMilliseconds < request.DeadlineMs;)
+        {
+            await Task.Delay(DrainPollMs);
+        }
+
+        agent.Post(new DrainAnswer(request.Id, replica.Snapshots));
+    }
+}

@@ -1,0 +1,31 @@
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Gateway.Routing;
+
+/// <summary>A replica of the cluster, for as long as its agent's link lasts. It takes no part in the election of the primary.</summary>
+/// <param name="link">To its agent.</param>
+/// <param name="first">Its first state. The name and the port never change.</param>
+/// <param name="gone">Signalled when the link ends.</param>
+internal sealed class Replica(AgentLink link, ReplicaState first, CancellationToken gone)
+{
+    private volatile bool _isServing;
+    private int _snapshots;
+
+    public string Name => first.Name;
+
+    /// <summary>What a login needs to know of it.</summary>
+    public Primary Server { get; } = new(link, new ComputeState(first.Name, Epoch: 0, ProcessStates.Ready, first.Port), gone);
+
+    /// <inheritdoc cref="ReplicaState.IsServing"/>
+    public bool IsServing { get => _isServing; set => _isServing = value; }
+
+    /// <summary>Open transactions that read under one snapshot. A drain waits for them.</summary>
+    public int Snapshots => Volatile.Read(ref _snapshots);
+
+    public void CountSnapshots(int change) => Interlocked.Add(ref _snapshots, change);
+
+    /// <summary>Whether it takes reads for that primary. After a major upgrade, a replica of the earlier volume does not.</summary>
+    public bool Serves(Primary? primary) =>
+        IsServing && primary is not null && string.Equals(link.Volume, primary.Link.Volume, StringComparison.OrdinalIgnoreCase);
+}

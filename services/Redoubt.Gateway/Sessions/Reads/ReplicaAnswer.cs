@@ -1,0 +1,104 @@
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Sessions.Pooling;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions.Reads;
+
+/// <summary>A replica's answer to one request. The client gets all of it, or none.</summary>
+internal sealed class ReplicaAnswer
+{
+    /// <summary>A longer one is given up, and left to the primary.</summary>
+    public const int MaxBytes = 4 << 20;
+
+    /// <summary>The messages for the client.</summary>
+    public ByteQueue Bytes { get; } = new();
+
+    /// <summary>The bodies of its ParameterStatus messages, which are not in <see cref="Bytes"/>.</summary>
+    public List<byte[]> Parameters { get; } = [];
+
+    /// <summary>The sections that are meant for the session's image.</summary>
+    public List<(char Tag, byte[] Bytes)> Changes { get; } = [];
+
+    public Verdict Verdict { get; private set; }
+
+    /// <summary>The first ErrorResponse.</summary>
+    public Message? Error { get; private set; }
+
+    /// <summary>Whether it has left a portal with more rows.</summary>
+    public bool IsSuspended { get; private set; }
+
+    /// <summary>Whether it has left state that cannot follow the session.</summary>
+    public bool HasObstacle { get; private set; }
+
+    /// <summary>Whether it has left traces that another session could see.</summary>
+    public bool HasTraces { get; private set; }
+
+    /// <summary>That of its ReadyForQuery; 0 before.</summary>
+    public char Status { get; private set; }
+
+    /// <summary>Whether it waits for the confirmation of a handover.</summary>
+    public bool AwaitsConfirmation { get; set; }
+
+    public void Clear()
+    {
+        Changes.Clear();
+        ClearForNextRequest();
+    }
+
+    /// <summary>Keeps <see cref="Changes"/>, which count only when the transaction ends.</summary>
+    public void ClearForNextRequest()
+    {
+        Bytes.Clear();
+        Parameters.Clear();
+        (Verdict, Error, IsSuspended, HasObstacle, HasTraces, Status) = (default, null, false, false, false, default);
+    }
+
+    /// <summary>Takes a whole message.</summary>
+    public void Add(ReadOnlySpan<byte> message)
+    {
+        var body = message[Message.HeaderLength..];
+        switch (message[0])
+        {
+            case ReportReader.Type:
+                AddReport(body);
+                return;
+            case ReadOrder.Type:
+                Verdict = Verdict.Parse(body);
+                return;
+            case (byte)'E':
+                Error ??= new Message(message.ToArray());
+                return;
+            case (byte)'S':
+                // A handover lists all. Only a reload can have changed one, and the others describe the server.
+                if (!AwaitsConfirmation || body.StartsWith("DateStyle\0"u8) || body.StartsWith("TimeZone\0"u8)
+                    || body.StartsWith("IntervalStyle\0"u8) || body.StartsWith("standard_conforming_strings\0"u8))
+                {
+                    Parameters.Add(body.ToArray());
+                }
+
+                return;
+        }
+
+        if (!AwaitsConfirmation)
+        {
+            IsSuspended |= message[0] == 's';
+            Status = message[0] == 'Z' ? (char)body[0] : Status;
+            Bytes.Append(message);
+        }
+    }
+
+    // The digest of parameters and the generation describe the replica, not the session.
+    private void AddReport(ReadOnlySpan<byte> report)
+    {
+        while (Sections.Take(ref report, out char tag, out var section))
+        {
+            AwaitsConfirmation &= tag != Sections.Confirmed;
+            HasObstacle |= tag == Sections.Obstacles && !section.IsEmpty;
+            HasTraces |= tag == Sections.Private;
+            if (tag is 'S' or 'Q' or Sections.Prepared or Sections.Deallocated or Sections.Unnamed or Sections.IdleTimeout)
+            {
+                Changes.Add((tag, section.ToArray()));
+            }
+        }
+    }
+}

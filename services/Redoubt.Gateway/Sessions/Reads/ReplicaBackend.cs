@@ -1,0 +1,171 @@
+using System.Buffers;
+using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Sessions.Pooling;
+using Redoubt.Gateway.Startup;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions.Reads;
+
+/// <summary>A backend on a replica. It runs one request at a time, and collects the answer.</summary>
+internal sealed class ReplicaBackend : ISocketOwner
+{
+    private static readonly byte[] Rollback = new MessageBuilder('Q').Text("ROLLBACK").ToArray();
+
+    private readonly Backend _backend;
+    private readonly RelaySocket _socket;
+    private readonly StatementLibrary _library = new();
+    private readonly ByteQueue _input = new();
+    private IUser? _user;
+    private bool _isRunning;
+    private bool _isInTransaction;
+    private bool _isSpoiled;
+
+    /// <summary>Takes over a backend with a <see cref="Backend.Report"/>; only in work that was posted to the loop.</summary>
+    public ReplicaBackend(ReplicaPool pool, Backend backend, StartupPacket startup)
+    {
+        var pooled = new PooledBackend(pool.Shared.Loop, backend, startup, this);
+        (Pool, Key, _backend, _socket) = (pool, pooled.Key, backend, pooled.Socket);
+        Node = new LinkedListNode<ReplicaBackend>(this);
+    }
+
+    /// <summary>Has borrowed it.</summary>
+    internal interface IUser
+    {
+        /// <summary><see cref="Answer"/> is complete, or too long.</summary>
+        void OnAnswer();
+
+        /// <summary>It is closed. <see cref="Answer"/> may have its last error.</summary>
+        void OnLost();
+
+        /// <inheritdoc cref="ISocketOwner.OnFault"/>
+        void OnFault(Exception exception);
+    }
+
+    public ReplicaPool Pool { get; }
+
+    public PoolKey Key { get; }
+
+    /// <summary>In its pool's list while it is idle.</summary>
+    public LinkedListNode<ReplicaBackend> Node { get; }
+
+    public long IdleSince { get; set; }
+
+    /// <summary>Counts the handovers, so that a session can tell whether the backend still has its state.</summary>
+    public long Handovers { get; private set; }
+
+    public bool IsClosed { get; private set; }
+
+    public ReplicaAnswer Answer { get; } = new();
+
+    public void Start() => _socket.Start();
+
+    /// <param name="user">Is called back once.</param>
+    /// <param name="order">A <see cref="ReadOrder"/>.</param>
+    /// <param name="image">Null if it has the session's state.</param>
+    /// <param name="request">A whole one.</param>
+    public void Run(IUser user, byte[] order, SessionImage? image, ReadOnlySpan<byte> request)
+    {
+        (_user, _isRunning) = (user, true);
+        var buffer = Pool.Shared.TakeBuffer();
+        if (image is not null)
+        {
+            bool withUnnamed = request is not ([(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..]);
+            image.WriteHandover(buffer, _library, withUnnamed);
+            Answer.AwaitsConfirmation = true;
+            Handovers++;
+            if (!withUnnamed)
+            {
+                Answer.Changes.Add((Sections.Unnamed, []));
+            }
+        }
+
+        buffer.Write(request);
+        _socket.Send([.. order, .. buffer.WrittenSpan]);
+    }
+
+    /// <summary>Its user is done with it. What is under way is given up.</summary>
+    public void Release()
+    {
+        _user = null;
+        Answer.Clear();
+        if (_isRunning || _isSpoiled || IsClosed)
+        {
+            Close();
+        }
+        else if (_isInTransaction)
+        {
+            _isRunning = true;
+            _socket.Send(Rollback);
+        }
+        else
+        {
+            Pool.Return(this);
+        }
+    }
+
+    public void Close()
+    {
+        if (!IsClosed)
+        {
+            IsClosed = true;
+            _ = _isRunning && !_socket.HasEnded ? _backend.CancelAsync() : null;
+            _socket.Send(Frames.Terminate);
+            _socket.Dispose();
+            _input.Clear();
+            Pool.Remove(this);
+        }
+    }
+
+    public void Lose()
+    {
+        Close();
+        _user?.OnLost();
+    }
+
+    public void OnData(RelaySocket source, ReadOnlySpan<byte> data)
+    {
+        _input.Append(data);
+        for (int size; !IsClosed && (size = Frames.SizeOfFirst(_input.Span)) > 0;)
+        {
+            Answer.Add(_input.Span[..size]);
+            _input.Consume(size);
+            if (Answer.Status != default)
+            {
+                (_isRunning, _isInTransaction) = (false, Answer.Status != 'I');
+                _isSpoiled |= Answer.HasObstacle || Answer.HasTraces;
+                Finish();
+            }
+        }
+
+        if (!IsClosed && Answer.Bytes.Length + _input.Length > ReplicaAnswer.MaxBytes)
+        {
+            _isSpoiled = true;
+            Finish();
+        }
+    }
+
+    public void OnEnd(RelaySocket source) => Lose();
+
+    public void OnFlushed(RelaySocket source)
+    {
+    }
+
+    public void OnFault(Exception exception)
+    {
+        Close();
+        _user?.OnFault(exception);
+    }
+
+    private void Finish()
+    {
+        if (_user is null)
+        {
+            Release();
+        }
+        else
+        {
+            _user.OnAnswer();
+        }
+    }
+}

@@ -1,0 +1,112 @@
+using System.Buffers.Binary;
+using System.Text;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Sessions.Pooling;
+
+namespace Redoubt.Gateway.Sessions.Reads;
+
+/// <summary>Finds the first request in a session's held bytes, and what its statements seem to be.</summary>
+/// <param name="image">Has the statements that were prepared before the open transaction.</param>
+/// <param name="maxBytes">Of a request that is routed.</param>
+internal sealed class RequestScanner(SessionImage image, int maxBytes)
+{
+    private readonly Dictionary<string, StatementHint> _ofRequest = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, StatementHint> _ofTransaction = new(StringComparer.Ordinal);
+
+    public ReadRequest Scan(ReadOnlySpan<byte> held)
+    {
+        ReadRequest request = default;
+        bool hasFlush = false;
+        _ofRequest.Clear();
+        for (int at = 0; ;)
+        {
+            var rest = held[at..];
+            long size = rest.Length < MessageTracker.HeaderBytes ? MessageTracker.HeaderBytes
+                : 1L + BinaryPrimitives.ReadUInt32BigEndian(rest[1..]);
+            char type = rest.IsEmpty ? 'S' : (char)rest[0];
+            if (size < MessageTracker.HeaderBytes || at + size > maxBytes
+                || !(type is 'P' or 'B' or 'D' or 'E' or 'C' or 'H' or 'S' || (type == 'Q' && at == 0)))
+            {
+                return request;
+            }
+
+            if (size > rest.Length)
+            {
+                return request with { IsArriving = !hasFlush };
+            }
+
+            Note(ref request, type, rest[MessageTracker.HeaderBytes..(int)size]);
+            at += (int)size;
+            hasFlush |= type == 'H';
+            if (type is 'Q' or 'S')
+            {
+                return request with { Length = at };
+            }
+        }
+    }
+
+    /// <summary>The request that was scanned last has run, and its transaction is open.</summary>
+    public void KeepStatements()
+    {
+        foreach (var (name, hint) in _ofRequest)
+        {
+            _ofTransaction[name] = hint;
+        }
+    }
+
+    /// <summary>The transaction is over, so the image has its statements.</summary>
+    public void ForgetStatements() => _ofTransaction.Clear();
+
+    private static ReadOnlySpan<byte> TakeString(scoped ref ReadOnlySpan<byte> body)
+    {
+        var text = body.IndexOf((byte)0) is >= 0 and var end ? body[..end] : body;
+        body = body[Math.Min(text.Length + 1, body.Length)..];
+        return text;
+    }
+
+    private void Note(ref ReadRequest request, char type, ReadOnlySpan<byte> body)
+    {
+        StatementHint hint;
+        switch (type)
+        {
+            case 'Q':
+                hint = StatementHint.Of(TakeString(ref body));
+                break;
+            case 'P':
+                string name = Encoding.Latin1.GetString(TakeString(ref body));
+                hint = _ofRequest[name] = StatementHint.Of(TakeString(ref body));
+                break;
+            case 'B':
+                TakeString(ref body);
+                hint = Find(TakeString(ref body));
+                break;
+            case 'D' when body is [(byte)'S', ..]:
+                body = body[1..];
+                hint = Find(TakeString(ref body));
+                break;
+            case 'E' when request.First is null:
+                hint = default; // of a portal from an earlier request
+                break;
+            default:
+                return;
+        }
+
+        request.IsEnd = hint.Kind == StatementKind.End && (request.IsEnd || request.First is null);
+        request.First ??= hint.Kind;
+        request.HasOther |= hint.Kind != StatementKind.Read;
+        request.MayRead |= !hint.IsControl;
+        request.Shape = HashCode.Combine(request.Shape, hint.Shape);
+    }
+
+    private StatementHint Find(ReadOnlySpan<byte> bytes)
+    {
+        string name = Encoding.Latin1.GetString(bytes);
+        if (_ofRequest.TryGetValue(name, out var hint) || _ofTransaction.TryGetValue(name, out hint))
+        {
+            return hint;
+        }
+
+        var definition = image.DefinitionOf(name);
+        return StatementHint.Of(TakeString(ref definition));
+    }
+}

@@ -1,0 +1,379 @@
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Sessions.Pooling;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions.Reads;
+
+/// <summary>
+/// Takes one session's reads to replicas, one request at a time (docs/internals/replica-reads.md). A request that a replica does not
+/// answer in full goes back to the held bytes, as if it had never left. On the loop only.
+/// </summary>
+/// <param name="session">Its owner.</param>
+/// <param name="member">Has the session's state.</param>
+/// <param name="held">The client's bytes that no server has got.</param>
+/// <param name="route">The replicas.</param>
+/// <param name="maxBytes">Of a request that is routed.</param>
+internal sealed class SessionReads(IReadingSession session, PoolMember member, ByteQueue held, RouteReads route, int maxBytes)
+    : ReplicaBackend.IUser, IDisposable
+{
+    private readonly RequestScanner _scanner = new(member.Image, maxBytes);
+
+    // The request under way.
+    private byte[]? _request;
+    private ReadRequest _scan;
+    private Freshness _freshness;
+
+    // Borrowed for a request, or for the open transaction.
+    private ReplicaBackend? _backend;
+    private TransactionLog? _log;
+    private bool _hasSnapshot;
+
+    // The backend that had the session's state last, and the replica that has shown all that the session has seen.
+    private (ReplicaBackend? Backend, long Handovers) _last;
+    private ReplicaPool? _home;
+    private Freshness _wanted;
+
+    private bool _isForPrimary;
+    private bool _isTaking;
+
+    /// <summary>Whether a request has left the held bytes, and is not answered.</summary>
+    public bool IsUnderWay => _request is not null;
+
+    /// <summary>Whether a request is under way, or a transaction is open that the primary does not have.</summary>
+    public bool IsActive => IsUnderWay || _log is not null;
+
+    /// <summary>An open transaction that has lost its replica. The primary must repeat it before the client's next request.</summary>
+    public TransactionLog? Move => _backend is null ? _log : null;
+
+    /// <summary>Starts the first held request on a replica, if it belongs there. Call it while the primary has nothing to answer.</summary>
+    /// <param name="canStart">False while the client does not take the last answer.</param>
+    /// <returns>False if the held bytes are for the primary.</returns>
+    public bool Take(bool canStart)
+    {
+        if (IsUnderWay || _isForPrimary || Move is not null || held.IsEmpty)
+        {
+            return IsUnderWay || _backend is not null;
+        }
+
+        if (_log is null && (!route.IsOn || member.Obstacle is not null || member.Image.UnflushedIn is not null))
+        {
+            _isForPrimary = true;
+            return false;
+        }
+
+        _scan = _scanner.Scan(held.Span);
+        bool isCandidate = _log is not null || IsCandidate(_scan)
+            || (_scan is { First: StatementKind.Reset, MayRead: false, Length: > 0 }
+                && _scanner.Scan(held.Span[_scan.Length..]) is { Length: > 0 } next && IsCandidate(next));
+        if (isCandidate && (_scan.IsArriving || (_scan.Length > 0 && !canStart)))
+        {
+            return true;
+        }
+
+        if (_log is null && (!isCandidate || _scan.Length == 0))
+        {
+            _isForPrimary = true;
+            return false;
+        }
+
+        _isTaking = true;
+        _request = held.Span[.._scan.Length].ToArray();
+        held.Consume(_scan.Length);
+        Start();
+        _isTaking = false;
+        return IsUnderWay;
+    }
+
+    /// <summary>Whether the held request only ends the transaction.</summary>
+    public bool IsEnding() => _scanner.Scan(held.Span) is { IsEnd: true, Length: > 0 };
+
+    /// <summary>The primary has repeated the transaction.</summary>
+    public void EndMove()
+    {
+        route.Metrics.ReadMoves.WithLabels(_log!.Error is null ? "moved" : "failed").Inc();
+        ForgetTransaction();
+    }
+
+    /// <summary>The primary has got a request, so the session may have changed, and may have seen anything.</summary>
+    public void NotePrimary() => (_isForPrimary, _last, _home) = (false, default, null);
+
+    /// <summary>The gateway answers the held requests with an error.</summary>
+    /// <returns>Whether that fails an open transaction.</returns>
+    public bool NoteDiscarded()
+    {
+        _isForPrimary = false;
+        Move?.Fail();
+        return Move is not null;
+    }
+
+    /// <summary>A cancel request has come. What is under way is held again, for the session to discard.</summary>
+    public void Cancel()
+    {
+        if (IsUnderWay || (_backend is not null && !held.IsEmpty))
+        {
+            Withdraw();
+        }
+    }
+
+    public void Dispose()
+    {
+        _request = null;
+        Release();
+        ForgetTransaction();
+    }
+
+    void ReplicaBackend.IUser.OnAnswer()
+    {
+        var (backend, answer) = (_backend!, _backend!.Answer);
+        if (_request is null)
+        {
+            FallBack("lost");
+            return;
+        }
+
+        _wanted = answer.Verdict.Outcome == default ? _wanted : answer.Verdict.Wanted;
+        if (answer.Status != default && _freshness != Freshness.None)
+        {
+            backend.Pool.NoteFloor(isReached: answer.Verdict.Outcome != Verdict.Behind);
+        }
+
+        string? reason = Judge(answer);
+        if (reason is null)
+        {
+            Accept(backend, answer);
+        }
+        else if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014"
+            && held.IsEmpty && (_log is not null || answer.Status == 'I'))
+        {
+            // The primary would take as long again to reach statement_timeout.
+            Withdraw();
+            member.Session.FailRequests(error.Bytes);
+        }
+        else
+        {
+            if (_log is null && reason is "unsuitable" or "large")
+            {
+                route.NoteRefused(Shape);
+            }
+
+            FallBack(reason);
+        }
+    }
+
+    void ReplicaBackend.IUser.OnLost()
+    {
+        // idle_in_transaction_session_timeout and transaction_timeout are the session's own.
+        if (_backend!.Answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') is "25P03" or "25P04"
+            && !_backend.Answer.AwaitsConfirmation)
+        {
+            session.EndWith(error.Bytes);
+        }
+        else
+        {
+            FallBack("lost");
+        }
+    }
+
+    void ReplicaBackend.IUser.OnFault(Exception exception) => member.Session.OnFault(exception);
+
+    private int Shape => HashCode.Combine(_scan.Shape, member.Pool.Key.Database, member.Pool.Key.Role);
+
+    private bool IsCandidate(ReadRequest request) => request switch
+    {
+        { First: null } => request.IsArriving,
+        { First: StatementKind.BeginReadOnly } => true,
+        { First: StatementKind.Begin } => session.IsReadOnlyByDefault,
+        { First: StatementKind.Read, HasOther: false } => route.Mode == GatewayReads.Auto || session.IsReadOnlyByDefault,
+        _ => false,
+    };
+
+    private void Start()
+    {
+        byte[] request = _request!;
+        bool needsFloor = _scan.MayRead && !_hasSnapshot;
+        var pool = _backend?.Pool ?? route.Choose(_wanted == Freshness.Session ? _home : null);
+        if (request.Length == 0 || _log?.IsFull == true || (_log is null && route.WasRefused(Shape)))
+        {
+            FallBack("unsuitable");
+        }
+        else if (pool is null || (needsFloor && !pool.Replica.Serves(member.Session.Connector.Route.Primary)))
+        {
+            FallBack("unavailable");
+        }
+        else if (!needsFloor)
+        {
+            Borrow(pool, ReadOrder.Read(0, _freshness = Freshness.None));
+        }
+        else if ((_wanted == Freshness.Eventual || (_wanted == Freshness.Session && pool == _home))
+            && route.Floors.Recent is > 0 and var recent)
+        {
+            Borrow(pool, ReadOrder.Read(recent, _freshness = _wanted));
+        }
+        else if (!route.Floors.AreAvailable)
+        {
+            FallBack("floor");
+        }
+        else
+        {
+            route.Floors.Ask(floor => Continue(request, () =>
+            {
+                if (floor == 0)
+                {
+                    FallBack("floor");
+                }
+                else
+                {
+                    Borrow(pool, ReadOrder.Read(floor, _freshness = Freshness.Global));
+                }
+            }));
+        }
+    }
+
+    /// <returns>False if the request has been cancelled or has fallen back meanwhile.</returns>
+    private bool Continue(byte[] request, Action next)
+    {
+        bool isWanted = ReferenceEquals(request, _request);
+        try
+        {
+            if (isWanted)
+            {
+                next();
+            }
+        }
+        catch (Exception e)
+        {
+            member.Session.OnFault(e);
+        }
+
+        return isWanted;
+    }
+
+    private void Borrow(ReplicaPool pool, byte[] order)
+    {
+        byte[] request = _request!;
+        if (_backend is null && !pool.Replica.IsServing)
+        {
+            FallBack("unavailable");
+        }
+        else if ((_backend ?? pool.Borrow(member.Pool.Key, _last.Backend)) is { } backend)
+        {
+            Run(backend, order);
+        }
+        else if (!pool.TryOpen(member.Pool.Key, member.Session.Connector, Opened))
+        {
+            FallBack("busy");
+        }
+
+        void Opened(ReplicaBackend? opened)
+        {
+            if (!Continue(request, opened is null or { IsClosed: true } ? () => FallBack("unavailable") : () => Run(opened, order)))
+            {
+                opened?.Release();
+            }
+        }
+    }
+
+    private void Run(ReplicaBackend backend, byte[] order)
+    {
+        _backend = backend;
+        backend.Run(this, order, _last == (backend, backend.Handovers) ? null : member.Image, _request);
+        _last = (backend, backend.Handovers);
+    }
+
+    /// <returns>Why the client must not get the answer; null if it may.</returns>
+    private string? Judge(ReplicaAnswer answer) => answer switch
+    {
+        { Status: '\0' } => "large",
+        { Verdict.Outcome: Verdict.Behind or Verdict.TooRelaxed } => "behind",
+        { Verdict.Outcome: not Verdict.Accepted } or { HasObstacle: true } => "unsuitable",
+        { Error: { } error } => ErrorResponse.Field(error.Body, 'C') is "25006" or "0A000" ? "unsuitable" : "error",
+
+        // Without one snapshot, the primary could not continue that portal.
+        { IsSuspended: true, Status: 'T', Verdict.HasSnapshot: false } => "unsuitable",
+
+        // A drain may have found no snapshot to wait for.
+        { Verdict.HasSnapshot: true } when !_hasSnapshot && !_backend!.Pool.Replica.IsServing => "unavailable",
+        _ => null,
+    };
+
+    private void Accept(ReplicaBackend backend, ReplicaAnswer answer)
+    {
+        byte[] request = _request!;
+        _request = null;
+        _home = _freshness == Freshness.Global ? backend.Pool : _scan.MayRead && _home != backend.Pool ? null : _home;
+        if (_scan.MayRead)
+        {
+            route.Metrics.ReadsOnReplicas.Inc();
+        }
+
+        session.Deliver(answer);
+        if (answer.Status == 'I')
+        {
+            answer.Changes.ForEach(change => member.Image.Apply(change.Tag, change.Bytes));
+            Release();
+            ForgetTransaction();
+        }
+        else
+        {
+            // The image stays as the transaction found it.
+            (_log ??= new TransactionLog()).Add(request, answer);
+            _scanner.KeepStatements();
+            NoteSnapshot(answer.Verdict.HasSnapshot);
+            answer.ClearForNextRequest();
+        }
+
+        session.Advance();
+    }
+
+    private void FallBack(string reason)
+    {
+        if (IsUnderWay && _scan.MayRead)
+        {
+            route.Metrics.ReadsOnPrimary.Inc();
+            route.Metrics.ReadFallbacks.WithLabels(reason).Inc();
+        }
+
+        Withdraw();
+        if (!_isTaking)
+        {
+            session.Advance();
+        }
+    }
+
+    private void Withdraw()
+    {
+        if (_request is not null)
+        {
+            byte[] all = [.. _request, .. held.Span];
+            held.Clear();
+            held.Append(all);
+        }
+
+        (_isForPrimary, _request, _last) = (!held.IsEmpty, null, default);
+        Release();
+    }
+
+    private void Release()
+    {
+        NoteSnapshot(false);
+        _backend?.Release();
+        _backend = null;
+    }
+
+    private void NoteSnapshot(bool hasSnapshot)
+    {
+        if (hasSnapshot != _hasSnapshot)
+        {
+            _backend!.Pool.Replica.CountSnapshots(hasSnapshot ? 1 : -1);
+            _hasSnapshot = hasSnapshot;
+        }
+    }
+
+    private void ForgetTransaction()
+    {
+        _log?.Dispose();
+        _log = null;
+        _scanner.ForgetStatements();
+    }
+}

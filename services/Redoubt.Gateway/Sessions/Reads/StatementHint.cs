@@ -1,0 +1,101 @@
+using System.Text;
+
+namespace Redoubt.Gateway.Sessions.Reads;
+
+/// <summary>A guess from a statement's first words. It only chooses where to try: pgshim judges what really runs.</summary>
+/// <param name="Kind">Of the first command.</param>
+/// <param name="IsControl">Whether the whole text is one command that reads nothing.</param>
+/// <param name="Shape">A hash of a read's text without its numbers and strings.</param>
+internal readonly record struct StatementHint(StatementKind Kind, bool IsControl, int Shape)
+{
+    private const int MaxHashedBytes = 4096;
+
+    public static StatementHint Of(ReadOnlySpan<byte> text)
+    {
+        var rest = text;
+        var word = Next(ref rest);
+        while (word is [(byte)'('])
+        {
+            word = Next(ref rest);
+        }
+
+        if (Is(word, "SELECT") || Is(word, "WITH") || Is(word, "VALUES") || Is(word, "TABLE") || Is(word, "EXECUTE"))
+        {
+            return new(StatementKind.Read, IsControl: false, ShapeOf(text));
+        }
+
+        if (Is(word, "BEGIN") || Is(word, "START"))
+        {
+            var kind = StatementKind.Begin;
+            while ((word = Next(ref rest)) is not ([] or [(byte)';']))
+            {
+                kind = Is(word, "WRITE") || Is(word, "SERIALIZABLE") ? StatementKind.Other
+                    : Is(word, "ONLY") && kind == StatementKind.Begin ? StatementKind.BeginReadOnly
+                    : kind;
+            }
+
+            return new(kind, IsOver(rest), ShapeOf(text));
+        }
+
+        if (Is(word, "COMMIT") || Is(word, "END") || Is(word, "ROLLBACK") || Is(word, "ABORT"))
+        {
+            bool isAlone = IsOver(rest) || ((Is(word = Next(ref rest), "WORK") || Is(word, "TRANSACTION")) && IsOver(rest));
+            return isAlone ? new(StatementKind.End, IsControl: true, 0) : default;
+        }
+
+        return Is(word, "DISCARD") && Is(Next(ref rest), "ALL") && IsOver(rest) ? new(StatementKind.Reset, IsControl: true, 0) : default;
+    }
+
+    private static bool Is(ReadOnlySpan<byte> word, string keyword) => Ascii.EqualsIgnoreCase(word, keyword);
+
+    private static bool IsOver(ReadOnlySpan<byte> rest) =>
+        Next(ref rest) is var word && (word.IsEmpty || (word is [(byte)';'] && Next(ref rest).IsEmpty));
+
+    /// <summary>Takes a word, or one other character, after spaces and comments; empty at the end.</summary>
+    private static ReadOnlySpan<byte> Next(scoped ref ReadOnlySpan<byte> text)
+    {
+        int at = 0;
+        for (int depth = 0; at < text.Length; at++)
+        {
+            var here = text[at..];
+            if (here.StartsWith("/*"u8) || (depth > 0 && here.StartsWith("*/"u8)))
+            {
+                depth += text[at++] == '/' ? 1 : -1;
+            }
+            else if (depth == 0 && here.StartsWith("--"u8))
+            {
+                at += here.IndexOfAny("\r\n"u8) is >= 0 and var lineEnd ? lineEnd : here.Length - 1;
+            }
+            else if (depth == 0 && text[at] > ' ')
+            {
+                break;
+            }
+        }
+
+        int end = at;
+        while (end < text.Length && char.IsAsciiLetter((char)text[end]))
+        {
+            end++;
+        }
+
+        var word = text[at..Math.Min(Math.Max(end, at + 1), text.Length)];
+        text = text[(at + word.Length)..];
+        return word;
+    }
+
+    // FNV-1a. Digits count within a name.
+    private static int ShapeOf(ReadOnlySpan<byte> text)
+    {
+        uint hash = 2166136261;
+        bool isQuoted = false, isName = false;
+        foreach (byte b in text[..Math.Min(text.Length, MaxHashedBytes)])
+        {
+            bool isDigit = char.IsAsciiDigit((char)b);
+            isQuoted ^= b == '\'';
+            isName = char.IsAsciiLetter((char)b) || b == '_' || (isName && isDigit);
+            hash = isQuoted || (isDigit && !isName) ? hash : (hash ^ b) * 16777619;
+        }
+
+        return (int)hash;
+    }
+}

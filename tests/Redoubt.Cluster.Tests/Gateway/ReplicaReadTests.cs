@@ -1,0 +1,266 @@
+using Npgsql;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+using static Redoubt.Cluster.Tests.Gateway.ReadsCluster;
+using static Redoubt.Cluster.Tests.Gateway.WireClient;
+
+namespace Redoubt.Cluster.Tests.Gateway;
+
+/// <summary>A client cannot tell a read on a replica from one on the primary, unless it asks.</summary>
+[Full]
+public sealed class ReplicaReadTests
+{
+    private const string Schema = """
+        create table t (n int); insert into t values (0); create unlogged table u as select 7 n; create sequence s; select nextval('s');
+        create function locks() returns bool stable language plpgsql as 'begin return pg_try_advisory_xact_lock(1); end';
+        create function hides() returns bool stable language plpgsql
+            as 'begin return pg_try_advisory_xact_lock(1); exception when others then return null; end';
+        create function peeks() returns int stable language plpgsql
+            as 'begin return (select n from u); exception when others then return -1; end';
+        create function inlined() returns bool stable language sql as 'select pg_current_xact_id() is not null';
+        create function bumps() returns int language sql as 'update t set n = n + 1 returning n';
+        create function counts() returns int language plpgsql as 'begin return (select count(*) from t); end';
+        create view last as select last_value from s
+        """;
+
+    private const string Read = $"select n, {Where} from t";
+    private const string Snapshot = "isolation level repeatable read";
+
+    [Theory]
+    [InlineData(17, 2)]
+    [InlineData(18, null)]
+    public async Task Reads_are_never_stale_and_answer_as_on_the_primary(int postgres, int? pool)
+    {
+        await using var reads = await ReadsCluster.StartAsync(GatewayReads.ReadOnly, pool, postgres: postgres);
+        await reads.Cluster.ExecuteAsync(Schema);
+        using WireClient client = await ConnectAsync(reads.Ports[1]), other = await ConnectAsync(reads.Ports[0]);
+        await ReadOnlyRoutesOnlyReadOnlyTransactionsAsync(reads, client);
+        await reads.SetAsync(GatewayReads.Auto, pool);
+        await EveryStatementSeesEarlierCommitsAsync(client, other);
+        await WhatOnlyThePrimaryCanAnswerIsLeftToItAsync(client, other);
+        await StateFollowsTheSessionAsync(reads, client);
+        await TransactionsMoveToThePrimaryAsync(client, other);
+        await CancelsAndTimeoutsEndAReadAsync(reads, client);
+        await AReplicaThatIsBehindCostsNoErrorAsync(reads, client, other);
+        Assert.True(await reads.ReportAsync() is { Replicas: ["replica-0"], OnReplicas: > 0, OnPrimary: > 0 });
+    }
+
+    [Fact]
+    public async Task A_lost_or_removed_replica_costs_no_error_and_a_cut_off_primary_gives_no_floor()
+    {
+        await using var reads = await ReadsCluster.StartAsync(GatewayReads.Auto, pool: null);
+        var cluster = reads.Cluster;
+        await cluster.ExecuteAsync(Schema);
+        using WireClient a = await ConnectAsync(reads.Ports[1]), b = await ConnectAsync(reads.Ports[1]), c = await ConnectAsync(reads.Ports[0]);
+        await ExpectAsync(a, "0 on I", Read);
+        await cluster.DrillAsync("partition", "compute");
+        Assert.Equal("0 off I", await a.AskAsync(Read));
+        await cluster.DrillAsync("heal", "compute");
+        await reads.RoutingAsync();
+
+        await BeginAsync(a);
+        await BeginAsync(b, "select n from t", Snapshot);
+        await c.SendAsync(Query("begin read only; select 1 from pg_sleep(2); commit"));
+        await SleepingAsync(cluster);
+        await cluster.DrillAsync("kill", "replica-0");
+        Assert.Equal(["1 T", "I", "0 T", "I", "1 I"], [
+            await a.AskAsync("select 1"), await a.AskAsync("commit"), await b.AskAsync("select n from t"), await b.AskAsync("commit"),
+            await c.ReadAsync()]);
+
+        // A replica that has no reads keeps nothing awake, and the next read wakes the primary.
+        await reads.RoutingAsync();
+        await cluster.SleepAsync();
+        Assert.Equal("0 I", await a.AskAsync("select n from t"));
+
+        string past = (await cluster.Supervisor.AddReplicaAsync(await cluster.QueryAsync<string>("select pg_current_wal_flush_lsn()::text")))
+            .Split(' ')[0];
+        await BeginAsync(a, "select n from t", Snapshot);
+        await cluster.ExecuteAsync("update t set n = 1");
+        var removal = cluster.Supervisor.RemoveReplicaAsync("replica-0");
+        Assert.Equal("0 on T", await a.AskAsync(Read));
+        Assert.Equal("I", await a.AskAsync("commit"));
+        await removal;
+        await cluster.WaitForAsync("the past", s => s.Processes.Any(p => p.Name == past && p.State == ProcessStates.Ready));
+        await Wait.UntilAsync("no replica to take reads", async () => await reads.ReportAsync() is { Replicas: [] });
+        Assert.Equal("1 off I", await a.AskAsync(Read));
+    }
+
+    private static Task SleepingAsync(TestCluster cluster) => Wait.UntilAsync("a read to sleep on the replica", () =>
+        cluster.QueryAsync<bool>("select exists (select from pg_stat_activity where wait_event = 'PgSleep')", process: "replica-0"));
+
+    private static async Task ReadOnlyRoutesOnlyReadOnlyTransactionsAsync(ReadsCluster reads, WireClient client)
+    {
+        Assert.Equal("0 off I", await client.AskAsync(Read));
+        Assert.Equal("0 off I", await client.AskAsync($"begin; {Read}; commit"));
+        Assert.Equal("0 off I", await client.AskAsync($"begin isolation level serializable read only; {Read}; commit"));
+
+        // As psycopg sends it, and as pgjdbc does.
+        await Wait.UntilAsync("a driver's transaction on a replica", async () =>
+            $"{await client.AskAsync("BEGIN READ ONLY")} {await client.AskAsync(Read)} {await client.AskAsync("COMMIT")}" == "T 0 on T I");
+        await ExpectAsync(client, "0 on I", Parse("BEGIN READ ONLY"), Run(rows: 1), Parse(Read), Run(), Parse("COMMIT"), Run(), Sync);
+        using var byDefault = await ConnectAsync(reads.Ports[1], "-c default_transaction_read_only=on -c redoubt.read_consistency=session");
+        await ExpectAsync(byDefault, "0 on I", Read);
+        Assert.Equal("22023 I", await client.AskAsync("set redoubt.read_consistency = strong"));
+        var refusal = await Assert.ThrowsAsync<PostgresException>(() => reads.Cluster.ExecuteAsync("set redoubt.read_consistency = strong"));
+        Assert.Equal("22023", refusal.SqlState);
+    }
+
+    private static async Task EveryStatementSeesEarlierCommitsAsync(WireClient client, WireClient other)
+    {
+        foreach (string commit in (string[])["on", "off"])
+        {
+            int onReplica = 0;
+            await other.AskAsync($"set synchronous_commit = {commit}");
+            for (int n = 1; n <= 20; n++)
+            {
+                await BeginAsync(client, "select n from t");
+                await other.AskAsync($"update t set n = {n}");
+                string second = await client.AskAsync(Read);
+                Assert.StartsWith($"{n} ", second, StringComparison.Ordinal);
+                onReplica += second == $"{n} on T" ? 1 : 0;
+                await client.AskAsync("commit");
+            }
+
+            Assert.InRange(onReplica, 5, 20);
+        }
+
+        await other.AskAsync("reset synchronous_commit; update t set n = 0");
+        await client.SendAsync(Query(Read), Parse("update t set n = 5"), Run(), Sync, Parse("select n from t"), Run(), Sync);
+        Assert.Equal(['0', 'I', '5'], [(await client.ReadAsync())[0], (await client.ReadAsync())[0], (await client.ReadAsync())[0]]);
+        Assert.Equal("5 off 6 I", await client.AskAsync(Parse(Read), Run(), Parse("select bumps()"), Run(), Sync));
+        Assert.Equal("6 I", await client.AskAsync("select n from t; update t set n = 0"));
+    }
+
+    private static async Task WhatOnlyThePrimaryCanAnswerIsLeftToItAsync(WireClient client, WireClient other)
+    {
+        await other.AskAsync("select pg_advisory_lock(1); listen news");
+        (string Sql, string Value)[] cases =
+        [
+            ("pg_try_advisory_lock(1)", "f"), ("locks()", "f"), ("hides()", "f"), ("peeks()", "7"), ("inlined()", "t"),
+            ("(select last_value from s)", "1"), ("(table last)", "1"), ("(table u)", "7"), ("pg_current_xact_id() is null", "f"),
+            ("pg_current_xact_id_if_assigned() is null", "t"), ("pg_export_snapshot() is null", "f"), ("pg_notify('news', '') is null", "f"),
+            ("(select count(*) > 0 from pg_stat_user_tables)", "t"), ("pg_backend_pid() > 0", "t"), ("current_setting('port') > ''", "t"),
+        ];
+        foreach (var (sql, value) in cases)
+        {
+            Assert.Equal($"{sql}: {value} off I", $"{sql}: {await client.AskAsync($"select {sql}, {Where}")}");
+            await BeginAsync(client);
+            Assert.Equal($"{sql}: {value} off T", $"{sql}: {await client.AskAsync($"select {sql}, {Where}")}");
+            Assert.Equal("I", await client.AskAsync("commit"));
+        }
+
+        await BeginAsync(client);
+        Assert.Equal("off I", await client.AskAsync($"notify news; select {Where}; commit"));
+        Assert.Equal("1 on T", await BeginAsync(client, $"select counts(), {Where}"));
+        Assert.Equal("25006 E", await client.AskAsync("select bumps()"));
+        Assert.Equal("I", await client.AskAsync("rollback"));
+        Assert.Equal("f off I", await client.AskAsync("select pg_is_in_recovery(), current_setting('transaction_read_only')"));
+        Assert.Equal("0 off I", await client.AskAsync($"{Read} for update"));
+        Assert.Equal("22012 I", await client.AskAsync("select 1 / n from t"));
+        Assert.EndsWith("x off I", await client.AskAsync($"select repeat('x', 5000000), {Where}"), StringComparison.Ordinal);
+        Assert.Equal("0 off I", await other.AskAsync(Read));
+        await other.AskAsync("select pg_advisory_unlock_all(); unlisten *");
+    }
+
+    private static async Task StateFollowsTheSessionAsync(ReadsCluster reads, WireClient client)
+    {
+        const string Who = $"select current_user, current_setting('app.tenant', true), {Where}";
+        await client.AskAsync("set role clerk; set app.tenant = 'a'");
+        await ExpectAsync(client, "clerk a on I", Who);
+        using var fresh = await ConnectAsync(reads.Ports[1]);
+        await ExpectAsync(fresh, "postgres  on I", Who);
+
+        // What a replica has prepared or set is there on the primary.
+        await BeginAsync(client, "set app.tenant = 'b'");
+        Assert.Equal("T", await client.AskAsync(Parse(Who, "who"), Sync));
+        Assert.Equal("I", await client.AskAsync("commit"));
+        Assert.Equal("clerk b off I", await client.AskAsync(Parse("begin"), Run(), Run("who"), Parse("commit"), Run(), Sync));
+        Assert.Equal("I", await client.AskAsync(Parse("select 3"), Sync));
+        Assert.Equal("3 I", await client.AskAsync(Run(), Sync));
+        await client.AskAsync("discard all");
+
+        // With a password and TLS. Npgsql resets a pooled connection in front of the next statement.
+        await using var source = NpgsqlDataSource.Create(
+            new NpgsqlConnectionStringBuilder(TenantClient.ConnectionString(reads.Ports[0])) { Pooling = true });
+        await (await source.OpenConnectionAsync()).DisposeAsync();
+        await Wait.UntilAsync("Npgsql to read on a replica", async () =>
+        {
+            await using var command = source.CreateCommand($"select {Where}");
+            return await command.ExecuteScalarAsync() is "on";
+        });
+    }
+
+    private static async Task TransactionsMoveToThePrimaryAsync(WireClient client, WireClient other)
+    {
+        const string Move = "select pg_backend_pid() > 0";
+        string began = await BeginAsync(client, "set local app.x = 'kept'; savepoint p; select now(), n from t");
+        await other.AskAsync("update t set n = n + 1");
+        Assert.Equal("t kept 1 T", await client.AskAsync($"{Move}, current_setting('app.x'), n from t; rollback to p"));
+        Assert.Equal(began, await client.AskAsync("select now(), 0"));
+        await client.AskAsync("commit");
+
+        await BeginAsync(client);
+        Assert.Equal("1 T", await client.AskAsync(Parse("select generate_series(1, 3)"), Run(rows: 1), Sync));
+        Assert.Equal("2 3 I", await client.AskAsync(Fetch(0), Parse("commit"), Run(), Sync));
+
+        // Under one snapshot it goes on only if it has read what it would read now.
+        foreach (bool changes in (bool[])[false, true])
+        {
+            await Wait.UntilAsync("a snapshot on the replica", async () =>
+            {
+                long before = await CountAsync();
+                await client.AskAsync($"begin {Snapshot} read only; declare c cursor for select generate_series(n, 3) from t");
+                Assert.Equal("1 T", await client.AskAsync("fetch 1 from c"));
+                return await CountAsync() == before || await client.AskAsync("rollback") != "I";
+            });
+            await other.AskAsync(changes ? "update t set n = 0" : "update u set n = n");
+            Assert.Equal(changes ? "40001 E" : "t 2 T", await client.AskAsync($"{Move}; fetch 1 from c"));
+            Assert.Equal("I", await client.AskAsync("rollback"));
+        }
+
+        async Task<long> CountAsync() => long.Parse(
+            (await other.AskAsync("select count(*) from pg_locks where relation = 't'::regclass"))[..^2], provider: null);
+    }
+
+    private static async Task CancelsAndTimeoutsEndAReadAsync(ReadsCluster reads, WireClient client)
+    {
+        await BeginAsync(client, "set local redoubt.read_consistency = eventual");
+        await client.SendAsync(Query("select pg_sleep(600)"));
+        await SleepingAsync(reads.Cluster);
+        await client.CancelAsync();
+        Assert.Equal("57014 E", await client.ReadAsync());
+        Assert.Equal("25P02 E", await client.AskAsync("select 1"));
+        Assert.Equal("I", await client.AskAsync("rollback"));
+
+        await BeginAsync(client, "set local statement_timeout = 300");
+        Assert.Equal("57014 E", await client.AskAsync("select pg_sleep(600)"));
+        Assert.Equal("I", await client.AskAsync("commit"));
+
+        using var idle = await ConnectAsync(reads.Ports[1], "-c idle_in_transaction_session_timeout=500");
+        await BeginAsync(idle);
+        Assert.Equal("25P03", await idle.ReadAsync());
+    }
+
+    private static async Task AReplicaThatIsBehindCostsNoErrorAsync(ReadsCluster reads, WireClient client, WireClient other)
+    {
+        // The replay waits for this transaction's lock.
+        await BeginAsync(client, "select n from t");
+        await other.AskAsync("alter table t add column more int; update t set n = 8");
+        Assert.Equal("8 off I", await client.AskAsync($"{Read}; commit"));
+
+        using var relaxed = await ConnectAsync(reads.Ports[1], "-c redoubt.read_consistency=eventual");
+        using var own = await ConnectAsync(reads.Ports[1], "-c redoubt.read_consistency=session");
+        await ExpectAsync(relaxed, "8 on I", Read);
+        await ExpectAsync(own, "8 on I", Read);
+        await reads.Cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");
+        await Wait.UntilAsync("the pause", () =>
+            reads.Cluster.QueryAsync<bool>("select pg_get_wal_replay_pause_state() = 'paused'", process: "replica-0"));
+        await own.AskAsync("update t set n = 9");
+        Assert.Equal("9 off I", await own.AskAsync(Read));
+        Assert.Equal("9 off I", await client.AskAsync(Read));
+        Assert.Equal("9 off I", await relaxed.AskAsync($"begin read only; set local redoubt.read_consistency = global; {Read}; commit"));
+        await ExpectAsync(relaxed, "9 off I", Read);
+        await reads.Cluster.QueryAsync<string>("select pg_wal_replay_resume()::text", process: "replica-0");
+        await ExpectAsync(client, "9 on I", Read);
+    }
+}
