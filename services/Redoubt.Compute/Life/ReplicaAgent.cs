@@ -126,7 +126,8 @@ public sealed class ReplicaAgent(
                     catch (OperationCanceledException) when (end.IsCancellationRequested)
                     {
                         await (follower?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-                        await links.DrainAsync(stop.IsCancellationRequested ? DrainBeforeStopMs : DrainBeforePromotionMs).ConfigureAwait(false);
+                        int drainMs = stop.IsCancellationRequested ? DrainBeforeStopMs : DrainBeforePromotionMs;
+                        await links.DrainAsync(drainMs).ConfigureAwait(false);
                         await (stop.IsCancellationRequested ? life.StopAsync() : life.PromoteAsync(stop)).ConfigureAwait(false);
                         throw;
                     }

@@ -173,8 +173,8 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
 
         bool isIdle = _tracker.IsIdle;
-        if (_client.IsBroken
-            || (_reads is not { IsUnderWay: true } && (HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X')))))
+        bool hasLeft = HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X'));
+        if (_client.IsBroken || (hasLeft && _reads is not { IsUnderWay: true }))
         {
             Dispose();
         }

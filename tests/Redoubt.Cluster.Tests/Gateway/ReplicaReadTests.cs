@@ -51,7 +51,8 @@ public sealed class ReplicaReadTests
         await using var reads = await ReadsCluster.StartAsync(GatewayReads.Auto, pool: null);
         var cluster = reads.Cluster;
         await cluster.ExecuteAsync(Schema);
-        using WireClient a = await ConnectAsync(reads.Ports[1]), b = await ConnectAsync(reads.Ports[1]), c = await ConnectAsync(reads.Ports[0]);
+        using WireClient a = await ConnectAsync(reads.Ports[1]), b = await ConnectAsync(reads.Ports[1]),
+            c = await ConnectAsync(reads.Ports[0]);
         await ExpectAsync(a, "0 on I", Read);
         await cluster.DrillAsync("partition", "compute");
         Assert.Equal("0 off I", await a.AskAsync(Read));
@@ -63,17 +64,17 @@ public sealed class ReplicaReadTests
         await c.SendAsync(Query("begin read only; select 1 from pg_sleep(2); commit"));
         await SleepingAsync(cluster);
         await cluster.DrillAsync("kill", "replica-0");
-        Assert.Equal(["1 T", "I", "0 T", "I", "1 I"], [
-            await a.AskAsync("select 1"), await a.AskAsync("commit"), await b.AskAsync("select n from t"), await b.AskAsync("commit"),
-            await c.ReadAsync()]);
+        Assert.Equal("1 T,I", $"{await a.AskAsync("select 1")},{await a.AskAsync("commit")}");
+        Assert.Equal("0 T,I", $"{await b.AskAsync("select n from t")},{await b.AskAsync("commit")}");
+        Assert.Equal("1 I", await c.ReadAsync());
 
         // A replica that has no reads keeps nothing awake, and the next read wakes the primary.
         await reads.RoutingAsync();
         await cluster.SleepAsync();
         Assert.Equal("0 I", await a.AskAsync("select n from t"));
 
-        string past = (await cluster.Supervisor.AddReplicaAsync(await cluster.QueryAsync<string>("select pg_current_wal_flush_lsn()::text")))
-            .Split(' ')[0];
+        string lsn = await cluster.QueryAsync<string>("select pg_current_wal_flush_lsn()::text");
+        string past = (await cluster.Supervisor.AddReplicaAsync(lsn)).Split(' ')[0];
         await BeginAsync(a, "select n from t", Snapshot);
         await cluster.ExecuteAsync("update t set n = 1");
         var removal = cluster.Supervisor.RemoveReplicaAsync("replica-0");
@@ -101,7 +102,8 @@ public sealed class ReplicaReadTests
         using var byDefault = await ConnectAsync(reads.Ports[1], "-c default_transaction_read_only=on -c redoubt.read_consistency=session");
         await ExpectAsync(byDefault, "0 on I", Read);
         Assert.Equal("22023 I", await client.AskAsync("set redoubt.read_consistency = strong"));
-        var refusal = await Assert.ThrowsAsync<PostgresException>(() => reads.Cluster.ExecuteAsync("set redoubt.read_consistency = strong"));
+        var refusal = await Assert.ThrowsAsync<PostgresException>(
+            () => reads.Cluster.ExecuteAsync("set redoubt.read_consistency = strong"));
         Assert.Equal("22023", refusal.SqlState);
     }
 
@@ -126,7 +128,7 @@ public sealed class ReplicaReadTests
 
         await other.AskAsync("reset synchronous_commit; update t set n = 0");
         await client.SendAsync(Query(Read), Parse("update t set n = 5"), Run(), Sync, Parse("select n from t"), Run(), Sync);
-        Assert.Equal(['0', 'I', '5'], [(await client.ReadAsync())[0], (await client.ReadAsync())[0], (await client.ReadAsync())[0]]);
+        Assert.Matches("^0 (on|off) I,I,5 I$", $"{await client.ReadAsync()},{await client.ReadAsync()},{await client.ReadAsync()}");
         Assert.Equal("5 off 6 I", await client.AskAsync(Parse(Read), Run(), Parse("select bumps()"), Run(), Sync));
         Assert.Equal("6 I", await client.AskAsync("select n from t; update t set n = 0"));
     }
@@ -138,7 +140,8 @@ public sealed class ReplicaReadTests
         [
             ("pg_try_advisory_lock(1)", "f"), ("locks()", "f"), ("hides()", "f"), ("peeks()", "7"), ("inlined()", "t"),
             ("(select last_value from s)", "1"), ("(table last)", "1"), ("(table u)", "7"), ("pg_current_xact_id() is null", "f"),
-            ("pg_current_xact_id_if_assigned() is null", "t"), ("pg_export_snapshot() is null", "f"), ("pg_notify('news', '') is null", "f"),
+            ("pg_current_xact_id_if_assigned() is null", "t"), ("pg_export_snapshot() is null", "f"),
+            ("pg_notify('news', '') is null", "f"),
             ("(select count(*) > 0 from pg_stat_user_tables)", "t"), ("pg_backend_pid() > 0", "t"), ("current_setting('port') > ''", "t"),
         ];
         foreach (var (sql, value) in cases)
