@@ -20,6 +20,7 @@ public sealed class ReplicaReadTests
         create function inlined() returns bool stable language sql as 'select pg_current_xact_id() is not null';
         create function bumps() returns int language sql as 'update t set n = n + 1 returning n';
         create function counts() returns int language plpgsql as 'begin return (select count(*) from t); end';
+        create function aside() returns bigint stable parallel safe language plpgsql as 'begin return (select last_value from s); end';
         create view last as select last_value from s
         """;
 
@@ -54,13 +55,17 @@ public sealed class ReplicaReadTests
         using WireClient a = await ConnectAsync(reads.Ports[1]), b = await ConnectAsync(reads.Ports[1]),
             c = await ConnectAsync(reads.Ports[0]);
         await ExpectAsync(a, "0 on I", Read);
+        await AParallelWorkerAndAConflictAreHandledTooAsync(reads);
         await cluster.DrillAsync("partition", "compute");
         Assert.Equal("0 off I", await a.AskAsync(Read));
         await cluster.DrillAsync("heal", "compute");
         await reads.RoutingAsync();
 
         await BeginAsync(a);
-        await BeginAsync(b, "select n from t", Snapshot);
+        await Wait.UntilAsync("a snapshot on the replica", async () =>
+            await b.AskAsync($"begin {Snapshot} read only; select n from t") == "0 T"
+            && (await cluster.QueryAsync<bool>("select count(*) > 0 from pg_locks where relation = 't'::regclass", process: "replica-0")
+                || await b.AskAsync("rollback") != "I"));
         await c.SendAsync(Query("begin read only; select 1 from pg_sleep(2); commit"));
         await SleepingAsync(cluster);
         await cluster.DrillAsync("kill", "replica-0");
@@ -84,6 +89,26 @@ public sealed class ReplicaReadTests
         await cluster.WaitForAsync("the past", s => s.Processes.Any(p => p.Name == past && p.State == ProcessStates.Ready));
         await Wait.UntilAsync("no replica to take reads", async () => await reads.ReportAsync() is { Replicas: [] });
         Assert.Equal("1 off I", await a.AskAsync(Read));
+    }
+
+    private static async Task AParallelWorkerAndAConflictAreHandledTooAsync(ReadsCluster reads)
+    {
+        using var client = await ConnectAsync(reads.Ports[0], "-c debug_parallel_query=on");
+        await ExpectAsync(client, "0 on I", Read);
+        Assert.Equal("1 off I", await client.AskAsync($"select aside(), {Where}"));
+
+        // The primary's backend is idle for longer than the session ever is.
+        await client.AskAsync("reset all; set debug_parallel_query = off; set idle_session_timeout = 1000");
+        Assert.Equal("1 I", await client.AskAsync("begin read only; select 1 from pg_sleep(1.2); commit"));
+        Assert.Equal("I", await client.AskAsync("reset idle_session_timeout"));
+
+        await reads.Cluster.SetParametersAsync(new Dictionary<string, string> { ["max_standby_streaming_delay"] = "0" });
+        await Wait.UntilAsync("the replica's reload", async () =>
+            await reads.Cluster.QueryAsync<string>("show max_standby_streaming_delay", process: "replica-0") == "0");
+        await client.SendAsync(Query($"begin read only; select n, {Where} from t, pg_sleep(1); commit"));
+        await SleepingAsync(reads.Cluster);
+        await reads.Cluster.ExecuteAsync("alter table t add column more int");
+        Assert.Equal("0 off I", await client.ReadAsync());
     }
 
     private static Task SleepingAsync(TestCluster cluster) => Wait.UntilAsync("a read to sleep on the replica", () =>
