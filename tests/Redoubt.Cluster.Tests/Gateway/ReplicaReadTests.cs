@@ -20,6 +20,7 @@ public sealed class ReplicaReadTests
         create function inlined() returns bool stable language sql as 'select pg_current_xact_id() is not null';
         create function bumps() returns int language sql as 'update t set n = n + 1 returning n';
         create function counts() returns int language plpgsql as 'begin return (select count(*) from t); end';
+        create function aside() returns bigint stable parallel safe language plpgsql as 'begin return (select last_value from s); end';
         create view last as select last_value from s
         """;
 
@@ -51,29 +52,34 @@ public sealed class ReplicaReadTests
         await using var reads = await ReadsCluster.StartAsync(GatewayReads.Auto, pool: null);
         var cluster = reads.Cluster;
         await cluster.ExecuteAsync(Schema);
-        using WireClient a = await ConnectAsync(reads.Ports[1]), b = await ConnectAsync(reads.Ports[1]), c = await ConnectAsync(reads.Ports[0]);
+        using WireClient a = await ConnectAsync(reads.Ports[1]), b = await ConnectAsync(reads.Ports[1]),
+            c = await ConnectAsync(reads.Ports[0]);
         await ExpectAsync(a, "0 on I", Read);
+        await AParallelWorkerAndAConflictAreHandledTooAsync(reads);
         await cluster.DrillAsync("partition", "compute");
         Assert.Equal("0 off I", await a.AskAsync(Read));
         await cluster.DrillAsync("heal", "compute");
         await reads.RoutingAsync();
 
         await BeginAsync(a);
-        await BeginAsync(b, "select n from t", Snapshot);
+        await Wait.UntilAsync("a snapshot on the replica", async () =>
+            await b.AskAsync($"begin {Snapshot} read only; select n from t") == "0 T"
+            && (await cluster.QueryAsync<bool>("select count(*) > 0 from pg_locks where relation = 't'::regclass", process: "replica-0")
+                || await b.AskAsync("rollback") != "I"));
         await c.SendAsync(Query("begin read only; select 1 from pg_sleep(2); commit"));
         await SleepingAsync(cluster);
         await cluster.DrillAsync("kill", "replica-0");
-        Assert.Equal(["1 T", "I", "0 T", "I", "1 I"], [
-            await a.AskAsync("select 1"), await a.AskAsync("commit"), await b.AskAsync("select n from t"), await b.AskAsync("commit"),
-            await c.ReadAsync()]);
+        Assert.Equal("1 T,I", $"{await a.AskAsync("select 1")},{await a.AskAsync("commit")}");
+        Assert.Equal("0 T,I", $"{await b.AskAsync("select n from t")},{await b.AskAsync("commit")}");
+        Assert.Equal("1 I", await c.ReadAsync());
 
         // A replica that has no reads keeps nothing awake, and the next read wakes the primary.
         await reads.RoutingAsync();
         await cluster.SleepAsync();
         Assert.Equal("0 I", await a.AskAsync("select n from t"));
 
-        string past = (await cluster.Supervisor.AddReplicaAsync(await cluster.QueryAsync<string>("select pg_current_wal_flush_lsn()::text")))
-            .Split(' ')[0];
+        string lsn = await cluster.QueryAsync<string>("select pg_current_wal_flush_lsn()::text");
+        string past = (await cluster.Supervisor.AddReplicaAsync(lsn)).Split(' ')[0];
         await BeginAsync(a, "select n from t", Snapshot);
         await cluster.ExecuteAsync("update t set n = 1");
         var removal = cluster.Supervisor.RemoveReplicaAsync("replica-0");
@@ -83,6 +89,26 @@ public sealed class ReplicaReadTests
         await cluster.WaitForAsync("the past", s => s.Processes.Any(p => p.Name == past && p.State == ProcessStates.Ready));
         await Wait.UntilAsync("no replica to take reads", async () => await reads.ReportAsync() is { Replicas: [] });
         Assert.Equal("1 off I", await a.AskAsync(Read));
+    }
+
+    private static async Task AParallelWorkerAndAConflictAreHandledTooAsync(ReadsCluster reads)
+    {
+        using var client = await ConnectAsync(reads.Ports[0], "-c debug_parallel_query=on");
+        await ExpectAsync(client, "0 on I", Read);
+        Assert.Equal("1 off I", await client.AskAsync($"select aside(), {Where}"));
+
+        // The primary's backend is idle for longer than the session ever is.
+        await client.AskAsync("reset all; set debug_parallel_query = off; set idle_session_timeout = 1000");
+        Assert.Equal("1 I", await client.AskAsync("begin read only; select 1 from pg_sleep(1.2); commit"));
+        Assert.Equal("I", await client.AskAsync("reset idle_session_timeout"));
+
+        await reads.Cluster.SetParametersAsync(new Dictionary<string, string> { ["max_standby_streaming_delay"] = "0" });
+        await Wait.UntilAsync("the replica's reload", async () =>
+            await reads.Cluster.QueryAsync<string>("show max_standby_streaming_delay", process: "replica-0") == "0");
+        await client.SendAsync(Query($"begin read only; select n, {Where} from t, pg_sleep(1); commit"));
+        await SleepingAsync(reads.Cluster);
+        await reads.Cluster.ExecuteAsync("alter table t add column more int");
+        Assert.Equal("0 off I", await client.ReadAsync());
     }
 
     private static Task SleepingAsync(TestCluster cluster) => Wait.UntilAsync("a read to sleep on the replica", () =>
@@ -101,7 +127,8 @@ public sealed class ReplicaReadTests
         using var byDefault = await ConnectAsync(reads.Ports[1], "-c default_transaction_read_only=on -c redoubt.read_consistency=session");
         await ExpectAsync(byDefault, "0 on I", Read);
         Assert.Equal("22023 I", await client.AskAsync("set redoubt.read_consistency = strong"));
-        var refusal = await Assert.ThrowsAsync<PostgresException>(() => reads.Cluster.ExecuteAsync("set redoubt.read_consistency = strong"));
+        var refusal = await Assert.ThrowsAsync<PostgresException>(
+            () => reads.Cluster.ExecuteAsync("set redoubt.read_consistency = strong"));
         Assert.Equal("22023", refusal.SqlState);
     }
 
@@ -126,7 +153,7 @@ public sealed class ReplicaReadTests
 
         await other.AskAsync("reset synchronous_commit; update t set n = 0");
         await client.SendAsync(Query(Read), Parse("update t set n = 5"), Run(), Sync, Parse("select n from t"), Run(), Sync);
-        Assert.Equal(['0', 'I', '5'], [(await client.ReadAsync())[0], (await client.ReadAsync())[0], (await client.ReadAsync())[0]]);
+        Assert.Matches("^0 (on|off) I,I,5 I$", $"{await client.ReadAsync()},{await client.ReadAsync()},{await client.ReadAsync()}");
         Assert.Equal("5 off 6 I", await client.AskAsync(Parse(Read), Run(), Parse("select bumps()"), Run(), Sync));
         Assert.Equal("6 I", await client.AskAsync("select n from t; update t set n = 0"));
     }
@@ -138,7 +165,8 @@ public sealed class ReplicaReadTests
         [
             ("pg_try_advisory_lock(1)", "f"), ("locks()", "f"), ("hides()", "f"), ("peeks()", "7"), ("inlined()", "t"),
             ("(select last_value from s)", "1"), ("(table last)", "1"), ("(table u)", "7"), ("pg_current_xact_id() is null", "f"),
-            ("pg_current_xact_id_if_assigned() is null", "t"), ("pg_export_snapshot() is null", "f"), ("pg_notify('news', '') is null", "f"),
+            ("pg_current_xact_id_if_assigned() is null", "t"), ("pg_export_snapshot() is null", "f"),
+            ("pg_notify('news', '') is null", "f"),
             ("(select count(*) > 0 from pg_stat_user_tables)", "t"), ("pg_backend_pid() > 0", "t"), ("current_setting('port') > ''", "t"),
         ];
         foreach (var (sql, value) in cases)
