@@ -42,7 +42,7 @@ internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions optio
     private async Task<Figures> MeasureAsync(GatewayReads mode, CancellationToken cancellation)
     {
         await SetAsync(mode, cancellation);
-        long before = await OnReplicaAsync();
+        var before = await CountsAsync();
 
         // The writes last longer than the reads and their second of warm-up.
         var writing = new PgBench(cluster.ConnectionString)
@@ -51,7 +51,11 @@ internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions optio
             .RunAtRateAsync(Read, Clients, options.Seconds, ReadsPerSecond, cancellation);
         await Task.WhenAll(writing, reading);
         var (whole, latencies) = await reading;
-        return new Figures(whole.Transactions, await OnReplicaAsync() - before, latencies, (await writing).Tps);
+
+        // The gateway also counts the requests that prepare the statement, and only those that it takes for reads.
+        var after = await CountsAsync();
+        long reads = Math.Max(whole.Transactions, after.All - before.All);
+        return new Figures(reads, after.OnReplica - before.OnReplica, latencies, (await writing).Tps);
     }
 
     private async Task SetAsync(GatewayReads mode, CancellationToken cancellation)
@@ -66,7 +70,8 @@ internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions optio
         }
     }
 
-    private async Task<long> OnReplicaAsync() => (await cluster.StatusAsync()).Reads?.OnReplicas ?? 0;
+    private async Task<(long OnReplica, long All)> CountsAsync() =>
+        (await cluster.StatusAsync()).Reads is { } reads ? (reads.OnReplicas, reads.OnReplicas + reads.OnPrimary) : (0L, 0L);
 
     private sealed record Figures(long Reads, long OnReplica, LatencyFigures Latencies, double WriteRate);
 }
