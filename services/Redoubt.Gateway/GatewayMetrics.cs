@@ -35,6 +35,31 @@ public sealed class GatewayMetrics
             "redoubt_gateway_certificate_expires_timestamp_seconds",
             "Expiry of the certificate for clients (server) and for agents (link), in Unix time.",
             "certificate");
+        PoolBackends = factory.CreateGauge("redoubt_gateway_pool_backends", "Shared backends of pools by state: busy or idle.", "state");
+        PoolPinned = factory.CreateGauge("redoubt_gateway_pool_pinned_sessions", "Sessions that share no backend although pooling is on.");
+        PoolWaiting = factory.CreateGauge("redoubt_gateway_pool_waiting_clients", "Clients waiting for a backend of a pool.");
+        PoolLongestWait = factory.CreateGauge("redoubt_gateway_pool_longest_wait_seconds", "How long the first of them has waited.");
+        PoolWaitSeconds = factory.CreateCounter(
+            "redoubt_gateway_pool_wait_seconds_total", "Time that clients waited until they got a backend of a pool.");
+        PoolRejections = factory.CreateCounter(
+            "redoubt_gateway_pool_rejections_total", "Requests that got no backend of a pool by reason: full or timeout.", "reason");
+        Handovers = factory.CreateCounter("redoubt_gateway_pool_handovers_total", "Times that a backend was given a session's state.");
+        FailedHandovers = factory.CreateCounter(
+            "redoubt_gateway_pool_failed_handovers_total", "Handovers that the backend ended instead of confirming.");
+        var reads = factory.CreateCounter(
+            "redoubt_gateway_reads_total", "Requests that were meant for a replica, by who served them: replica or primary.", "server");
+        (ReadsOnReplicas, ReadsOnPrimary) = (reads.WithLabels("replica"), reads.WithLabels("primary"));
+        ReadFallbacks = factory.CreateCounter(
+            "redoubt_gateway_read_fallbacks_total",
+            "Reads that were left to the primary by reason: unsuitable, large, error, behind, floor, busy, unavailable or lost.",
+            "reason");
+        ReadMoves = factory.CreateCounter(
+            "redoubt_gateway_read_moves_total", "Open transactions that left a replica by result: moved or failed.", "result");
+        ReadReplicas = factory.CreateGauge("redoubt_gateway_read_replicas", "Replicas that take reads from this gateway.");
+        FloorSeconds = factory.CreateHistogram(
+            "redoubt_gateway_read_floor_duration_seconds",
+            "Time that the primary took to say how far a replica must have replayed.",
+            new HistogramConfiguration { Buckets = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2] });
     }
 
     /// <summary>These metrics and no others.</summary>
@@ -65,4 +90,32 @@ public sealed class GatewayMetrics
     internal Histogram HeldSeconds { get; }
 
     internal Gauge CertificateExpiry { get; }
+
+    internal Gauge PoolBackends { get; }
+
+    internal Gauge PoolPinned { get; }
+
+    internal Gauge PoolWaiting { get; }
+
+    internal Gauge PoolLongestWait { get; }
+
+    internal Counter PoolWaitSeconds { get; }
+
+    internal Counter PoolRejections { get; }
+
+    internal Counter Handovers { get; }
+
+    internal Counter FailedHandovers { get; }
+
+    internal Counter.Child ReadsOnReplicas { get; }
+
+    internal Counter.Child ReadsOnPrimary { get; }
+
+    internal Counter ReadFallbacks { get; }
+
+    internal Counter ReadMoves { get; }
+
+    internal Gauge ReadReplicas { get; }
+
+    internal Histogram FloorSeconds { get; }
 }

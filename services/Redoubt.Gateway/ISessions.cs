@@ -20,6 +20,9 @@ internal interface ISessions : IAsyncDisposable
     /// <remarks>The sessions of a closed route end with 57P01.</remarks>
     void PrimaryChanged(Route route);
 
+    /// <summary>Called after every change of <see cref="Route.Replicas"/>.</summary>
+    void ReplicasChanged(Route route);
+
     /// <summary>Answers the primary of a route. The caller adds the logins under way.</summary>
     Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query);
 
@@ -37,6 +40,9 @@ internal interface ISessions : IAsyncDisposable
     /// <summary>Closes the backend of the longest-idle session that can move, because PostgreSQL has no connection left.</summary>
     /// <returns>False when there is no such session.</returns>
     Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation);
+
+    /// <summary>Describes the pools. It never completes once the sessions are disposed.</summary>
+    Task<PoolStatus> GetPoolsAsync();
 
     /// <summary>Ends every session with 57P01: an idle one at once, any other after its transaction or the timeout.</summary>
     Task StopAsync(TimeSpan timeout);

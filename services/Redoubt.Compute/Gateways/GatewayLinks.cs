@@ -65,6 +65,9 @@ internal sealed class GatewayLinks : IAsyncDisposable
         }
     }
 
+    /// <summary>Answers a <see cref="FloorQuery"/>; null unless PostgreSQL admits clients.</summary>
+    public ReadFloor? Floor { get; set; }
+
     /// <summary>Reads the gateway file now.</summary>
     public void Reread() => _look.Set();
 
@@ -195,6 +198,8 @@ internal sealed class GatewayLinks : IAsyncDisposable
             Volume = _options.Branch is null && _settings.Volume is null ? null : _options.Volume,
             GatewayVolume = _settings.Volume,
             Refusal = _status.ScriptError,
+            Pool = PoolPolicy.Of(_settings),
+            Reads = _options.Branch is null ? _settings.Reads : GatewayReads.Primary,
         };
     }
 
@@ -258,6 +263,11 @@ internal sealed class GatewayLinks : IAsyncDisposable
             else if (message is LoginQuery query)
             {
                 _ = AnswerAsync(connection, query, cancellation);
+            }
+            else if (message is FloorQuery asked)
+            {
+                _ = Task.Run(async () => connection.Post(
+                    new FloorAnswer(asked.Id, Floor is { } floor ? await floor.FindAsync().ConfigureAwait(false) : 0)), cancellation);
             }
         }
     }

@@ -30,4 +30,10 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
 
     /// <summary>How long it may still say <c>ready</c> after another primary has taken over, ms; null: it does not tell.</summary>
     public int? LeaseMs { get; init; }
+
+    /// <summary>How the gateway pools its backends; null: it does not.</summary>
+    public PoolPolicy? Pool { get; init; }
+
+    /// <summary>Which reads the gateway may send to replicas. A branch has none.</summary>
+    public GatewayReads Reads { get; init; }
 }

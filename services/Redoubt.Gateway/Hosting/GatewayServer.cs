@@ -15,7 +15,10 @@ internal sealed class GatewayServer : IAsyncDisposable
     /// <summary>How long a stop waits for the last logins to get their error.</summary>
     private static readonly TimeSpan RefusalsTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan PoolsTimeout = TimeSpan.FromMilliseconds(500);
+
     private readonly GatewayOptions _options;
+    private readonly GatewayMetrics _metrics;
     private readonly ILogger _logger;
     private readonly Listener _clientPort;
     private readonly Listener _linkPort;
@@ -30,7 +33,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     /// <exception cref="IOException">A port is not available.</exception>
     public GatewayServer(GatewayOptions options, GatewayMetrics metrics, ILogger logger)
     {
-        (_options, _logger) = (options, logger);
+        (_options, _metrics, _logger) = (options, metrics, logger);
         _clientPort = new Listener(options.Listen, Variables.Listen, logger);
         try
         {
@@ -49,6 +52,7 @@ internal sealed class GatewayServer : IAsyncDisposable
         options.Tls?.Tell = logger.CertificateRefused;
         options.ServerTls?.Report = logger.CertificateRefused;
         metrics.Registry.AddBeforeCollectCallback(() => Collect(metrics));
+        metrics.Registry.AddBeforeCollectCallback(cancellation => CollectPoolsAsync(metrics, cancellation));
         var (refusing, closing) = (_refusing.Token, _closing.Token);
         _ = _clientPort.RunAsync(socket => _clients.ServeAsync(socket, refusing));
         _ = _linkPort.RunAsync(socket => _links.ServeAsync(socket, closing));
@@ -72,6 +76,12 @@ internal sealed class GatewayServer : IAsyncDisposable
         : ProcessStates.Starting;
 
     public GatewayReport Report() => Report(Routes.State);
+
+    public async Task<GatewayReport> ReportWithPoolsAsync(CancellationToken cancellation)
+    {
+        var report = Report();
+        return (await GetPoolsAsync(cancellation))?.AddTo(report) ?? report;
+    }
 
     /// <summary>Puts a valid list in force, and ends the sessions of the routes that it removes.</summary>
     /// <returns>False when the nonce is not the current one; null stands for any.</returns>
@@ -120,7 +130,17 @@ internal sealed class GatewayServer : IAsyncDisposable
         RoutesHash = routes.Hash,
         RoutesNonce = routes.Nonce,
         Version = routes.Version,
+        Reads = Routes.Cluster.Primary?.State.Reads is null or GatewayReads.Primary ? null : new ReadsReport
+        {
+            Mode = Routes.Cluster.Primary?.State.Reads.ToString(),
+            Replicas = ServingReplicas(),
+            OnReplicas = (long)_metrics.ReadsOnReplicas.Value,
+            OnPrimary = (long)_metrics.ReadsOnPrimary.Value,
+        },
     };
+
+    private string[] ServingReplicas() =>
+        [.. Routes.Cluster.Replicas.All.Where(r => r.Serves(Routes.Cluster.Primary)).Select(r => r.Name).Order(StringComparer.Ordinal)];
 
     private async Task EndLoginsAsync()
     {
@@ -131,10 +151,31 @@ internal sealed class GatewayServer : IAsyncDisposable
         }
     }
 
+    // Status and metrics must answer also when the relay does not.
+    private async Task<PoolStatus?> GetPoolsAsync(CancellationToken cancellation)
+    {
+        Task<PoolStatus> pools = Sessions.GetPoolsAsync();
+        await ((Task)pools).WaitAsync(PoolsTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return pools.IsCompleted ? await pools : null;
+    }
+
+    private async Task CollectPoolsAsync(GatewayMetrics metrics, CancellationToken cancellation)
+    {
+        if (await GetPoolsAsync(cancellation) is { Pools: var pools })
+        {
+            metrics.PoolBackends.WithLabels("busy").Set(pools.Sum(pool => pool.Busy));
+            metrics.PoolBackends.WithLabels("idle").Set(pools.Sum(pool => pool.Backends - pool.Busy));
+            metrics.PoolPinned.Set(pools.Sum(pool => pool.Pinned));
+            metrics.PoolWaiting.Set(pools.Sum(pool => pool.Waiting));
+            metrics.PoolLongestWait.Set(pools.Select(pool => pool.LongestWaitMs).DefaultIfEmpty().Max() / 1000.0);
+        }
+    }
+
     private void Collect(GatewayMetrics metrics)
     {
         metrics.Sessions.Set(Sessions.Count);
         metrics.Waiting.Set(Routes.Cluster.Waiting + Routes.Branches.Sum(route => route.Waiting));
+        metrics.ReadReplicas.Set(ServingReplicas().Length);
         metrics.Branches.Set(Routes.Branches.Count);
         if (_options.ServerTls is { } server)
         {

@@ -34,6 +34,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private RelaySocket? _server;
     private Backend? _backend;
     private CancelledRequests? _cancelled;
+    private int _processId;
     private bool _isEnded;
 
     public Session(RouteSessions group, LoggedInClient client)
@@ -52,10 +53,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     public long LastActive { get; private set; }
 
     /// <summary>What <c>pg_stat_activity</c> shows for its present or its last backend.</summary>
-    public int ProcessId { get; private set; }
+    public int ProcessId => Member?.Backend?.ProcessId ?? _processId;
 
     /// <summary>Whether nothing is under way for the client, and no transaction is open.</summary>
-    public bool IsIdle => _tracker.IsIdle && _held.IsEmpty;
+    public bool IsIdle => _tracker.IsIdle && _held.IsEmpty && !IsReading;
 
     /// <summary>Whether it keeps the database awake.</summary>
     public bool IsBusy => !(IsIdle || LacksOnlySync) || Obstacle is not null;
@@ -76,7 +77,18 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             _tracker.Parameters.Set(message.Body.ToArray());
         }
 
-        Connect(backend);
+        if (backend.Report is null)
+        {
+            Connect(backend);
+        }
+        else
+        {
+            Member = _group.Pools.Join(this, backend, _birthObstacle);
+            (_server, _backend, _processId) = (Member.Backend!.Socket, backend, Member.Image.ProcessId);
+            _group.AddBackend(this);
+            _server.Start();
+        }
+
         _client.Start();
         Advance();
     }
@@ -87,9 +99,12 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     {
         if (!_tracker.IsIdle)
         {
+            // The signal may arrive late, so no other session gets that backend.
+            Member?.Backend?.IsPrivate = true;
             return _backend?.CancelAsync() ?? Task.CompletedTask;
         }
 
+        _reads?.Cancel();
         if (!_held.IsEmpty && _cancelled is null)
         {
             _cancelled = new CancelledRequests();
@@ -105,7 +120,8 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             FromServer(data);
         }
-        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !_group.IsDraining && _cancelled is null)
+        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null
+            && !MayRoute)
         {
             ToServer(data, holding: false);
             SetPauses();
@@ -146,17 +162,23 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             DiscardCancelled(_cancelled);
         }
 
+        if (_server is not null && Member is not null && IsAtRest && !_client.HasEnded)
+        {
+            Member.Pool.Offer(Member);
+        }
+
         if (_isEnded)
         {
             return;
         }
 
         bool isIdle = _tracker.IsIdle;
-        if (_client.IsBroken || HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X')))
+        bool hasLeft = HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X'));
+        if (_client.IsBroken || (hasLeft && _reads is not { IsUnderWay: true }))
         {
             Dispose();
         }
-        else if (isIdle && _group.Host.IsStopping && (_held.IsEmpty || _server is null))
+        else if (isIdle && _group.Host.IsStopping && !IsReading && (_held.IsEmpty || _server is null))
         {
             Expel();
         }
@@ -164,29 +186,41 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             // Each ends in another call.
         }
+        else if (isIdle && _server is not null && _group.IsDraining && Obstacle is null)
+        {
+            Work(DrainAsync);
+        }
+        else if (TakeRead())
+        {
+            // A replica has the session's request or its transaction. One that the client has left incomplete never runs.
+            if (_client.HasEnded && !_reads!.IsUnderWay && !_client.IsCongested)
+            {
+                Dispose();
+            }
+        }
         else if (_server is null)
         {
             AttachIfWanted();
         }
-        else if (isIdle && _group.IsDraining && Obstacle is null)
+        else if (_reads?.Move is { } log)
         {
-            Work(DrainAsync);
+            ContinueMove(log);
         }
-        else if (_group.IsDraining && LacksOnlySync)
+        else if (HoldsRequests && LacksOnlySync)
         {
             Work(SyncAsync);
         }
         else if (!_held.IsEmpty)
         {
-            _held.Consume(ToServer(_held.Span, holding: _group.IsDraining && !isIdle));
+            _held.Consume(ToServer(_held.Span, holding: HoldsRequests && !isIdle));
         }
-        else if (isIdle && !_isSaved)
+        else if (isIdle && (!IsSaved || (Member is not null && _group.IsAboveShare)))
         {
             _group.Sweep();
         }
 
         // As with a direct connection, the backend finishes what it has got, and then finds the end.
-        if (_client.HasEnded && _held.IsEmpty && _server is { IsCongested: false })
+        if (_client.HasEnded && _held.IsEmpty && _server is { IsCongested: false } && !IsReading)
         {
             _server.EndSending();
         }
@@ -217,13 +251,16 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _isEnded = true;
         _waiting?.Cancel();
         _idleTimer?.Dispose();
+        _reads?.Dispose();
         _ = Disconnect(politely: _tracker.IsIdle && _exchange is null);
         _held.Clear();
+        Member?.Pool.Leave(Member);
+        Member?.Image.Release();
         _group.Remove(this);
         _ = LingeringClose.CloseAsync(Loop, _client, ClientCloseTimeout);
     }
 
-    // Only for a drain: until its Sync, a client that has prepared a statement holds locks that keep the statement valid.
+    // Only for a drain or a waiting session: until its Sync, a client that has prepared a statement holds locks that keep it valid.
     private async Task SyncAsync()
     {
         if (_tracker.LacksOnlySync)
@@ -235,6 +272,14 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void DiscardCancelled(CancelledRequests cancelled)
     {
+        cancelled.IsInTransaction |= _reads?.NoteDiscarded() == true;
+        if (Member is not null && _server is null)
+        {
+            Member.Pool.StopWaiting(Member);
+            LastActive = Loop.Now;
+            WatchIdleTime();
+        }
+
         try
         {
             cancelled.Discard(_held);
@@ -287,7 +332,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void Connect(Backend backend)
     {
-        (_backend, ProcessId) = (backend, SessionId.In(backend.Greeting) ?? backend.ProcessId);
+        (_backend, _processId) = (backend, SessionId.In(backend.Greeting) ?? backend.ProcessId);
         backend.Greeting.Clear();
         backend.Greeting.TrimExcess();
         _server = new RelaySocket(Loop, backend.Connection, this);
@@ -303,6 +348,11 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _collected.Clear();
         _exchange?.Abandon();
         _exchange = null;
+        if (server is not null)
+        {
+            Member?.Pool.NoteClosed(Member);
+        }
+
         if (server is null || !politely)
         {
             server?.Dispose();
@@ -316,6 +366,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private int ToServer(ReadOnlySpan<byte> data, bool holding)
     {
+        bool wasIdle = _tracker.IsIdle;
         int count;
         try
         {
@@ -327,10 +378,21 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             return 0;
         }
 
-        if (count > 0)
+        if (count == 0)
         {
-            NoteRequest();
+            return 0;
+        }
+
+        NoteRequest();
+        _reads?.NotePrimary();
+        if (Member is null)
+        {
             _server!.Send(data[..count]);
+        }
+        else if (Member.Send(data[..count], wasIdle) is { } reason)
+        {
+            _tracker.Rewind();
+            Refuse(reason);
         }
 
         return count;
@@ -338,7 +400,12 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void FromServer(ReadOnlySpan<byte> data)
     {
-        if (_exchange is null && !_isAttaching && !_tracker.IsIdle && _collected.IsEmpty)
+        if (Member is not null && (data = TakeReports(Member, data)).IsEmpty)
+        {
+            return;
+        }
+
+        if (_exchange is null && !_isAttaching && !_tracker.IsIdle && _collected.IsEmpty && !IsReading)
         {
             _group.LastActive = LastActive = Loop.Now;
             ToClient(data);

@@ -2,6 +2,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Sessions.Pooling;
 using Redoubt.Gateway.Wire;
 
 namespace Redoubt.Gateway.Sessions;
@@ -21,7 +22,11 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
 
     public EventLoop Loop { get; } = new();
 
+    public PoolResources PoolResources => field ??= new(Loop, options, metrics);
+
     public GatewayOptions Options => options;
+
+    public GatewayMetrics Metrics => metrics;
 
     public ILogger Logger => logger;
 
@@ -61,6 +66,8 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
         group.PrimaryChanged();
     });
 
+    public void ReplicasChanged(Route route) => Loop.Post(() => Of(route).Reads.Update());
+
     public Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query) =>
         Loop.RunAsync(() => Task.FromResult(Of(route).GetActivity(query)));
 
@@ -75,6 +82,14 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
 
     public Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation) =>
         Loop.RunAsync(() => Of(route).MakeRoomAsync(cancellation));
+
+    public Task<PoolStatus> GetPoolsAsync() => Loop.RunAsync(() =>
+    {
+        var pooling = _routes.Values.Where(group => group.Pools.IsOn).ToList();
+        var status = new PoolStatus(pooling.Count > 0, [], []);
+        pooling.ForEach(group => group.DescribePools(status));
+        return Task.FromResult(status);
+    });
 
     public Task StopAsync(TimeSpan timeout) => Loop.RunAsync(async () =>
     {

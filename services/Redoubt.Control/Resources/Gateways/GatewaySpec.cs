@@ -18,6 +18,12 @@ public sealed class GatewaySpec
     /// <summary>How long the primary sleeps before its pod is deleted, or <see cref="Never"/>.</summary>
     [JsonPropertyName("releasePodAfter")] public string ReleasePodAfter { get; set; } = "1h";
 
+    /// <summary>Null: each active session has its own backend.</summary>
+    [JsonPropertyName("pool")] public GatewayPoolSpec? Pool { get; set; }
+
+    /// <summary><c>Primary</c>, <c>ReadOnly</c> or <c>Auto</c>; null: <c>Primary</c>.</summary>
+    [JsonPropertyName("reads")] public string? Reads { get; set; }
+
     /// <summary><see cref="ReleasePodAfter"/> as a time; null: never.</summary>
     public TimeSpan? ReleaseDelay() => ReleasePodAfter == Never ? null : Duration.Parse(ReleasePodAfter).Length;
 }
