@@ -13,7 +13,7 @@ struct value { uint32_t sequence, is_last; int64_t number; uint64_t signature; }
 
 static struct abi_text values;
 static _Bool has_too_many, was_discarded;
-static abi_function original_currval, original_lastval;
+static abi_function original_currval, original_lastval, original_setval, original_setval3;
 
 static struct value *first_value(void) { return (struct value *) values.data; }
 
@@ -33,14 +33,23 @@ static uint64_t signature_of(const struct value *value)
     return sign(facts, sizeof facts);
 }
 
-/* Only nextval sets the increment. Returns how many sequences it was called for, and one of them. */
+static struct abi_sequence *find_entry(uint32_t sequence)
+{
+    void *table = find_table(*px.TopMemoryContext, TABLE);
+    return table ? px.hash_search(table, &sequence, ABI_HASH_FIND, NULL) : NULL;
+}
+
+/* A new entry's increment is uninitialized. Only nextval and setval make the entry valid: one sets the increment, and one clears it. */
+static int is_advanced(const struct abi_sequence *entry) { return entry->last_valid && entry->increment; }
+
+/* Returns how many sequences nextval was called for, and one of them. */
 static int count_advanced(void *table, uint32_t *sequence)
 {
     struct abi_scan scan;
     int count = 0;
     px.hash_seq_init(&scan, table);
     for (struct abi_sequence *entry; (entry = px.hash_seq_search(&scan));)
-        if (entry->increment) count++, *sequence = entry->relid;
+        if (is_advanced(entry)) count++, *sequence = entry->relid;
     return count;
 }
 
@@ -51,8 +60,7 @@ static uintptr_t replaced_currval(struct abi_call *call)
     uint32_t sequence = (uint32_t) call->args[0].value, role;
     int context;
     struct value *value = is_pooled && sequence ? find_value(sequence) : NULL;
-    void *table = value ? find_table(*px.TopMemoryContext, TABLE) : NULL;
-    struct abi_sequence *entry = table ? px.hash_search(table, &sequence, ABI_HASH_FIND, NULL) : NULL;
+    struct abi_sequence *entry = value ? find_entry(sequence) : NULL;
     if (!value || (entry && entry->last_valid) || value->signature != signature_of(value) || !pg.get_rel_name(sequence))
         return original_currval(call);
     px.GetUserIdAndSecContext(&role, &context);
@@ -69,9 +77,25 @@ static uintptr_t replaced_lastval(struct abi_call *call)
     return px.DirectFunctionCall1Coll(replaced_currval, 0, value->sequence);
 }
 
+static uintptr_t set_value(abi_function original, struct abi_call *call)
+{
+    uint32_t sequence = (uint32_t) call->args[0].value;
+    struct abi_sequence *entry = is_pooled ? find_entry(sequence) : NULL;
+    int was_advanced = entry && is_advanced(entry);
+    uintptr_t result = original(call);
+    if (is_pooled && !was_advanced && (entry = find_entry(sequence))) entry->increment = 0;
+    return result;
+}
+
+static uintptr_t replaced_setval(struct abi_call *call) { return set_value(original_setval, call); }
+
+static uintptr_t replaced_setval3(struct abi_call *call) { return set_value(original_setval3, call); }
+
 int start_sequences(void)
 {
-    if (!has_builtin("currval_oid") || !has_builtin("lastval")) return 0;
+    if (!has_builtin("currval_oid") || !has_builtin("lastval") || !has_builtin("setval_oid") || !has_builtin("setval3_oid")) return 0;
+    original_setval = replace_builtin("setval_oid", replaced_setval);
+    original_setval3 = replace_builtin("setval3_oid", replaced_setval3);
     original_currval = replace_builtin("currval_oid", replaced_currval);
     original_lastval = replace_builtin("lastval", replaced_lastval);
     return 1;
@@ -100,7 +124,7 @@ static uint32_t find_last(void *table)
     need_transaction();
     for (px.hash_seq_init(&scan, table); (entry = px.hash_seq_search(&scan)); entry->lxid = 0)
     {
-        struct value *value = entry->increment ? find_value(entry->relid) : NULL;
+        struct value *value = is_advanced(entry) ? find_value(entry->relid) : NULL;
         if (value && (entry->lxid || value->is_last || !knows_last))
             is_locked &= px.ConditionalLockRelationOid(entry->relid, ABI_RowExclusiveLock);
     }
@@ -123,7 +147,7 @@ int report_sequences(struct abi_text *out)
         struct value *value = find_value(entry->relid), added = { .sequence = entry->relid };
         if (!value) px.appendBinaryStringInfo(&values, &added, sizeof added), value = end_of_values() - 1;
         value->number = entry->last, value->signature = signature_of(value);
-        is_used = 1, may_have_advanced |= entry->increment != 0, has_too_many = end_of_values() - first_value() > MAX_VALUES;
+        is_used = 1, may_have_advanced |= is_advanced(entry), has_too_many = end_of_values() - first_value() > MAX_VALUES;
     }
     if (may_have_advanced && !has_too_many)
     {
