@@ -43,6 +43,9 @@ static uint64_t digest;
 static enum { NONE, AWAITS_CLOSE, AWAITS_PARSE, AWAITS_SYNC } stage;
 static struct span unnamed;
 
+/* PostgreSQL's main loop, during a handover. An error without a handler is FATAL, whatever a session makes of exit_on_error. */
+static void *main_handler;
+
 /* ---- what statements do ---- */
 
 /* A function that is wrongly IMMUTABLE leaves a setting in a plan, also one of SET LOCAL. */
@@ -299,7 +302,7 @@ static void take_over(void)
 
 static void read_handover(void)
 {
-    *px.ExitOnAnyError = 1;
+    main_handler = *px.PG_exception_stack, *px.PG_exception_stack = NULL;
     ++*px.InterruptHoldoffCount;
     clear_text(&handover);
     px.pq_getbyte();
@@ -322,7 +325,8 @@ static int confirm(void)
     add_section(&out, 'A', NULL, 0);
     send_report();
     clear_text(&handover);
-    stage = NONE, is_idle = 1, *px.ExitOnAnyError = 0;
+    stage = NONE, is_idle = 1;
+    *px.PG_exception_stack = main_handler, main_handler = NULL;
     return 0;
 }
 
@@ -354,7 +358,7 @@ static int flush(void)
 {
     if (skips_flush) return skips_flush = 0;
     if (flushes_error) return flushes_error = 0, plain->flush();
-    if (!has_greeted || *px.ExitOnAnyError || px.pq_is_reading_msg() || px.pq_buffer_remaining_data() <= 0) return plain->flush();
+    if (!has_greeted || main_handler || px.pq_is_reading_msg() || px.pq_buffer_remaining_data() <= 0) return plain->flush();
     px.pq_startmsgread();
     if (px.pq_peekbyte() != TYPE) return px.pq_endmsgread(), plain->flush();
     read_handover();

@@ -11,7 +11,6 @@ extern struct pool_api
     struct abi_context **TopMemoryContext;
     void **PG_exception_stack, **error_context_stack;
     volatile uint32_t *InterruptHoldoffCount;
-    _Bool *ExitOnAnyError;
     int *XactIsoLevel, *IdleSessionTimeout, *NLocBuffer;
     int64_t *PgReloadTime;
     uint64_t *SPI_processed;

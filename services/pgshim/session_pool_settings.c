@@ -217,14 +217,14 @@ const char *report_settings(struct abi_text *out)
 /* ---- handovers ---- */
 
 /* A client can send a handover on the direct address too, so nothing is set without the privilege that SQL would need. */
-static void set(const char *name, const char *value, int source)
+static void set(const char *name, const char *value, int source, int level)
 {
     struct abi_setting *s = pg.find_option(name, 1, 0, ABI_ERROR);
     uint32_t role = pg.GetAuthenticatedUserId();
     if (s->context < ABI_PGC_SUSET) refuse_malformed();
     if (source == ABI_PGC_S_SESSION && s->context == ABI_PGC_SUSET && pg.pg_parameter_aclcheck(name, role, ABI_ACL_SET) != ABI_ACLCHECK_OK)
         role = pg.GetOuterUserId();
-    pg.set_config_option_ext(name, value, ABI_PGC_USERSET, source, role, ABI_GUC_ACTION_SET, 1, ABI_ERROR, 0);
+    pg.set_config_option_ext(name, value, ABI_PGC_USERSET, source, role, ABI_GUC_ACTION_SET, 1, level, 0);
 }
 
 /* As RESET ALL, it needs no privilege. */
@@ -249,7 +249,7 @@ static void set_default(const char *name, const char *value, int source)
         link->prev->next = link->next, link->next->prev = link->prev;
         s->source = ABI_PGC_S_DEFAULT;
     }
-    set(name, value, source);
+    set(name, value, source, ABI_ERROR);
 }
 
 static void take_defaults(struct span wanted)
@@ -276,14 +276,25 @@ static void take_roles(struct span wanted)
         struct record record = find_record(wanted, 's', names[i]);
         differs |= !is_same(record, find_record(span_of(&settings), 's', names[i]))
             || !is_same(find_record(wanted, 'i', ""), find_record(span_of(&settings), 'i', ""));
-        if (differs && record.value) set(names[i], record.value, ABI_PGC_S_SESSION);
+        if (differs && record.value) set(names[i], record.value, ABI_PGC_S_SESSION, ABI_ERROR);
         else if (differs) reset(names[i]);
     }
 }
 
+/* Another session may have loaded the library that defines a custom parameter. A value that it refuses is then dropped, as at a load. */
+static void take_setting(struct span wanted, struct record record)
+{
+    struct abi_setting *s = pg.find_option(record.name, 1, 1, ABI_ERROR);
+    if ((s && is_placeholder(s)) || !find_record(wanted, 'e', record.name).value)
+        set(record.name, record.value, ABI_PGC_S_SESSION, ABI_ERROR);
+    else if (s && s->context >= ABI_PGC_SUSET) reset(record.name), set(record.name, record.value, ABI_PGC_S_SESSION, ABI_LOG);
+}
+
+/* The list is known only if a report has followed the last handover. */
 static int has_placeholders(struct span wanted)
 {
-    return wanted.len > placeholders.len && has_text(&placeholders, wanted.data, placeholders.len) && wanted.data[placeholders.len] != 'e';
+    return table_size && wanted.len > placeholders.len && has_text(&placeholders, wanted.data, placeholders.len)
+        && wanted.data[placeholders.len] != 'e';
 }
 
 /* SQL cannot remove one, but PostgreSQL does so itself in MarkGUCPrefixReserved. Outside a transaction nothing else points to it. */
@@ -292,7 +303,11 @@ static void take_placeholders(struct span wanted)
     int count;
     struct record record;
     for (struct span list = wanted; next_record(&list, &record);)
-        if (record.kind == 'e') pg.find_option(record.name, 1, 1, ABI_ERROR);
+    {
+        /* SHOW gives the name as it was first written. Names that match differ only in case. */
+        struct abi_setting *s = record.kind == 'e' ? pg.find_option(record.name, 1, 1, ABI_ERROR) : NULL;
+        if (s && is_placeholder(s) && s->reset_source == ABI_PGC_S_DEFAULT) memcpy((char *) s->name, record.name, strlen(s->name));
+    }
     for (struct abi_setting **all = find_placeholders(&count), *s; count-- && (s = *all++);)
     {
         if (s->source != ABI_PGC_S_DEFAULT || find_record(wanted, 'e', s->name).value) continue;
@@ -315,7 +330,7 @@ int take_settings(struct span wanted_defaults, struct span wanted)
         if (record.kind == 's' && !is_role(record.name) && !find_record(wanted, 's', record.name).value) reset(record.name);
     for (struct span list = wanted; next_record(&list, &record);)
         if (record.kind == 's' && !is_role(record.name) && !is_same(record, find_record(span_of(&settings), 's', record.name)))
-            set(record.name, record.value, ABI_PGC_S_SESSION);
+            take_setting(wanted, record);
     describe_roles(roles);
     if (!is_same(find_record(wanted, 'i', ""), (struct record) { 'i', "", roles }))
         raise_error(ABI_ERROR, "42704", "the name of a role that it has set now belongs to another one", NULL);

@@ -339,7 +339,7 @@ AT(PARSER_SETUP, CachedPlanSource, parserSetup); AT(PARSER_SETUP_ARG, CachedPlan
 VALUE(HASH_ELEM); VALUE(HASH_BLOBS); VALUE(HASH_FIND); VALUE(HASH_ENTER); VALUE(HASH_REMOVE); VALUE(GUC_SUPERUSER_ONLY);
 VALUE(GUC_ACTION_SAVE); VALUE(ACL_SELECT); VALUE(ACL_USAGE); CHECK(ABI_RowExclusiveLock == RowExclusiveLock); VALUE(XACT_EVENT_ABORT);
 VALUE(SUBXACT_EVENT_ABORT_SUB); VALUE(XACT_READ_COMMITTED); VALUE(BOOTSTRAP_SUPERUSERID);
-IS(InterruptHoldoffCount, uint32); IS(ExitOnAnyError, bool); IS(XactIsoLevel, int); IS(IdleSessionTimeout, int); IS(NLocBuffer, int);
+IS(InterruptHoldoffCount, uint32); IS(XactIsoLevel, int); IS(IdleSessionTimeout, int); IS(NLocBuffer, int);
 IS(PgReloadTime, int64); IS(SPI_processed, uint64); IS(PG_exception_stack, sigjmp_buf *); IS(GetFlushRecPtr, uint64 (uint32 *));
 IS(SetParallelStartTimestamps, void (int64, int64)); IS(GetCurrentSubTransactionId, uint32 (void)); IS(AtEOXact_GUC, void (bool, int));
 IS(RegisterSubXactCallback, void (void (*)(SubXactEvent, uint32, uint32, void *), void *)); IS(pq_getmessage, int (StringInfo, int));
