@@ -7,6 +7,8 @@ internal static class Frames
 {
     public static ReadOnlySpan<byte> Terminate => "X\0\0\0\u0004"u8;
 
+    public static ReadOnlySpan<byte> Flush => "H\0\0\0\u0004"u8;
+
     public static ReadOnlySpan<byte> ReadyIdle => "Z\0\0\0\u0005I"u8;
 
     /// <summary>The size of the first message, its type included; 0 if it is not complete.</summary>

@@ -17,7 +17,8 @@ internal sealed partial class Session : IPooledSession
 
     public string? ApplicationName => _tracker.Parameters.Find("application_name\0"u8);
 
-    public bool IsAtRest => _tracker.IsIdle && !_isWorking && _collected.IsEmpty && !_isEnded;
+    public bool IsAtRest => _tracker.IsIdle && !_isWorking && _collected.IsEmpty && !_isEnded
+        && Member?.Backend is not { AwaitsConfirmation: true };
 
     public bool HasRequest => !_held.IsEmpty;
 

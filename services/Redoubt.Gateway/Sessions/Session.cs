@@ -376,6 +376,11 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             _tracker.Rewind();
             Refuse(reason);
         }
+        else if (_tracker.IsIdle && Member.Backend!.AwaitsConfirmation)
+        {
+            // No answer will carry the confirmation: the client has sent only a Flush, or the rest of a COPY that has failed.
+            Member.Backend.Send(Frames.Flush);
+        }
 
         return count;
     }
@@ -384,6 +389,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     {
         if (Member is not null && (data = TakeReports(Member, data)).IsEmpty)
         {
+            Advance();
             return;
         }
 
@@ -398,6 +404,12 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _collected.Append(data);
         for (int size; (size = Frames.SizeOfFirst(_collected.Span)) > 0;)
         {
+            // Notifications pass as one piece, as PostgreSQL has sent them: drivers return those that have arrived together.
+            while (_collected.Span[0] == 'A' && _collected.Span[size..] is [(byte)'A', ..] rest && Frames.SizeOfFirst(rest) > 0)
+            {
+                size += Frames.SizeOfFirst(rest);
+            }
+
             var message = new Message(_collected.Span[..size].ToArray());
             _collected.Consume(size);
             Receive(message);

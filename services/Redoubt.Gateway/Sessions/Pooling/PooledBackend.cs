@@ -63,6 +63,9 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Whether the next request must go through <see cref="HandOver"/>.</summary>
     public bool NeedsHandover => _image is null;
 
+    /// <summary>Whether a handover is on its way. No other may follow it yet: the confirmations do not say which they are for.</summary>
+    public bool AwaitsConfirmation => !IsConfirmed && !NeedsHandover;
+
     /// <summary>The error that ended it before it was confirmed. None of the client's messages has run.</summary>
     public Message? Refusal { get; private set; }
 

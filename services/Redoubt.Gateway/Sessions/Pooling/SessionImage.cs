@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Text;
+using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Sessions.State;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
@@ -27,8 +28,6 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
 
     /// <summary>The WAL that has its last commit, if that was asynchronous and is not known to be flushed.</summary>
     public FlushedWal? UnflushedIn => _commitIn?.End < _commitEnd ? _commitIn : null;
-
-    private static ReadOnlySpan<byte> Flush => "H\0\0\0\u0004"u8;
 
     private static ReadOnlySpan<byte> CloseUnnamed => "C\0\0\0\u0006S\0"u8;
 
@@ -87,7 +86,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
     public void WriteHandover(ArrayBufferWriter<byte> output, StatementLibrary library, bool withUnnamed)
     {
         Span<byte> number = stackalloc byte[sizeof(long)];
-        output.Write(Flush);
+        output.Write(Frames.Flush);
         output.Write<byte>([ReportReader.Type, 0, 0, 0, 0]);
         BinaryPrimitives.WriteInt32LittleEndian(number, processId);
         Sections.Write(output, Sections.ProcessId, number[..sizeof(int)]);
@@ -105,7 +104,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
         library.Bind(output, _statements);
         var unnamed = withUnnamed ? _unnamed.Span : default;
         Sections.Write(output, Sections.Unnamed, unnamed);
-        var message = MemoryMarshal.AsMemory(output.WrittenMemory).Span[(Flush.Length + 1)..];
+        var message = MemoryMarshal.AsMemory(output.WrittenMemory).Span[(Frames.Flush.Length + 1)..];
         BinaryPrimitives.WriteInt32BigEndian(message, message.Length);
         output.Write(unnamed.IsEmpty ? CloseUnnamed : ParseEmptyAndSync);
     }
