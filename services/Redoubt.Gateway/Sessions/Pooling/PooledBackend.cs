@@ -66,6 +66,9 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Whether its session has been to a replica since, and may have changed there.</summary>
     public bool IsOutdated { get; set; }
 
+    /// <summary>Whether a handover is on its way. No other may follow it yet: the confirmations do not say which they are for.</summary>
+    public bool AwaitsConfirmation => !IsConfirmed && !NeedsHandover;
+
     /// <summary>The error that ended it before it was confirmed. None of the client's messages has run.</summary>
     public Message? Refusal { get; private set; }
 
