@@ -76,6 +76,9 @@ static _Noreturn void refuse(int outcome)
 
 static int has_snapshot(void) { return *pr.FirstSnapshotSet && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED; }
 
+/* Only a snapshot that an earlier request has taken needs none. */
+static int lacks_floor(void) { return !verdict.has_snapshot && order.level > consistency; }
+
 /* Statistics and facts of one server are only STABLE. Most are not parallel safe, and the others begin with pg_ or txid_. */
 static int is_portable_builtin(const char *name, char volatility, char parallel)
 {
@@ -121,7 +124,7 @@ static _Bool before_function(uint32_t function)
 static _Bool on_permissions(void *range_table, struct abi_list *permissions, _Bool raises)
 {
     if (is_guarded && verdict.outcome != ACCEPTED) refuse(verdict.outcome);
-    if (is_guarded && *pg.MyProcPort && !verdict.has_snapshot && order.level > consistency) refuse(TOO_RELAXED);
+    if (is_guarded && *pg.MyProcPort && lacks_floor()) refuse(TOO_RELAXED);
     for (int i = 0; is_guarded && permissions && i < permissions->length; i++)
     {
         uint32_t relation = ((struct abi_permission *) permissions->elements[i])->relid;
@@ -237,7 +240,11 @@ static int put_message(char type, const char *body, size_t length)
     if (is_guarded)
     {
         verdict.began = px.GetCurrentTransactionStartTimestamp(), verdict.level = (uint8_t) consistency;
-        verdict.has_snapshot = *body == 'T' && has_snapshot();
+
+        /* A Parse takes the snapshot without starting a query, and later requests come without a floor. */
+        _Bool is_under_snapshot = *body == 'T' && has_snapshot();
+        if (is_under_snapshot && lacks_floor()) note_outcome(TOO_RELAXED);
+        verdict.has_snapshot = is_under_snapshot;
         plain->putmessage(TYPE, (const char *) &verdict, sizeof verdict);
     }
     has_greeted = 1, verdict.outcome = ACCEPTED, order.kind = 0, order.level = NO_FLOOR;

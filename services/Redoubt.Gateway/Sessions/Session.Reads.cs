@@ -59,7 +59,11 @@ internal sealed partial class Session : IReadingSession
             return;
         }
 
-        _cancelled = log.Error is { } error ? new CancelledRequests(error) { IsInTransaction = true } : _cancelled;
+        if (log.Error is { } error && !_reads.IsRollingBack())
+        {
+            _cancelled = new CancelledRequests(error) { IsInTransaction = true };
+        }
+
         _reads.EndMove();
         Advance();
     }

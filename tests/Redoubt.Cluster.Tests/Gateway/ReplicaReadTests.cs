@@ -231,6 +231,12 @@ public sealed class ReplicaReadTests
         Assert.Equal("1 T", await client.AskAsync(Parse("select generate_series(1, 3)"), Run(rows: 1), Sync));
         Assert.Equal("2 3 I", await client.AskAsync(Fetch(0), Parse("commit"), Run(), Sync));
 
+        // A ROLLBACK succeeds although the primary cannot repeat the transaction.
+        await other.AskAsync("create table gone ()");
+        await BeginAsync(client, "table gone");
+        await other.AskAsync("drop table gone");
+        Assert.Equal("t I", await client.AskAsync(Parse("rollback"), Run(), Parse(Move), Run(), Sync));
+
         // Under one snapshot it goes on only if it has read what it would read now.
         foreach (bool changes in (bool[])[false, true])
         {
@@ -280,10 +286,17 @@ public sealed class ReplicaReadTests
         using var own = await ConnectAsync(reads.Ports[1], "-c redoubt.read_consistency=session");
         await ExpectAsync(relaxed, "8 on I", Read);
         await ExpectAsync(own, "8 on I", Read);
+        using var chained = await ConnectAsync(reads.Ports[0]);
+        await BeginAsync(chained, "select n from t", Snapshot);
         await reads.Cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");
         await Wait.UntilAsync("the pause", () =>
             reads.Cluster.QueryAsync<bool>("select pg_get_wal_replay_pause_state() = 'paused'", process: "replica-0"));
         await own.AskAsync("update t set n = 9");
+
+        // The Parse takes the next transaction's snapshot, in a request that has no floor.
+        Assert.Equal("T", await chained.AskAsync(Parse("commit and chain"), Run(), Parse(Read, "next"), Sync));
+        Assert.Equal("9 off T", await chained.AskAsync(Run("next"), Sync));
+        Assert.Equal("I", await chained.AskAsync("commit"));
         Assert.Equal("9 off I", await own.AskAsync(Read));
         Assert.Equal("9 off I", await client.AskAsync(Read));
         Assert.Equal("9 off I", await relaxed.AskAsync($"begin read only; set local redoubt.read_consistency = global; {Read}; commit"));

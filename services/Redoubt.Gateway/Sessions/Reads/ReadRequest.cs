@@ -18,8 +18,11 @@ internal record struct ReadRequest
     /// <summary>Whether a statement may take a snapshot.</summary>
     public bool MayRead { get; set; }
 
-    /// <summary>Whether all of its statements, and at least one, are <see cref="StatementKind.End"/>.</summary>
-    public bool IsEnd { get; set; }
+    /// <summary>Of the first statement that it executes, if that ends the transaction; otherwise null.</summary>
+    public StatementKind? Ending { get; set; }
+
+    /// <summary>Whether it executes a statement, and does not only prepare or describe one.</summary>
+    public bool Executes { get; set; }
 
     /// <summary>See <see cref="StatementHint.Shape"/>.</summary>
     public int Shape { get; set; }

@@ -84,14 +84,19 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
                 body = body[1..];
                 hint = Find(TakeString(ref body));
                 break;
-            case 'E' when request.First is null:
+            case 'E' when !request.Executes:
                 hint = default; // of a portal from an earlier request
                 break;
             default:
                 return;
         }
 
-        request.IsEnd = hint.Kind == StatementKind.End && (request.IsEnd || request.First is null);
+        if (type is 'Q' or 'B' or 'E' && !request.Executes)
+        {
+            request.Executes = true;
+            request.Ending = hint.Kind is StatementKind.End or StatementKind.Rollback ? hint.Kind : null;
+        }
+
         request.First ??= hint.Kind;
         request.HasOther |= hint.Kind != StatementKind.Read;
         request.MayRead |= !hint.IsControl;

@@ -85,8 +85,11 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         return IsUnderWay;
     }
 
-    /// <summary>Whether the held request only ends the transaction.</summary>
-    public bool IsEnding() => _scanner.Scan(held.Span) is { IsEnd: true, Length: > 0 };
+    /// <summary>Whether the held request begins by ending the transaction.</summary>
+    public bool IsEnding() => _scanner.Scan(held.Span).Ending is not null;
+
+    /// <summary>Whether the held request begins by rolling the transaction back.</summary>
+    public bool IsRollingBack() => _scanner.Scan(held.Span).Ending == StatementKind.Rollback;
 
     /// <summary>The primary has repeated the transaction.</summary>
     public void EndMove()

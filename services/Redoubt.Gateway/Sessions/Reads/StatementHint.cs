@@ -39,14 +39,24 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
 
         if (Is(word, "COMMIT") || Is(word, "END") || Is(word, "ROLLBACK") || Is(word, "ABORT"))
         {
-            bool isAlone = IsOver(rest) || ((Is(word = Next(ref rest), "WORK") || Is(word, "TRANSACTION")) && IsOver(rest));
-            return isAlone ? new(StatementKind.End, IsControl: true, 0) : default;
+            var kind = Is(word, "COMMIT") || Is(word, "END") ? StatementKind.End : StatementKind.Rollback;
+            _ = Skip(ref rest, "WORK") || Skip(ref rest, "TRANSACTION");
+            bool isAlone = IsOver(rest) || (Skip(ref rest, "AND") && Skip(ref rest, "CHAIN") && IsOver(rest));
+            return isAlone ? new(kind, IsControl: true, 0) : default;
         }
 
         return Is(word, "DISCARD") && Is(Next(ref rest), "ALL") && IsOver(rest) ? new(StatementKind.Reset, IsControl: true, 0) : default;
     }
 
     private static bool Is(ReadOnlySpan<byte> word, string keyword) => Ascii.EqualsIgnoreCase(word, keyword);
+
+    private static bool Skip(scoped ref ReadOnlySpan<byte> text, string keyword)
+    {
+        var rest = text;
+        bool isNext = Is(Next(ref rest), keyword);
+        text = text[(isNext ? text.Length - rest.Length : 0)..];
+        return isNext;
+    }
 
     private static bool IsOver(ReadOnlySpan<byte> rest) =>
         Next(ref rest) is var word && (word.IsEmpty || (word is [(byte)';'] && Next(ref rest).IsEmpty));

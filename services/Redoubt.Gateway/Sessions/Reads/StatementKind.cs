@@ -10,8 +10,11 @@ internal enum StatementKind
     Begin,
     BeginReadOnly,
 
-    /// <summary>Ends a transaction, and does nothing else.</summary>
+    /// <summary>Commits a transaction, and reads nothing.</summary>
     End,
+
+    /// <summary>Rolls a whole transaction back, and reads nothing.</summary>
+    Rollback,
 
     /// <summary><c>DISCARD ALL</c>, which a driver's pool sends in front of a statement.</summary>
     Reset,

@@ -27,7 +27,6 @@ internal sealed class TransactionLog : IDisposable
     private int _bytes;
     private int _next;
     private long _began;
-    private bool _isEnding;
 
     public bool IsFull => _bytes > MaxBytes;
 
@@ -45,6 +44,11 @@ internal sealed class TransactionLog : IDisposable
             Hash(rest[..n]);
         }
 
+        if (answer.Verdict.Began != _began)
+        {
+            ForgetRows();
+        }
+
         _steps.Add(new Step(request, answer.Verdict.HasSnapshot ? _hash!.GetHashAndReset() : null));
         (_bytes, _began) = (_bytes + request.Length + BytesOfStep, answer.Verdict.Began);
     }
@@ -59,10 +63,14 @@ internal sealed class TransactionLog : IDisposable
     }
 
     /// <summary>The next step for the primary; null after the last.</summary>
-    /// <param name="isEnding">Whether the client only wants to end the transaction, so that no rows matter. Asked at the start.</param>
+    /// <param name="isEnding">Whether the client first ends the transaction, so that no rows matter. Asked at the start.</param>
     public (byte[] Order, byte[] Request)? Next(Func<bool> isEnding)
     {
-        _isEnding = _next == 0 ? isEnding() : _isEnding;
+        if (_next == 0 && isEnding())
+        {
+            ForgetRows();
+        }
+
         if (_next == _steps.Count && Error is not null && _steps[^1] != Aborts)
         {
             _steps.Add(Aborts);
@@ -94,7 +102,16 @@ internal sealed class TransactionLog : IDisposable
 
     public void Dispose() => _hash?.Dispose();
 
-    private bool IsCompared => _steps[_next].Digest is not null && !_isEnding && Error is null;
+    private bool IsCompared => _steps[_next].Digest is not null && Error is null;
+
+    // What a transaction has read no longer matters once it ends, also if another follows at once, as after COMMIT AND CHAIN.
+    private void ForgetRows()
+    {
+        for (int i = 0; i < _steps.Count; i++)
+        {
+            _steps[i] = _steps[i].Digest is null ? _steps[i] : _steps[i] with { Digest = null };
+        }
+    }
 
     private void Hash(ReadOnlySpan<byte> message)
     {
