@@ -125,6 +125,9 @@ static _Bool on_permissions(void *range_table, struct abi_list *permissions, _Bo
 {
     if (is_guarded && verdict.outcome != ACCEPTED) refuse(verdict.outcome);
     if (is_guarded && *pg.MyProcPort && lacks_floor()) refuse(TOO_RELAXED);
+
+    /* After a promotion a write would succeed here, and the gateway might repeat it. */
+    if (is_guarded && !*pr.XactReadOnly) refuse(UNSUITABLE);
     for (int i = 0; is_guarded && permissions && i < permissions->length; i++)
     {
         uint32_t relation = ((struct abi_permission *) permissions->elements[i])->relid;

@@ -225,6 +225,11 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
                 {
                     FallBack("floor");
                 }
+                else if (!pool.Replica.Serves(member.Session.Connector.Route.Primary))
+                {
+                    // The floor may be of a new primary with another volume.
+                    FallBack("unavailable");
+                }
                 else
                 {
                     Borrow(pool, ReadOrder.Read(floor, _freshness = Freshness.Global));
