@@ -270,6 +270,10 @@ public sealed class ReplicaReadTests
         Assert.Equal("57014 E", await client.AskAsync("select pg_sleep(600)"));
         Assert.Equal("I", await client.AskAsync("commit"));
 
+        await BeginAsync(client, "set statement_timeout = 300");
+        Assert.Equal("57014 I", await client.AskAsync("commit; select count(*) from (select generate_series(1, 10000000000)) s"));
+        Assert.Equal("300ms I", await client.AskAsync("show statement_timeout; reset statement_timeout"));
+
         using var idle = await ConnectAsync(reads.Ports[1], "-c idle_in_transaction_session_timeout=500");
         await BeginAsync(idle);
         Assert.Equal("25P03", await idle.ReadAsync());

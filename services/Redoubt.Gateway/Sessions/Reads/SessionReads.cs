@@ -147,9 +147,9 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
             Accept(backend, answer);
         }
         else if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014"
-            && held.IsEmpty && (_log is not null || answer.Status == 'I'))
+            && held.IsEmpty && (_log is null ? answer.Status == 'I' && !_scan.HasOther : answer.Status == 'E'))
         {
-            // The primary would take as long again to reach statement_timeout.
+            // The primary would take as long again to reach statement_timeout. It must if the request has committed before that.
             Withdraw();
             member.Session.FailRequests(error.Bytes);
         }
