@@ -85,8 +85,11 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         return IsUnderWay;
     }
 
-    /// <summary>Whether the held request only ends the transaction.</summary>
-    public bool IsEnding() => _scanner.Scan(held.Span) is { IsEnd: true, Length: > 0 };
+    /// <summary>Whether the held request begins by ending the transaction.</summary>
+    public bool IsEnding() => _scanner.Scan(held.Span).Ending is not null;
+
+    /// <summary>Whether the held request begins by rolling the transaction back.</summary>
+    public bool IsRollingBack() => _scanner.Scan(held.Span).Ending == StatementKind.Rollback;
 
     /// <summary>The primary has repeated the transaction.</summary>
     public void EndMove()
@@ -144,9 +147,9 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
             Accept(backend, answer);
         }
         else if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014"
-            && held.IsEmpty && (_log is not null || answer.Status == 'I'))
+            && held.IsEmpty && (_log is null ? answer.Status == 'I' && !_scan.HasOther : answer.Status == 'E'))
         {
-            // The primary would take as long again to reach statement_timeout.
+            // The primary would take as long again to reach statement_timeout. It must if the request has committed before that.
             Withdraw();
             member.Session.FailRequests(error.Bytes);
         }
@@ -221,6 +224,11 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
                 if (floor == 0)
                 {
                     FallBack("floor");
+                }
+                else if (!pool.Replica.Serves(member.Session.Connector.Route.Primary))
+                {
+                    // The floor may be of a new primary with another volume.
+                    FallBack("unavailable");
                 }
                 else
                 {
