@@ -296,7 +296,9 @@ static const char *flush_commits(void)
 
 void start_reads(int can_pool)
 {
-    static const struct abi_enum_entry levels[] = { { "global", GLOBAL }, { "session", SESSION }, { "eventual", EVENTUAL }, { NULL } };
+    static const struct abi_enum_entry levels[] = {
+        { "global", GLOBAL, 0 }, { "session", SESSION, 0 }, { "eventual", EVENTUAL, 0 }, { NULL, 0, 0 },
+    };
     const int hidden = ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE;
     if (!FIND(DefineCustomEnumVariable)) return;
     pr.DefineCustomEnumVariable("redoubt.read_consistency", "Sets which commits a read must see if the gateway sends it to a replica.",
