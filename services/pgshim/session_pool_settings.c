@@ -127,10 +127,14 @@ void begin_settings(void)
 
 static int is_role(const char *name) { return !strcasecmp(name, ROLE) || !strcasecmp(name, AUTHORIZATION); }
 
-/* Whether a handover can change what RESET gives. */
+/*
+ * Whether a handover can change what RESET gives. A cutover locks and opens a database with default_transaction_read_only, and cannot end
+ * a session that has no backend. So that default stays the backend's.
+ */
 static int can_follow(const struct abi_setting *s)
 {
-    return s->context >= ABI_PGC_SUSET && !(s->flags & ABI_GUC_NO_RESET) && !is_role(s->name) && !strstr(s->name, "_preload_libraries");
+    return s->context >= ABI_PGC_SUSET && !(s->flags & ABI_GUC_NO_RESET) && !is_role(s->name) && !strstr(s->name, "_preload_libraries")
+        && strcmp(s->name, "default_transaction_read_only") != 0;
 }
 
 /* Section K has the defaults that a handover cannot change, or not for every role. Sessions that differ in them share no backend. */
