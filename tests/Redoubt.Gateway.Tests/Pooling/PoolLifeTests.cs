@@ -56,6 +56,21 @@ public sealed class PoolLifeTests(ShimDatabases databases) : PoolTestBase(databa
     }
 
     [Fact]
+    public async Task A_cutover_locks_a_session_that_had_no_backend_to_end()
+    {
+        await AdministerAsync($"create role pool_locked login password '{TestDatabase.Password}'");
+        await PoolAsync();
+        var (parked, holder) = (await LogInAsync("pool_locked"), await LogInAsync("pool_locked"));
+        Assert.Equal("off", await parked.ScalarAsync("show transaction_read_only"));
+        Assert.Equal("off", await holder.ScalarAsync("show transaction_read_only"));
+
+        await Database.ExecuteAsync("alter role pool_locked set default_transaction_read_only = on");
+        await Database.ExecuteAsync("select pg_terminate_backend(pid, 60000) from pg_stat_activity where usename = 'pool_locked'");
+        Assert.Equal("57P01", await holder.OutcomeAsync());
+        Assert.Equal("on", await parked.ScalarAsync("show transaction_read_only"));
+    }
+
+    [Fact]
     public async Task A_session_keeps_what_the_login_trigger_gave_it()
     {
         await Database.ExecuteAsync(
