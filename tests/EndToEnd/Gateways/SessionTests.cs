@@ -94,7 +94,7 @@ public sealed class SessionTests(InstalledFixture installed)
         await database.PatchAsync("""{"gateway": {"pool": {"size": 1}, "reads": "Auto"}}""");
         await UntilAsync(database, "a pool at each gateway", s => s["gateway"]?["pooling"] is { } pooling
             && pooling["message"] is null && (int?)pooling["pinned"] >= 4);
-        Assert.Contains("the cluster has no replica", await database.PluginAsync("status"), StringComparison.Ordinal);
+        Assert.Contains("the cluster has no replica", await database.PluginAsync("status", "tenants"), StringComparison.Ordinal);
         await database.PatchAsync("""{"replicas": 1}""");
         await UntilAsync(database, "a replica that takes reads", s => s["gateway"]?["reads"]?["replicas"]?.AsArray().Count == 1);
 
@@ -111,7 +111,8 @@ public sealed class SessionTests(InstalledFixture installed)
         });
         Assert.Equal("reader", await ScalarAsync(reader, "SHOW app.tenant"));
         Assert.Equal(DBNull.Value, await ScalarAsync(writer, "SELECT current_setting('app.tenant', true)"));
-        Assert.Contains("it logged in while the server offered no pooling", await database.PluginAsync("status"), StringComparison.Ordinal);
+        string status = await database.PluginAsync("status", "tenants");
+        Assert.Contains("it logged in while the server offered no pooling", status, StringComparison.Ordinal);
     }
 
     private static async Task<object?> ScalarAsync(NpgsqlConnection session, string sql)
