@@ -36,9 +36,9 @@ public sealed class HandoverTests(ShimDatabases databases) : PoolTestBase(databa
         Assert.Equal(0, Gateway.Metrics.FailedHandovers.Value);
 
         await AdministerAsync("drop role pool_dropped");
-        await lenient.SendAsync(Sync, Query("create table pool_never ()"));
+        await lenient.SendAsync(Sync, Query("create table pool_unmade ()"));
         await AssertEndedAsync(lenient, "pool_dropped");
-        Assert.Equal("0", await Database.ScalarAsync("select count(*) from pg_class where relname = 'pool_never'"));
+        Assert.Equal("0", await Database.ScalarAsync("select count(*) from pg_class where relname = 'pool_unmade'"));
     }
 
     [Fact]
