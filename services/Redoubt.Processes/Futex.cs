@@ -7,6 +7,7 @@ public static unsafe partial class Futex
 {
     private const int WaitOperation = 0;
     private const int WakeOperation = 1;
+    private const int WakeBitsOperation = 10;
     private static readonly nint CallNumber = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 98 : 202;
 
     /// <summary>Sleeps while the word is <paramref name="expected"/>, at most so long; may return early.</summary>
@@ -18,6 +19,9 @@ public static unsafe partial class Futex
 
     /// <summary>Wakes everybody who sleeps on the word.</summary>
     public static void WakeAll(uint* word) => _ = SystemCall(CallNumber, word, WakeOperation, int.MaxValue, null, null, 0);
+
+    /// <summary>Wakes those who sleep on the word with one of these bits (<c>FUTEX_WAIT_BITSET</c>), or without any.</summary>
+    public static void Wake(uint* word, uint bits) => _ = SystemCall(CallNumber, word, WakeBitsOperation, int.MaxValue, null, null, bits);
 
     [LibraryImport("libc", EntryPoint = "syscall")]
     private static partial nint SystemCall(nint number, uint* word, int operation, uint value, Timespec* timeout, uint* word2, uint value3);

@@ -40,6 +40,7 @@ static const char *const consequences[] = {
     [REPLICA_READS] = "Reads on replicas are off, so the primary serves every read",
     [RECORD_SKIPPING] = "Record skipping is off, so a replica fetches every page that changes",
     [USAGE_REPORTS] = "Page usage is not recorded, so a new compute starts with a cold cache",
+    [COMMIT_OVERLAP] = "Commits do not overlap, so one can wait for two round trips to storage",
 };
 
 static int is_server(void) { return dlsym(RTLD_DEFAULT, "PostmasterMain") || dlsym(RTLD_DEFAULT, "PostgresMain"); }

@@ -100,6 +100,7 @@
 
 #include "checks.h"
 #include "outbound.h"
+#include "overlap.h"
 #include "postgres_abi.h"
 #include "skip.h"
 #include "wal.h"
@@ -153,6 +154,7 @@ struct log_page
     uint64_t written_end;                                   /* LSN */
     uint32_t durable __attribute__((aligned(64)));          /* by the agent; syncs sleep on it */
     uint32_t sleepers;                                      /* syncs that may sleep */
+    uint32_t overlaps;                                      /* by the agent: a flush gives WALWriteLock up while it waits (overlap.c) */
     uint64_t lease_ms __attribute__((aligned(64)));         /* by the agent: CLOCK_BOOTTIME until which clients may be answered */
     uint64_t first;                                         /* by the agent: LSN of the first page of the log that is in the files */
     uint32_t no_room;                                       /* by the agent: storage is nearly full, relations do not grow */
@@ -624,24 +626,59 @@ static ssize_t log_written(int fd, off_t off, ssize_t done)
     return done;
 }
 
-/* Returns when everything that was in the log when it was called is on a write quorum, and not before. A standby's log is there already. */
-static int log_sync(void)
+/* PostgreSQL's write of its log, without what an overlapped flush has written already. */
+static ssize_t log_write(int fd, const struct iovec *iov, int n, off_t off, size_t length)
 {
-    uint32_t target;
-    struct timespec second = { 1, 0 };
+    uint64_t start;
+    struct iovec rest = n == 1 ? *iov : (struct iovec) { NULL, 0 };
+    size_t skipped;
+    ssize_t done;
+    memcpy(&start, paths[fd], sizeof start);
+    skipped = overlap_skip(start + (uint64_t) off, length, n);
+    if (skipped == length) return (ssize_t) length;
+    rest.iov_base = (char *) rest.iov_base + skipped, rest.iov_len -= skipped, off += (off_t) skipped, length -= skipped;
+    take_room(length);
+    if ((done = log_written(fd, off, write_log(fd, skipped ? &rest : iov, n, off, length))) <= 0) return done;
+    if ((size_t) done == length) overlap_written();
+    return done + (ssize_t) skipped;
+}
+
+static void await_durable(uint32_t target)
+{
+    struct timespec until;
     int saved = errno, sleeps = 0;
-    if (!log_page) return 0;
-    target = __atomic_load_n(&log_page->writes, __ATOMIC_SEQ_CST);
     for (;;)
     {
         uint32_t durable = __atomic_load_n(&log_page->durable, __ATOMIC_SEQ_CST);
         if ((int32_t) (durable - target) >= 0) break;
         /* Counted before the word is looked at again: who changes it after that look sees a sleeper. */
         if (!sleeps) { __atomic_add_fetch(&log_page->sleepers, 1, __ATOMIC_SEQ_CST); sleeps = 1; continue; }
-        if (syscall(SYS_futex, &log_page->durable, FUTEX_WAIT, durable, &second, NULL, 0) != 0 && errno == ETIMEDOUT) leave_if_orphaned();
+        clock_gettime(CLOCK_MONOTONIC, &until);
+        until.tv_sec++;
+        /* The agent wakes the bits of the counts that have become durable. */
+        if (syscall(SYS_futex, &log_page->durable, FUTEX_WAIT_BITSET, durable, &until, NULL, 1u << target % 32) != 0 && errno == ETIMEDOUT) leave_if_orphaned();
     }
     if (sleeps) __atomic_sub_fetch(&log_page->sleepers, 1, __ATOMIC_SEQ_CST);
     errno = saved;
+}
+
+/* Returns when everything that was in the log when it was called is on a write quorum, and not before. A standby's log is there already. */
+static int log_sync(void)
+{
+    if (log_page) await_durable(__atomic_load_n(&log_page->writes, __ATOMIC_SEQ_CST));
+    return 0;
+}
+
+/* The same for XLogWrite, the only caller of fdatasync on a primary's log. */
+static int log_flush_sync(void)
+{
+    uint32_t target;
+    uint64_t end;
+    if (!log_page || !__atomic_load_n(&log_page->overlaps, __ATOMIC_RELAXED)) return log_sync();
+    target = __atomic_load_n(&log_page->writes, __ATOMIC_SEQ_CST);
+    end = overlap_release(__atomic_load_n(&log_page->written_end, __ATOMIC_RELAXED));
+    await_durable(target);
+    if (end) overlap_resume(end, log_sync);
     return 0;
 }
 
@@ -1465,7 +1502,7 @@ static ssize_t shim_pwritev(int fd, const struct iovec *iov, int n, off_t off)
     size_t length = length_of(iov, n);
     int64_t deadline = 0;
     uint32_t since = 0;
-    if (is_log(fd)) { take_room(length); return log_written(fd, off, write_log(fd, iov, n, off, length)); }
+    if (is_log(fd)) return log_write(fd, iov, n, off, length);
     if (!is_tracked(fd)) return sys_pwritev(fd, iov, n, off);
     if (!(word = lock_of(fd, &st))) return -1;
     if (off - st.st_size > GROWS_BY && grow(fd, off) != 0) return -1;
@@ -1902,7 +1939,7 @@ EXPORT FILE *fopen64(const char *path, const char *mode) { return shim_fopen("fo
 
 /* Nothing local need survive but the log, and that survives in storage. */
 EXPORT int fsync(int fd) { return is_log(fd) ? log_sync() : active ? sync_file(fd) : (int) syscall(SYS_fsync, fd); }
-EXPORT int fdatasync(int fd) { return is_log(fd) ? log_sync() : active ? 0 : (int) syscall(SYS_fdatasync, fd); }
+EXPORT int fdatasync(int fd) { return is_log(fd) ? log_flush_sync() : active ? 0 : (int) syscall(SYS_fdatasync, fd); }
 EXPORT int sync_file_range(int fd, off64_t off, off64_t length, unsigned flags) { return active ? 0 : (int) syscall(SYS_sync_file_range, fd, off, length, flags); }
 
 /* libpq and OpenSSL inside PostgreSQL write to their clients with it. */
@@ -2196,7 +2233,7 @@ __attribute__((constructor)) static void start(void)
     if (slots == MAP_FAILED) die("cannot map", "the lock table");
     if (fd >= 0) sys_close(fd);
     slot_mask = length / SLOT - 1;
-    if (log && *log) map_log_page(log);
+    if (log && *log) map_log_page(log), overlap_start();
     if (shared && *shared) map_cache(shared);
     if (ring && *ring) map_usage(ring);
     if (marked && *marked) marks_map(marked), skip_start();

@@ -86,9 +86,16 @@ struct abi_rmgr
 
 /* storage/lwlock.h: LWLockPadded. utils/wait_event.h. */
 struct abi_lock { uint16_t tranche; char rest[126]; };
+#define ABI_LW_EXCLUSIVE 0
 #define ABI_LW_SHARED 1
 #define ABI_NUM_BUFFER_PARTITIONS 128
 #define ABI_PG_WAIT_LWLOCK 0x01000000U
+
+/* access/transam/xlog.c: the middle of XLogCtlData, which no header has (overlap.c checks it). pg_config_manual.h. storage/shmem.h. */
+struct abi_wal_positions { uint64_t logInsertResult, logWriteResult, logFlushResult, InitializedUpTo; void *pages[2]; int XLogCacheBlck; };
+#define ABI_WAL_POSITIONS_AT(major) ((major) < 19 ? 264 : 256)
+#define ABI_DEFAULT_XLOG_SEG_SIZE 16777216
+#define ABI_SHMEM_ATTACH_UNKNOWN_SIZE ((size_t) -1) /* since 19 */
 
 /* access/xlogutils.h, storage/bufmgr.h. */
 #define ABI_STANDBY_SNAPSHOT_PENDING 2

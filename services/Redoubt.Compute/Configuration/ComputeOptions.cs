@@ -1,4 +1,5 @@
 using System.Net;
+using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
@@ -242,7 +243,7 @@ public sealed record ComputeOptions
             LeaseMs = s.Number(Variables.LeaseMs, 3_000, 600_000, 10_000),
             Creation = new CreationRecord(s.Number("REDOUBT_VOLUME_EXISTS", 0, 1, 0) == 1 || branch is not null, s.Optional(Variables.VolumeMarkerFile)),
             HorizonAgeMs = s.Number("REDOUBT_HORIZON_AGE_MS", 1_000, 86_400_000, 60_000),
-            ShipmentsInFlight = s.Number("REDOUBT_SHIPMENTS_IN_FLIGHT", 1, 1024, 2),
+            ShipmentsInFlight = s.Number("REDOUBT_SHIPMENTS_IN_FLIGHT", 1, 1024, RoundLimit.Automatic),
         };
     }
 

@@ -99,6 +99,7 @@ public sealed class LogFollower : IDisposable
 
                 Follow(_page.WrittenEnd, Stopwatch.GetTimestamp());
                 _gate.Follow(writes, _reader.Position, _commits);
+                _page.SetOverlaps(_writer.Overlaps);
                 handled = writes;
             }
 

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -20,6 +21,7 @@ public sealed unsafe class LogPage : IDisposable
     private const int WrittenEndAt = 72;
     private const int Durable = 128;
     private const int Sleepers = 132;
+    private const int Overlaps = 136;
     private const int LeaseMs = 192;
     private const int First = 200;
     private const int NoRoom = 208;
@@ -101,13 +103,16 @@ public sealed unsafe class LogPage : IDisposable
     /// <summary>All whole records that were in the log at this count of writes are on a write quorum: syncs called until then return.</summary>
     public void SetDurable(uint count)
     {
-        Volatile.Write(ref *(uint*)(_memory + Durable), count);
-        Interlocked.MemoryBarrier();
-        if (Volatile.Read(ref *(uint*)(_memory + Sleepers)) != 0)
+        uint before = Interlocked.Exchange(ref *(uint*)(_memory + Durable), count), passed = count - before;
+        if (passed != 0 && Volatile.Read(ref *(uint*)(_memory + Sleepers)) != 0)
         {
-            Futex.WakeAll((uint*)(_memory + Durable));
+            // A sync sleeps with the bit of its count, so that those of later rounds sleep on.
+            Futex.Wake((uint*)(_memory + Durable), passed >= 32 ? uint.MaxValue : BitOperations.RotateLeft((1u << (int)passed) - 1, (int)(before % 32) + 1));
         }
     }
+
+    /// <summary>Whether a flush lets the next one begin while it waits (docs/decisions/0214). It may change at any time.</summary>
+    internal void SetOverlaps(bool overlaps) => Volatile.Write(ref *(uint*)(_memory + Overlaps), overlaps ? 1u : 0u);
 
     /// <summary>Wakes the agent's thread that sleeps in <see cref="WaitForWrite"/>; nobody writes the log any more.</summary>
     public void Interrupt()

@@ -158,6 +158,7 @@ public sealed partial class VolumeWriter : IVolumeOwner
         {
             now = now == 0 ? Stopwatch.GetTimestamp() : now;
             _timings.AtQuorum(shipment, now);
+            _rounds.Report(shipment.FramedAt, now);
             _quorumSequence[g]++;
         }
 

@@ -55,15 +55,15 @@ public sealed partial class VolumeWriter
         }
     }
 
-    /// <summary>Whether nothing is on a write quorum before this copy has answered: of those that get log at once the last one that has not. True for all while
-    /// nothing is shipped.</summary>
+    /// <summary>Whether nothing is on a write quorum before this copy has answered: of those that get log at once the last one that is furthest behind. True for all
+    /// while nothing is shipped.</summary>
     private bool Decides(SegmentStream stream)
     {
         ulong prompt = _prompt[stream.Segment.Group];
         SegmentStream? last = null;
         foreach (var other in _streams[stream.Segment.Group])
         {
-            if ((prompt >> other.Segment.Copy & 1) != 0 && (last is null || other.OwesAcknowledgement || !last.OwesAcknowledgement))
+            if ((prompt >> other.Segment.Copy & 1) != 0 && (last is null || other.Awaited <= last.Awaited))
             {
                 last = other;
             }

@@ -32,7 +32,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     private readonly long[] _quorumSequence;
     private readonly GroupPosition[] _pagePoints;
     private readonly long _window;
-    private readonly int _inFlight;
+    private readonly RoundLimit _rounds;
     private readonly ILogger _logger;
     private readonly CommitTimings _timings;
     private readonly CancellationTokenSource _stop = new();
@@ -61,7 +61,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         _shape = shape;
         _router = new GroupRouter(shape.Groups);
         _window = windowBytes;
-        _inFlight = inFlight;
+        _rounds = new RoundLimit(inFlight);
         _timings = timings;
         _logger = logger;
         _quorum = new QuorumTracker(shape, volume.Configuration, volume.End.Vdl, volume.End.GroupEnds);
@@ -79,6 +79,9 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     }
 
     public OpenedVolume Volume { get; }
+
+    /// <summary>Whether PostgreSQL's flushes should overlap their rounds now.</summary>
+    internal bool Overlaps => _rounds.Overlaps;
 
     /// <summary>Called without locks, on the thread that moved it, whenever the VDL moved; calls may overlap and come out of order.</summary>
     public Action<ulong>? VdlMoved { get; set; }
@@ -454,7 +457,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
 
     private GroupPosition DurableLocked(int g) => new(_quorum.Vdl, _quorum.GroupVdl(g));
 
-    private bool MayShip(int g) => _groups[g].NextSequence - _quorumSequence[g] < _inFlight || _groups[g].IsFull;
+    private bool MayShip(int g) => _groups[g].NextSequence - _quorumSequence[g] < _rounds.Shipments || _groups[g].IsFull;
 
     private void ShipLocked(int g)
     {

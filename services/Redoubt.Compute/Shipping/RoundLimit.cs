@@ -1,0 +1,60 @@
+using System.Diagnostics;
+
+namespace Redoubt.Compute.Shipping;
+
+/// <summary>
+/// How many shipments may await the quorum, and whether PostgreSQL's flushes overlap (docs/decisions/0214). A round costs CPU time in every
+/// copy, so more than one is worth it only where a round mostly waits: for the network, or for a disk.
+/// </summary>
+/// <remarks>One caller at a time may report. The properties can be read by any thread.</remarks>
+/// <param name="setting">A fixed limit, where 1 also keeps flushes from overlapping; <see cref="Automatic"/>: by the rounds' time.</param>
+internal sealed class RoundLimit(int setting)
+{
+    /// <summary>The setting that follows the quickest recent round.</summary>
+    public const int Automatic = 0;
+
+    private const int Fewest = 2;
+    private const int Most = 64;
+
+    /// <summary>Rounds that are quicker are mostly CPU time.</summary>
+    private static readonly TimeSpan WorthOverlapping = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>The least average time between two shipments.</summary>
+    private static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(0.5);
+
+    /// <summary>The quickest round counts for one or two of these. A busy machine makes most rounds slow, but seldom all.</summary>
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
+
+    private TimeSpan _quickest = TimeSpan.MaxValue;
+    private TimeSpan _quickestBefore = TimeSpan.MaxValue;
+    private long _periodBegan;
+    private volatile int _shipments = setting == Automatic ? Fewest : setting;
+    private volatile bool _overlaps = setting > 1;
+
+    /// <summary>Further WAL gathers while so many await the quorum.</summary>
+    public int Shipments => _shipments;
+
+    /// <summary>Whether a flush gives way to the next while it waits.</summary>
+    public bool Overlaps => _overlaps;
+
+    /// <summary>A shipment has reached the quorum. Both times are <see cref="Stopwatch"/> timestamps.</summary>
+    public void Report(long framedAt, long now)
+    {
+        if (setting != Automatic)
+        {
+            return;
+        }
+
+        if (Stopwatch.GetElapsedTime(_periodBegan, now) > Period)
+        {
+            (_quickestBefore, _quickest, _periodBegan) = (_quickest, TimeSpan.MaxValue, now);
+        }
+
+        _quickest = Shorter(_quickest, Stopwatch.GetElapsedTime(framedAt, now));
+        var round = Shorter(_quickest, _quickestBefore);
+        _shipments = (int)Math.Clamp(round / Spacing, Fewest, Most);
+        _overlaps = round >= WorthOverlapping;
+    }
+
+    private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => a < b ? a : b;
+}
