@@ -16,4 +16,8 @@ public class PromptCopiesTests
 
     [Fact]
     public void With_a_quorum_of_all_copies_all_get_it_at_once() => Assert.Equal(1ul, VolumeWriter.ChoosePrompt(1, [5]));
+
+    [Fact]
+    public void The_distant_ones_of_the_quorum_get_it_first() =>
+        Assert.Equal(0b0110ul, VolumeWriter.ChooseDistant(0b1111, [300, 1400, 1300, 400, 9000, long.MaxValue]));
 }

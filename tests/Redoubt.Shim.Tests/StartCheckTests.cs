@@ -70,7 +70,7 @@ public sealed class StartCheckTests
     public async Task A_wrong_layout_turns_its_feature_off_once_or_stops_the_start()
     {
         await using var server = await TestPostgres.InitializeAsync(18);
-        string shim = await CompileAsync(
+        string shim = await AlteredShim.CompileAsync(
             server,
             ("? 144 : 152", "? 152 : 160"),
             ("uint16_t tranche; char rest[126];", "uint16_t tranche; char rest[62];"),
@@ -79,7 +79,7 @@ public sealed class StartCheckTests
             server, 18, shim, "has an unexpected layout of config_generic", "has an unexpected layout of the buffer mapping's locks",
             "has an unexpected layout of BufferDesc");
 
-        shim = await CompileAsync(server, ("before[3], catalog_version_no", "before[4], catalog_version_no"));
+        shim = await AlteredShim.CompileAsync(server, ("before[3], catalog_version_no", "before[4], catalog_version_no"));
         await AssertRefusedAsync(server, 18, shim, "has an unexpected layout of pg_control");
     }
 
@@ -114,25 +114,5 @@ public sealed class StartCheckTests
             $"pgshim: FATAL:  Redoubt cannot run this PostgreSQL safely, because it {cause}; use a stock build",
             Messages(server)[^1],
             StringComparison.Ordinal);
-    }
-
-    /// <summary>A pgshim whose declarations differ from PostgreSQL's, as they would in another build of PostgreSQL.</summary>
-    private static async Task<string> CompileAsync(TestPostgres server, params (string Right, string Wrong)[] changes)
-    {
-        string source = Path.Combine(RepositoryLayout.Root, "services", "pgshim");
-        string text = await File.ReadAllTextAsync(Path.Combine(source, "postgres_abi.h"));
-        foreach (var (right, wrong) in changes)
-        {
-            Assert.Contains(right, text, StringComparison.Ordinal);
-            text = text.Replace(right, wrong, StringComparison.Ordinal);
-        }
-
-        // Its include guard keeps the real header out.
-        string header = Path.Combine(server.Folder, "wrong.h"), shim = Path.Combine(server.Folder, "wrong.so");
-        await File.WriteAllTextAsync(header, text);
-        var built = await Tool.RunAsync(
-            "cc", ["-fPIC", "-shared", "-D_GNU_SOURCE=", "-include", header, "-o", shim, .. Directory.GetFiles(source, "*.c"), "-ldl"]);
-        Assert.True(built.ExitCode == 0, built.Error);
-        return shim;
     }
 }

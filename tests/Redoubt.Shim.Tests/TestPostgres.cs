@@ -88,11 +88,16 @@ internal sealed partial class TestPostgres : IAsyncDisposable
     }
 
     /// <summary>A fast shutdown.</summary>
-    public async Task StopAsync()
+    public Task StopAsync() => EndAsync(ProcessTree.Interrupt);
+
+    /// <summary>An immediate shutdown (SIGQUIT), after which the next start recovers.</summary>
+    public Task CrashAsync() => EndAsync(3);
+
+    private async Task EndAsync(int signal)
     {
         if (_process is { HasExited: false } process)
         {
-            ProcessTree.Signal(process.Id, ProcessTree.Interrupt);
+            ProcessTree.Signal(process.Id, signal);
             await Wait.ForAsync("PostgreSQL to stop", process.WaitForExitAsync(), describe: () => Task.FromResult(Log));
         }
 

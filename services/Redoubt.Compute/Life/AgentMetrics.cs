@@ -28,6 +28,7 @@ public sealed class AgentMetrics
     private readonly Gauge _sent;
     private readonly Gauge _waiting;
     private readonly Gauge _waitingSeconds;
+    private readonly Gauge _overlap;
     private readonly Gauge _notKept;
     private readonly Gauge _diskSize;
     private readonly Gauge _diskFree;
@@ -65,6 +66,7 @@ public sealed class AgentMetrics
         _sent = factory.CreateGauge("redoubt_log_bytes_sent", "Bytes of WAL sent to storage, summed over all copies.");
         _waiting = factory.CreateGauge("redoubt_commits_waiting", "Commits waiting for a write quorum.");
         _waitingSeconds = factory.CreateGauge("redoubt_quorum_wait_seconds", "How long the oldest WAL has been waiting for a write quorum.");
+        _overlap = factory.CreateGauge("redoubt_commit_overlap", "1 while a round to the write quorum is long enough for commits to overlap theirs.");
         _notKept = factory.CreateGauge("redoubt_pages_not_kept", "Pages fetched from storage that could not be cached, since PostgreSQL started.");
         _reads = factory.CreateGauge("redoubt_cache_reads", "Pages read from relation files, cached or not, since PostgreSQL started.");
         _evicted = factory.CreateGauge("redoubt_cache_evicted", "Pages evicted from the disk cache since PostgreSQL started.");
@@ -121,6 +123,7 @@ public sealed class AgentMetrics
         _ready.Set(status.State == ProcessStates.Ready && writer?.HasWriteQuorum == true ? 1 : 0);
         var waiting = status.Gate?.Waiting ?? default;
         _waiting.Set(waiting.Commits);
+        _overlap.Set(writer?.Overlaps == true ? 1 : 0);
         _notKept.Set(status.LogPage?.NotKept ?? 0);
         if (status.Cache is { } cache)
         {

@@ -13,14 +13,13 @@ internal sealed class RoundLimit(int setting)
     /// <summary>The setting that follows the quickest recent round.</summary>
     public const int Automatic = 0;
 
-    private const int Fewest = 2;
-    private const int Most = 64;
+    private const int WithoutOverlap = 2;
+
+    /// <summary>In effect no limit: a copy that falls behind makes one write of all that has arrived.</summary>
+    private const int WithOverlap = 256;
 
     /// <summary>Rounds that are quicker are mostly CPU time.</summary>
-    private static readonly TimeSpan WorthOverlapping = TimeSpan.FromMilliseconds(1);
-
-    /// <summary>The least average time between two shipments.</summary>
-    private static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(0.5);
+    private static readonly TimeSpan WorthOverlapping = TimeSpan.FromMilliseconds(0.8);
 
     /// <summary>The quickest round counts for one or two of these. A busy machine makes most rounds slow, but seldom all.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
@@ -28,11 +27,10 @@ internal sealed class RoundLimit(int setting)
     private TimeSpan _quickest = TimeSpan.MaxValue;
     private TimeSpan _quickestBefore = TimeSpan.MaxValue;
     private long _periodBegan;
-    private volatile int _shipments = setting == Automatic ? Fewest : setting;
     private volatile bool _overlaps = setting > 1;
 
     /// <summary>Further WAL gathers while so many await the quorum.</summary>
-    public int Shipments => _shipments;
+    public int Shipments => setting != Automatic ? setting : _overlaps ? WithOverlap : WithoutOverlap;
 
     /// <summary>Whether a flush gives way to the next while it waits.</summary>
     public bool Overlaps => _overlaps;
@@ -51,9 +49,7 @@ internal sealed class RoundLimit(int setting)
         }
 
         _quickest = Shorter(_quickest, Stopwatch.GetElapsedTime(framedAt, now));
-        var round = Shorter(_quickest, _quickestBefore);
-        _shipments = (int)Math.Clamp(round / Spacing, Fewest, Most);
-        _overlaps = round >= WorthOverlapping;
+        _overlaps = Shorter(_quickest, _quickestBefore) >= WorthOverlapping;
     }
 
     private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => a < b ? a : b;

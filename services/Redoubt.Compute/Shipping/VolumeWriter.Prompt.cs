@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace Redoubt.Compute.Shipping;
 
 /// <summary>
@@ -10,6 +12,7 @@ public sealed partial class VolumeWriter
     private const int LateMs = 20;
 
     private readonly ulong[] _prompt;       // per group: copies that get a shipment at once, as bits
+    private readonly ulong[] _distant;      // per group: those of them that answer late, and so get it first
     private readonly ulong[] _lateEnds;     // per group: what the others were sent last ends here
     private long _lateAt;                   // when they were
 
@@ -37,22 +40,48 @@ public sealed partial class VolumeWriter
             : prompt;
     }
 
+    /// <summary>Of the copies that get log at once, those that are slower than their mean. The others' work then overlaps their travel.</summary>
+    internal static ulong ChooseDistant(ulong prompt, ReadOnlySpan<long> latencies)
+    {
+        double sum = 0;
+        ulong distant = 0;
+        for (int copy = 0; copy < latencies.Length; copy++)
+        {
+            sum += (prompt >> copy & 1) != 0 ? latencies[copy] : 0;
+        }
+
+        for (int copy = 0; copy < latencies.Length; copy++)
+        {
+            distant |= latencies[copy] > sum / BitOperations.PopCount(prompt) ? 1UL << copy : 0;
+        }
+
+        return distant & prompt;
+    }
+
     /// <summary>Sends what was shipped to the copies that get it at once; to all when fewer than a write quorum of these take it, or when nobody would soon
     /// come by to send it to the others.</summary>
     private void PumpPrompt(int g)
     {
         ulong prompt = Volatile.Read(ref _prompt[g]);
-        int taken = 0;
-        foreach (var stream in _streams[g])
-        {
-            bool isPrompt = (prompt >> stream.Segment.Copy & 1) != 0;
-            taken += (isPrompt || stream.IsFollowed) && stream.Pump() && isPrompt ? 1 : 0;
-        }
-
+        ulong distant = Volatile.Read(ref _distant[g]) & prompt;
+        int taken = PumpSome(g, distant, prompt) + PumpSome(g, ~distant, prompt);
         if (taken < _shape.WriteQuorum || Environment.TickCount64 - Volatile.Read(ref _lateAt) > 2 * LateMs)
         {
             PumpLate(g, prompt);
         }
+    }
+
+    /// <returns>How many of the copies that get log at once have taken it.</returns>
+    private int PumpSome(int g, ulong some, ulong prompt)
+    {
+        int taken = 0;
+        foreach (var stream in _streams[g])
+        {
+            bool isPrompt = (prompt >> stream.Segment.Copy & 1) != 0;
+            taken += (some >> stream.Segment.Copy & 1) != 0 && (isPrompt || stream.IsFollowed) && stream.Pump() && isPrompt ? 1 : 0;
+        }
+
+        return taken;
     }
 
     /// <summary>Whether nothing is on a write quorum before this copy has answered: of those that get log at once the last one that is furthest behind. True for all
@@ -103,6 +132,7 @@ public sealed partial class VolumeWriter
             }
 
             Volatile.Write(ref _prompt[g], ChoosePrompt(prompt, latencies));
+            Volatile.Write(ref _distant[g], ChooseDistant(_prompt[g], latencies));
         }
 
         // While nothing is shipped nobody promises to come by soon: the next shipment goes to all.

@@ -10,6 +10,7 @@ using Redoubt.Local.Snapshots;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Toolchain;
 using Redoubt.Local.Upgrades;
+using Redoubt.Local.Zones;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Supervision;
@@ -27,6 +28,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private readonly Spawner _spawner = new();
     private readonly ClusterPaths _paths;
     private volatile ClusterSpec _spec;
+    private ZoneLinks? _zones;
     private readonly int _port;
     private readonly FileStream _lock;
 
@@ -124,7 +126,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
         // The ports that the cluster keeps are claimed first, or one of them could be drawn for another of its processes.
         var replicas = spec.Replicas.Select(replica => replica.WithFreePort()).ToList();
         Array.ForEach([port, spec.ReadPort, spec.Gateway?.Port ?? 0], kept => FreePorts.TryKeep(kept));
-        var supervisor = new Supervisor(spec, paths, ClusterDefinition.Build(spec, paths, pgBin, shim, port), port, held);
+        var zones = spec.Router is null ? ZoneLinks.FromEnvironment() : null;
+        spec = zones is null ? spec : spec with { Router = zones.NewRouter() };
+        var supervisor = new Supervisor(spec, paths, ClusterDefinition.Build(spec, paths, pgBin, shim, port), port, held) { _zones = zones };
         supervisor._replicas = [.. replicas.Select(supervisor.MakeReplica)];
         if (supervisor._reads.Port != spec.ReadPort || !replicas.SequenceEqual(spec.Replicas))
         {
@@ -338,6 +342,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _status.Dispose();
         _http.Dispose();
         _logs.ForEach(log => log.Dispose());
+        _zones?.Dispose();
         _lock.Dispose();
         _stop.Dispose();
     }

@@ -4,10 +4,10 @@ using Redoubt.Local;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Local.Zones;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 using Redoubt.Tools.Bench.Usage;
-using Redoubt.Tools.Bench.Zones;
 using Redoubt.Verify;
 using Redoubt.Wal;
 
@@ -99,7 +99,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
     /// <returns>Npgsql's, to it.</returns>
     public async Task<string> AddStandbyAsync(CancellationToken cancellation)
     {
-        await AddAsync([ZoneNetwork.ReplicaZone], cancellation);
+        await AddAsync([ZoneLinks.ReplicaZone], cancellation);
         return ConnectionTo(_standbys[^1]);
     }
 
@@ -207,7 +207,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         await StartPrimaryAsync(cancellation);
         foreach (var (i, zone) in zones.Index())
         {
-            int port = _options.Zones?.Route(zone, ZoneNetwork.PrimaryZone, Primary.Port) ?? Primary.Port;
+            int port = _options.Zones?.Links.Route(zone, ZoneLinks.PrimaryZone, Primary.Port) ?? Primary.Port;
             var settings = new Dictionary<string, string>(_settings)
             {
                 ["synchronous_standby_names"] = "",

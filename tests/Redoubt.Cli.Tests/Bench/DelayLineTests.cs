@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Redoubt.Local.Children;
+using Redoubt.Local.Zones;
 using Redoubt.Tools.Bench.Zones;
 
 namespace Redoubt.Cli.Tests.Bench;
@@ -21,8 +22,8 @@ public sealed class DelayLineTests : IDisposable
         using var zones = new ZoneNetwork(TimeSpan.FromMilliseconds(30));
 
         Assert.True(zones.EndProbe() is { Count: > 0, MedianMs: >= 30 });
-        Assert.Equal(Port, zones.Route("b", "b", Port));
-        Assert.NotEqual(Port, zones.Route("a", "b", Port));
+        Assert.Equal(Port, zones.Links.Route("b", "b", Port));
+        Assert.NotEqual(Port, zones.Links.Route("a", "b", Port));
     }
 
     [Fact]

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using Redoubt.Processes;
 
-namespace Redoubt.Tools.Bench.Zones;
+namespace Redoubt.Local.Zones;
 
 /// <summary>One direction of a connection through a <see cref="DelayLine"/>. Times are <see cref="Stopwatch"/> timestamps.</summary>
 internal sealed class DelayedFlow

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Redoubt.Processes;
 
-namespace Redoubt.Tools.Bench.Zones;
+namespace Redoubt.Local.Zones;
 
 /// <summary>A timerfd(2) on the clock of <see cref="Stopwatch"/>. Sleeps and epoll's timeout count whole milliseconds.</summary>
 internal sealed partial class PreciseTimer : IDisposable

@@ -4,7 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using Redoubt.Processes;
 
-namespace Redoubt.Tools.Bench.Zones;
+namespace Redoubt.Local.Zones;
 
 /// <summary>
 /// A TCP relay on loopback that holds every byte for a fixed time. It reads on while earlier bytes wait, so a pipelined protocol stays
