@@ -16,7 +16,7 @@ public sealed record SqlTableName(string Schema, string Name)
     public const int LongestIdentifierBytes = 63;
 
     /// <summary>Both parts in double quotes, for statements.</summary>
-    public string Quoted => $"{Quote(Schema)}.{Quote(Name)}";
+    public string Quoted => $"{SqlIdentifier.Quote(Schema)}.{SqlIdentifier.Quote(Name)}";
 
     /// <summary>Reads <c>NAME</c> or <c>SCHEMA.NAME</c>. Parts without double quotes are folded to lower case.</summary>
     /// <exception cref="FormatException">It is no such name; the message is one sentence without a final period.</exception>
@@ -65,7 +65,7 @@ public sealed record SqlTableName(string Schema, string Name)
     }
 
     /// <summary>With its schema, and in double quotes only where <see cref="Parse"/> needs them.</summary>
-    public override string ToString() => $"{QuoteIfNeeded(Schema)}.{QuoteIfNeeded(Name)}";
+    public override string ToString() => $"{SqlIdentifier.QuoteIfNeeded(Schema)}.{SqlIdentifier.QuoteIfNeeded(Name)}";
 
     private static SqlTableName Read(string text, ref int at)
     {
@@ -133,13 +133,6 @@ public sealed record SqlTableName(string Schema, string Name)
             at++;
         }
     }
-
-    /// <summary>An identifier in double quotes, for statements.</summary>
-    public static string Quote(string part) => $"\"{part.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
-
-    private static string QuoteIfNeeded(string part) =>
-        part.Length > 0 && !char.IsAsciiDigit(part[0]) && part.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
-            ? part : Quote(part);
 
     private static FormatException Invalid(string text, string why) => new($"{UserText.Quote(text)} is not a table name as in SQL: {why}");
 }

@@ -1,5 +1,4 @@
 using Npgsql;
-using Redoubt.History.Recovery;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;

@@ -1,3 +1,4 @@
+using Redoubt.Control.Values;
 using Redoubt.Wal;
 
 namespace Redoubt.History.Listing;
@@ -45,8 +46,8 @@ internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint data
 
     /// <summary>As in SQL, with its schema.</summary>
     public string NameOf(PastTable table) =>
-        (table.Schema is { } schema ? SqlNames.Quote(SqlNames.Decode(schema.Name, Encoding)) + "." : "")
-        + SqlNames.Quote(SqlNames.Decode(table.Row.Name, Encoding));
+        (table.Schema is { } schema ? SqlIdentifier.QuoteIfNeeded(SqlNames.Decode(schema.Name, Encoding)) + "." : "")
+        + SqlIdentifier.QuoteIfNeeded(SqlNames.Decode(table.Row.Name, Encoding));
 
     /// <summary>Whether a table has a name. Without a schema, it may be in any.</summary>
     public bool IsNamed(PastTable table, (string? Schema, string Name) name) => SqlNames.Decode(table.Row.Name, Encoding) == name.Name

@@ -19,9 +19,6 @@ internal static partial class SqlNames
         : encoding == Latin1 ? Encoding.Latin1.GetString(name)
         : string.Concat(name.ToArray().Select(b => b < 0x80 ? $"{(char)b}" : $"\\x{b:x2}"));
 
-    public static string Quote(string name) =>
-        Bare().IsMatch(name) ? name : $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
-
     /// <summary>For a terminal, which must not take a name for a command.</summary>
     public static string Printable(string text) => string.Concat(text.Select(
         c => char.IsControl(c) || char.GetUnicodeCategory(c) == UnicodeCategory.Format ? $"\\u{(int)c:x4}" : $"{c}"));
@@ -43,9 +40,6 @@ internal static partial class SqlNames
             : string.Concat(part.Select(c => char.IsAsciiLetterUpper(c) ? char.ToLowerInvariant(c) : c));
         return Ascii.IsValid(name) && name.Length > LongestName ? name[..LongestName] : name;
     }
-
-    [GeneratedRegex(@"^[a-z_][a-z0-9_]*\z")]
-    private static partial Regex Bare();
 
     [GeneratedRegex("""^\s*(?<part>"(?:[^"]|"")+"|[^\s".]+)\s*(?:\.\s*(?<part>"(?:[^"]|"")+"|[^\s".]+)\s*)?\z""")]
     private static partial Regex Qualified();

@@ -1,3 +1,4 @@
+using Redoubt.History.Rows;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;

@@ -1,11 +1,12 @@
 using Npgsql;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Migration.Servers;
 
 /// <summary>Quoting, and statements whose results are small. Arguments are <c>$1</c>, <c>$2</c> and so on.</summary>
 public static class Sql
 {
-    public static string Identifier(string name) => '"' + name.Replace("\"", "\"\"", StringComparison.Ordinal) + '"';
+    public static string Identifier(string name) => SqlIdentifier.Quote(name);
 
     /// <summary>A string constant, for a session with <c>standard_conforming_strings</c>.</summary>
     public static string Literal(string text) => "'" + text.Replace("'", "''", StringComparison.Ordinal) + "'";

@@ -1,10 +1,9 @@
 using Npgsql;
 using Redoubt.Control.Values;
-using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
 
-namespace Redoubt.History.Recovery;
+namespace Redoubt.History.Rows;
 
 /// <summary>A row of <c>pg_class</c> of any kind, found by name or OID.</summary>
 /// <param name="Oid">Identifies it across states.</param>

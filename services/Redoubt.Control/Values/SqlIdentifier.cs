@@ -1,0 +1,13 @@
+namespace Redoubt.Control.Values;
+
+/// <summary>Writes a name as SQL does.</summary>
+public static class SqlIdentifier
+{
+    /// <summary>In double quotes, for statements.</summary>
+    public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    /// <summary>For people and for options that take a name. It is not for statements, because a keyword gets no quotes.</summary>
+    public static string QuoteIfNeeded(string name) =>
+        name.Length > 0 && !char.IsAsciiDigit(name[0]) && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
+            ? name : Quote(name);
+}
