@@ -25,8 +25,7 @@ public sealed class CutoverTests
         import.Change(order => order with { Reverse = true });
         Assert.NotNull((await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing)).PauseMs);
         await writer.AdvancesAsync();
-        var verification = await import.VerifyAsync();
-        Assert.Equal((null, ""), (verification.Problem, string.Concat(verification.Differences)));
+        await import.AssertEqualAsync();
         await Assert.ThrowsAsync<PostgresException>(() => import.Other.ExecuteAsync(Insert, Database));
         var shutOut = await Assert.ThrowsAsync<PostgresException>(() => import.Other.OpenAsync(Database, "reader"));
         Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, shutOut.SqlState);
@@ -69,10 +68,11 @@ public sealed class CutoverTests
         Assert.InRange(kills, 15, 200);
         await writer.AdvancesAsync();
         await writer.AssertAllInAsync(import.Cluster.ConnectionString());
-        Assert.Empty((await import.VerifyAsync()).Differences);
+        await import.AssertEqualAsync();
         Assert.Equal(2, await import.Cluster.QueryAsync<long>("SELECT count(*) FROM pg_indexes WHERE tablename = 'ledger'"));
         var ended = await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Complete);
         Assert.Contains(ended.Warnings!, warning => warning.Contains("stays locked", StringComparison.Ordinal));
+        Assert.DoesNotContain(ended.Warnings!, warning => warning.Contains("may lack", StringComparison.Ordinal));
         await StockImport.AssertCleanAsync(import.Other);
         await StockImport.AssertCleanAsync(import.Cluster);
         await writer.AssertAllInAsync(import.Other.ConnectionString());

@@ -36,6 +36,13 @@ internal abstract class OrderedImport
         return (await UntilAsync("the verification", r => r.Verification?.Request == Order.VerifyRequest)).Verification!;
     }
 
+    /// <summary>A verification that could not be done has no differences either.</summary>
+    public async Task AssertEqualAsync()
+    {
+        var verification = await VerifyAsync();
+        Assert.Equal((null, ""), (verification.Problem, string.Concat(verification.Differences)));
+    }
+
     public void Ask(ImportGoal goal) => Change(order => order with { Goal = goal, Request = Guid.NewGuid().ToString() });
 
     public void Change(Func<ImportOrder, ImportOrder> change) => Give(Order = change(Order));

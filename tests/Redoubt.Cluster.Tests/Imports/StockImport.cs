@@ -16,16 +16,18 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
           (SELECT string_agg(rolname, ' ') FROM pg_roles WHERE rolname LIKE 'redoubt%'))
         """;
 
+    private readonly CancellationTokenSource _end = new();
+    private readonly Lock _asking = new();
+    private readonly Task _running;
     private volatile ImportOrder? _order;
     private volatile ImportReport? _report;
-    private CancellationTokenSource _life = new();
-    private Task _running;
+    private CancellationTokenSource? _life;
 
     public StockImport(SourceServer other, SourceServer cluster, string user = "postgres")
     {
         (Other, Cluster, Uri) = (other, cluster, other.Uri(user));
         Change(order => order with { Goal = ImportGoal.Rollback, ClusterAddress = $"127.0.0.1:{cluster.Port}" });
-        _running = new ImportRunner(this).RunAsync(_life.Token);
+        _running = RunAsync();
     }
 
     public SourceServer Other { get; }
@@ -55,9 +57,8 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
 
     public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation)
     {
-        if (IsKilled?.Invoke() == true)
+        if (Kills())
         {
-            _ = RestartAsync();
             await Task.Delay(Timeout.Infinite, cancellation);
         }
 
@@ -102,7 +103,9 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         IsKilled = null;
-        await StopAsync();
+        await _end.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        _end.Dispose();
         await Cluster.DisposeAsync();
         await Other.DisposeAsync();
     }
@@ -111,18 +114,34 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
 
     protected override Task<ImportReport?> ReadAsync() => _running.IsFaulted ? throw _running.Exception : Task.FromResult(_report);
 
-    private async Task RestartAsync()
+    /// <summary>The steps and the follower of a runner can ask at the same time.</summary>
+    private bool Kills()
     {
-        await Task.Yield();
-        await StopAsync();
-        _life = new CancellationTokenSource();
-        _running = new ImportRunner(this).RunAsync(_life.Token);
+        lock (_asking)
+        {
+            if (!_life!.IsCancellationRequested && IsKilled?.Invoke() == true)
+            {
+                _ = _life.CancelAsync();
+            }
+
+            return _life.IsCancellationRequested;
+        }
     }
 
-    private async Task StopAsync()
+    /// <summary>As in the agent, a runner has ended before the next begins. Two would undo each other's steps.</summary>
+    private async Task RunAsync()
     {
-        await _life.CancelAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        _life.Dispose();
+        while (!_end.IsCancellationRequested)
+        {
+            using var life = _life = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
+            try
+            {
+                await new ImportRunner(this).RunAsync(life.Token);
+            }
+            catch (OperationCanceledException) when (life.IsCancellationRequested)
+            {
+                // It was killed.
+            }
+        }
     }
 }
