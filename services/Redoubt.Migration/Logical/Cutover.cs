@@ -147,6 +147,10 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             await EachAsync(run.Target, (d, target) => target.RunAsync($"ALTER SUBSCRIPTION {d.Slot} ENABLE", cancellation), cancellation);
         }
+        else
+        {
+            await Fallback.CatchUpAsync(run, comparison, enables: true, cancellation);
+        }
 
         Databases.ForEach(database => database.SourceLock = []);
         await run.SaveAsync(next, cancellation);
@@ -181,8 +185,9 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     public async Task ReleaseSourceAsync(CancellationToken cancellation)
     {
         run.Message = "The target takes writes. Removing the slots from the source.";
-        if (IsCancelled && !run.Record.ClusterIsSource)
+        if (IsCancelled && !run.Record.ClusterIsSource && run.Record.HasReverse)
         {
+            Fallback.WarnNotStarted(run);
             await RemoveReverseAsync(cancellation);
         }
 
@@ -215,6 +220,11 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     {
         run.Message = "The target takes writes. Starting the reverse replication.";
         var next = IsCancelled ? Stage.Cancelling : Stage.Following;
+        if (next == Stage.Cancelling)
+        {
+            Fallback.WarnNotStarted(run);
+        }
+
         foreach (var database in Databases.Where(_ => next == Stage.Following))
         {
             await using var old = await run.Source.OpenAsync(database.Name, cancellation);

@@ -59,6 +59,19 @@ internal sealed partial class ImportRecord
         await ReadAsync(cluster, "pg_global", cancellation) is { } json
             ? JsonSerializer.Deserialize(json, Json.Default.ImportRecord) : null;
 
+    /// <summary>No cancel ends a commit that waits for storage, so a save that was given up can still take effect.</summary>
+    public static async Task AwaitWritersAsync(NpgsqlConnection cluster, CancellationToken cancellation)
+    {
+        const string IsWritten = """
+            SELECT EXISTS (SELECT FROM pg_locks JOIN pg_tablespace t ON (classid, objid) = (t.tableoid, t.oid)
+              WHERE spcname = 'pg_global' AND mode = 'ShareUpdateExclusiveLock')
+            """;
+        while (await cluster.ScalarAsync<bool>(IsWritten, cancellation))
+        {
+            await Task.Delay(50, cancellation);
+        }
+    }
+
     /// <summary>The source's schema digests by database. They are large and seldom change, so they are a comment of their own.</summary>
     public static async Task<Dictionary<string, string>> LoadDigestsAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
         JsonSerializer.Deserialize(await ReadAsync(cluster, "pg_default", cancellation) ?? "{}", Json.Default.DictionaryStringString)!;

@@ -37,7 +37,8 @@ internal static class ImportReports
             LagBytes = watched?.LagBytes,
             SecondsLeft = isCopying ? run.Progress.SecondsFor(record.BytesTotal - copied) : watched?.SecondsLeft,
             PauseMs = record.PauseMs,
-            Verification = !view.IsVerifyDue ? record.Verification : Unverifiable(view.Stage) is not { } problem ? null
+            Verification = !view.IsVerifyDue ? record.Verification
+                : !run.IsLoaded || Unverifiable(view.Stage) is not { } problem ? null
                 : new ImportVerification { Request = order.VerifyRequest, Problem = problem },
             Leftovers = view.Stage == Stage.None || record.HasEnded ? null : [.. record.Databases.SelectMany(d => Leftovers(record, d))],
         };

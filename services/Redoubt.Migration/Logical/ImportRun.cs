@@ -51,6 +51,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     public async Task LoadAsync(CancellationToken cancellation)
     {
         await using var cluster = await host.OpenAsync(cancellation);
+        await ImportRecord.AwaitWritersAsync(cluster, cancellation);
         var found = await ImportRecord.LoadAsync(cluster, cancellation);
         Record = found?.Id == Order.Id ? found : New(Order);
         IsLoaded = true;

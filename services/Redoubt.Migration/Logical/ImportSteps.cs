@@ -112,7 +112,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             Step.Open => _cutover.OpenAsync(cancellation),
             Step.ReleaseSource => _cutover.ReleaseSourceAsync(cancellation),
             Step.Reverse => _cutover.ReverseAsync(cancellation),
-            Step.RecordCancel => _run.SaveAsync(Stage.Cancelling, cancellation),
+            Step.RecordCancel => RecordCancelAsync(cancellation),
             Step.ClearTarget => ClearTargetAsync(cancellation),
             Step.ClearSource => ClearSourceAsync(cancellation),
             Step.RecordCancelled => _run.SaveAsync(Stage.Cancelled, cancellation),
@@ -245,6 +245,12 @@ internal sealed class ImportSteps : IPlatform<View, Step>
                 _run.Warn($"Database \"{name}\" was created or filled after the start, and stays on the source; copy it with pg_dump.");
             }
         }
+    }
+
+    private async Task RecordCancelAsync(CancellationToken cancellation)
+    {
+        await Fallback.CatchUpAsync(_run, _comparison, enables: false, cancellation);
+        await _run.SaveAsync(Stage.Cancelling, cancellation);
     }
 
     /// <summary>After a cutover the target is the old server. It keeps its data, and stays locked: the cluster has the writers.</summary>

@@ -1,0 +1,74 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>The end of a reverse replication. Users keep the old server, so it gets all commits so far, or they are told.</summary>
+internal static class Fallback
+{
+    /// <summary>For all databases together. A cancel must end although the old server never answers.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
+
+    /// <summary>Does nothing unless the old server is the target. Its warnings are recorded with the next save.</summary>
+    /// <param name="run">The import.</param>
+    /// <param name="comparison">Waits for a subscriber.</param>
+    /// <param name="enables">A rollback may have disabled the subscriptions. Otherwise the user has, and they stay so.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public static async Task CatchUpAsync(ImportRun run, Comparison comparison, bool enables, CancellationToken cancellation)
+    {
+        if (!run.Record.IsReversed)
+        {
+            return;
+        }
+
+        run.Message = "Waiting for the old server to apply the last commits.";
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(Limit);
+        foreach (var database in run.Record.Databases)
+        {
+            if (await TryAsync(run, comparison, database, enables, limit.Token) is { } reason)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                Warn(run, database, reason);
+            }
+        }
+    }
+
+    /// <summary>For a cancel between the switch and the start of the reverse replication.</summary>
+    public static void WarnNotStarted(ImportRun run) =>
+        run.Record.Databases.ForEach(database => Warn(run, database, "the reverse replication was cancelled as it began"));
+
+    private static void Warn(ImportRun run, DatabaseRecord database, string reason) =>
+        run.Warn($"Database \"{database.Name}\" of the old server may lack commits from before the cancel, because {reason}; "
+            + "copy it again before you go back to it.");
+
+    /// <returns>Why it has failed, or null.</returns>
+    private static async Task<string?> TryAsync(
+        ImportRun run, Comparison comparison, DatabaseRecord database, bool enables, CancellationToken limit)
+    {
+        try
+        {
+            await using var source = await run.Source.OpenAsync(database.Name, limit);
+            await using var target = await run.Target.OpenAsync(database.Name, limit);
+            if (enables)
+            {
+                await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", limit);
+            }
+
+            if (!await target.ScalarAsync<bool>("SELECT subenabled FROM pg_subscription WHERE subname = $1", limit, database.Slot))
+            {
+                return "its subscription was disabled or dropped";
+            }
+
+            await comparison.CatchUpAsync(database, limit);
+            await Unreplicated.CopySequencesAsync(source, target, limit);
+            return null;
+        }
+        catch (Exception e) when (e is MigrationException or NpgsqlException or OperationCanceledException)
+        {
+            return limit.IsCancellationRequested ? FormattableString.Invariant($"it did not catch up within {Limit.TotalSeconds} s")
+                : Failures.IsOutage(e) ? "a server could not be reached"
+                : "its replication has failed";
+        }
+    }
+}
