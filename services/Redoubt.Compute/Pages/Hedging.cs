@@ -27,7 +27,7 @@ public static class Hedging
             return Silence;
         }
 
-        var patience = TimeSpan.FromMilliseconds((last.Latency.Milliseconds * 4) + (next.Behind / AppliedPerMs));
+        var patience = TimeSpan.FromMilliseconds(((last.IsTrial ? next : last).Latency.Milliseconds * 4) + (next.Behind / AppliedPerMs));
         return patience < Shortest ? Shortest : patience > Longest ? Longest : patience;
     }
 }

@@ -8,7 +8,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Pages;
 
 /// <summary>
-/// Gets pages of one group from storage, on the calling thread: asks one segment that is complete for the read point, the one that has been quickest; a second
+/// Gets pages of one group from storage, on the calling thread: asks one segment that is complete for the read point, the first of <see cref="ReadOrder"/>; a second
 /// one when the first is slow; others when it fails; and waits, rather than failing, while none can serve. No answer is never a page.
 /// </summary>
 public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics metrics) : IDisposable
@@ -129,7 +129,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
                 }
 
                 // The other ones are not at fault: this one was quicker.
-                asked.ForEach(q => Drop(q, answered: true));
+                asked.ForEach(q => Drop(q, ReadOutcome.Overtaken));
                 return true;
             }
 
@@ -138,13 +138,13 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
             {
                 error = $"{question.Target.Segment.Name}: no connection within {PageConnection.ConnectTimeoutMs} ms";
                 asked.Remove(question);
-                Drop(question, answered: false);
+                Drop(question, ReadOutcome.Failed);
             }
 
             if (now >= giveUp)
             {
                 error = "no answer in time";
-                asked.ForEach(q => Drop(q, answered: false));
+                asked.ForEach(q => Drop(q, ReadOutcome.Failed));
                 return false;
             }
 
@@ -152,7 +152,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
             {
                 if (asked.Count == Hedging.MostAtOnce)
                 {
-                    Drop(asked[0], answered: false);
+                    Drop(asked[0], ReadOutcome.Failed);
                     asked.RemoveAt(0);
                 }
 
@@ -177,7 +177,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
         {
             error = $"{target.Segment.Name}: {e.Message}";
             connection?.Dispose();
-            target.Latency.End(began, answered: false);
+            target.Latency.End(began, ReadOutcome.Failed);
         }
     }
 
@@ -215,7 +215,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
         {
             error = $"{question.Target.Segment.Name}: {e.Message}";
             asked.Remove(question);
-            question.Target.Latency.End(question.Began, answered: false);
+            question.Target.Latency.End(question.Began, ReadOutcome.Failed);
             question.Connection.Dispose();
         }
 
@@ -253,7 +253,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
             if (!waits)
             {
                 asked.Remove(question);
-                question.Target.Latency.End(question.Began, answered);
+                question.Target.Latency.End(question.Began, answered ? ReadOutcome.Answered : ReadOutcome.Failed);
                 if (broken)
                 {
                     question.Connection.Dispose();
@@ -267,9 +267,9 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
     }
 
     /// <summary>Its answer is not waited for any more; the connection's next user throws it away.</summary>
-    private void Drop(Question question, bool answered)
+    private void Drop(Question question, ReadOutcome outcome)
     {
-        question.Target.Latency.End(question.Began, answered);
+        question.Target.Latency.End(question.Began, outcome);
         if (question.Connection.IsConnecting)
         {
             question.Connection.Dispose();

@@ -33,7 +33,7 @@ public sealed class ReadTargets(VolumeWriter writer) : IReadTargets
             }
         }
 
-        found.Sort(ReadTarget.BestFirst);
+        ReadOrder.Sort(found);
         return found;
     }
 }
@@ -47,10 +47,10 @@ public readonly record struct ReadTarget(GrpcSegment Segment, SegmentLatency Lat
     /// <summary>The partitions whose pages it serves.</summary>
     public Partitions Holds { get; init; } = Partitions.All;
 
+    /// <summary>It comes first only to be measured again, and is not waited for longer than the next one would be.</summary>
+    internal bool IsTrial { get; init; }
+
     /// <summary>One that has applied its log up to a position.</summary>
     public static ReadTarget Of(GrpcSegment segment, SegmentLatency latency, ulong applied, GroupPosition readPoint) =>
         new(segment, latency, readPoint.GroupEnd > applied ? readPoint.GroupEnd - applied : 0);
-
-    /// <summary>Who has least to apply, then who has been quickest.</summary>
-    public static int BestFirst(ReadTarget a, ReadTarget b) => a.Behind != b.Behind ? a.Behind.CompareTo(b.Behind) : a.Latency.Score.CompareTo(b.Latency.Score);
 }

@@ -6,7 +6,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Pages;
 
 /// <summary>
-/// Reads over gRPC: asks one segment that is complete for the read point, the one that has been quickest; a second one when the first is
+/// Reads over gRPC: asks one segment that is complete for the read point, the first of <see cref="ReadOrder"/>; a second one when the first is
 /// slow; others when it fails; and waits, rather than failing, while none can serve. No answer is never a page.
 /// </summary>
 public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetrics metrics)
@@ -145,21 +145,21 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
         ReadTarget whom, Func<GrpcSegment, CancellationToken, Task<T>> ask, CancellationToken cancellationToken)
     {
         long began = whom.Latency.Begin();
-        bool answered = false;
+        var outcome = ReadOutcome.Failed;
         try
         {
             var answer = await ask(whom.Segment, cancellationToken).ConfigureAwait(false);
-            answered = true;
+            outcome = ReadOutcome.Answered;
             return answer;
         }
         catch (RpcException) when (cancellationToken.IsCancellationRequested)
         {
-            answered = true; // not its fault: another one was quicker
+            outcome = ReadOutcome.Overtaken; // not its fault: another one was quicker
             throw;
         }
         finally
         {
-            whom.Latency.End(began, answered);
+            whom.Latency.End(began, outcome);
         }
     }
 }

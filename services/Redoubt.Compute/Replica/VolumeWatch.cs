@@ -206,7 +206,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             }
         }
 
-        found.Sort(ReadTarget.BestFirst);
+        ReadOrder.Sort(found);
         return found;
     }
 
