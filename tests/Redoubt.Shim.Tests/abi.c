@@ -168,10 +168,13 @@ IS(PageInit, void (Page, size_t, size_t));
 IS(MarkBufferDirty, void (int)); IS(ReleaseBuffer, void (int)); IS(UnlockReleaseBuffer, void (int));
 
 /* overlap.c */
-VALUE(LW_EXCLUSIVE); VALUE(DEFAULT_XLOG_SEG_SIZE); CHECK(XLOG_BLCKSZ == ABI_BLCKSZ); IS(XLOGbuffers, int); IS(CommitDelay, int);
+VALUE(LW_EXCLUSIVE); VALUE(DEFAULT_XLOG_SEG_SIZE); CHECK(XLOG_BLCKSZ == ABI_BLCKSZ); IS(XLOGbuffers, int);
 IS(LWLockHeldByMeInMode, bool (LWLock *, LWLockMode)); IS(ShmemInitStruct, void *(const char *, size_t, bool *));
 IS(GetXLogWriteRecPtr, uint64 (void)); IS(GetFlushRecPtr, uint64 (uint32 *));
 IS(my_wait_event_info, uint32 *); IS(pgstat_get_wait_event, const char *(uint32));
+#if PG_MAJORVERSION_NUM >= 18
+IS(CommitDelay, int);
+#endif
 #if PG_MAJORVERSION_NUM < 19
 IS(XLOGShmemSize, size_t (void));
 #else

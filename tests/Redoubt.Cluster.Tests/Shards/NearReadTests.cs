@@ -1,6 +1,6 @@
 using Redoubt.Control.Status;
+using Redoubt.Local.Zones;
 using Redoubt.Tools.Bench;
-using Redoubt.Tools.Bench.Zones;
 
 namespace Redoubt.Cluster.Tests.Shards;
 
@@ -14,7 +14,7 @@ public sealed class NearReadTests
     [InlineData(6, 2)]
     public async Task Cold_reads_stay_in_their_own_zone_with_three_page_copies(int copies, int shards)
     {
-        using var zones = new ZoneNetwork(TimeSpan.FromMilliseconds(2));
+        using var zones = new ZoneLinks(TimeSpan.FromMilliseconds(2));
         await using var cluster = await TestCluster.StartAsync(
             copies, parameters: new Dictionary<string, string> { ["shared_buffers"] = "16MB" }, cacheSizeMb: 128,
             change: spec => spec with { Router = zones.NewRouter(), PageCopies = 3, PageShards = shards });
@@ -64,7 +64,7 @@ public sealed class NearReadTests
         foreach (var copy in (await cluster.StatusAsync()).Processes.Where(p => p.Role == ProcessRoles.Storage))
         {
             double pages = MetricsText.Sum(await cluster.MetricsAsync(copy.Name), "redoubt_storage_pages_served_total") ?? 0;
-            (own, all) = (own + (copy.Zone == ZoneNetwork.PrimaryZone ? pages : 0), all + pages);
+            (own, all) = (own + (copy.Zone == ZoneLinks.PrimaryZone ? pages : 0), all + pages);
         }
 
         return (own, all);
