@@ -1,42 +1,33 @@
-using System.Globalization;
 using System.Net;
 using System.Text;
 using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Sessions.Pooling;
 using Redoubt.Gateway.Sessions.State;
+using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
 
 namespace Redoubt.Gateway.Sessions;
 
-/// <summary>Saving the session's state, giving up its backend, and getting another (docs/internals/session-moves.md).</summary>
-internal sealed partial class Session
+/// <summary>
+/// Giving up the session's backend, and getting another: from an <see cref="Attachment"/> (docs/internals/session-moves.md), or from its
+/// <see cref="Pool"/> (docs/internals/pooling.md).
+/// </summary>
+internal sealed partial class Session : IMovingSession, IPooledSession
 {
-    private const int SaveDelayMs = 125;
-
-    // A client that keeps coming back just after a save, with nothing changed, is saved only in longer pauses.
-    private const int SlowSaveDelayMs = 1000;
-    private const int SavesBeforeSlowing = 8;
-
-    // Restoring may be what crashes the backend.
-    private const int MaxFailedRestores = 3;
+    private static readonly TimeSpan BackendCloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Obstacle? _birthObstacle;
-    private Obstacle? _savedObstacle;
-    private byte[]? _state;
-    private bool _isSaved;
-    private int _idleTimeoutMs;
-    private int _needlessSaves;
-
+    private SavedState _saved;
     private bool _isWorking;
-    private bool _isAttaching;
+    private Attachment? _attachment;
     private Exchange? _exchange;
-    private ReportedParameters? _newParameters;
-    private CancellationTokenSource? _waiting;
     private Timer? _idleTimer;
 
     /// <summary>What is known to keep the session from moving.</summary>
     public Obstacle? Obstacle => _birthObstacle
-        ?? (Member is not null ? (_tracker.IsIdle ? Member.Obstacle : null) : _isSaved ? _savedObstacle ?? UnnamedObstacle : null);
+        ?? (Member is not null ? (_tracker.IsIdle ? Member.Obstacle : null)
+            : _saved.IsCurrent ? _saved.Obstacle ?? UnnamedObstacle : null);
 
     /// <summary>Whether the gateway is saving it, or closing or opening its backend.</summary>
     public bool IsWorking => _isWorking;
@@ -45,27 +36,34 @@ internal sealed partial class Session
     public bool MayRelease => IsQuiet && Obstacle is null;
 
     /// <summary>When its state should be saved, on the loop's clock; null if there is nothing to save now.</summary>
-    public long? SaveAt => MayRelease && !IsSaved
-        ? LastActive + (_needlessSaves < SavesBeforeSlowing ? SaveDelayMs : SlowSaveDelayMs)
-        : null;
+    public long? SaveAt => MayRelease && !IsSaved ? LastActive + _saved.DelayMs : null;
+
+    public bool IsEnded => _isEnded;
+
+    public bool HasBackend => _server is not null;
+
+    public bool IsAtRest => _tracker.IsIdle && !_isWorking && _collected.IsEmpty && !_isEnded
+        && Member?.Backend is not { AwaitsConfirmation: true };
+
+    public bool HasRequest => !_held.IsEmpty && (!IsReading || Reads!.Move is not null);
 
     // One that was too long to keep is a leftover unless its Bind follows soon. It is then given up, and using it is an error.
     private Obstacle? UnnamedObstacle =>
-        _tracker.Ledger.Unnamed.IsUnknown && Loop.Now - LastActive < SlowSaveDelayMs ? Obstacle.TooLarge : null;
+        _tracker.Ledger.Unnamed.IsUnknown && Loop.Now - LastActive < SavedState.SlowDelayMs ? Obstacle.TooLarge : null;
 
     private bool IsQuiet => IsIdle && _server is not null && !_isWorking && _collected.IsEmpty;
 
     // A pooled session's state is always known. Saving it only flushes its backend's asynchronous commits.
-    private bool IsSaved => Member is null ? _isSaved : Member.Backend is not { HasUnflushed: true };
+    private bool IsSaved => Member is null ? _saved.IsCurrent : Member.Backend is not { HasUnflushed: true };
 
-    private int IdleTimeoutMs => Member?.Image.IdleTimeoutMs ?? _idleTimeoutMs;
+    private int IdleTimeoutMs => Member?.Image.IdleTimeoutMs ?? _saved.IdleTimeoutMs;
 
     private bool NeedsNoBackend => _tracker.IsIdle && Obstacle is null && IsSaved;
 
     public void Save() => Work(SaveAsync);
 
     /// <summary>Has the state read again if the last read failed.</summary>
-    public void ForgetFailedSave() => _isSaved &= _savedObstacle != Obstacle.Unreadable;
+    public void ForgetFailedSave() => _saved.ForgetFailure();
 
     /// <summary>Gives up the backend for another session's sake, unless the client sends something meanwhile.</summary>
     /// <returns>Whether the backend is gone.</returns>
@@ -110,15 +108,122 @@ internal sealed partial class Session
         }
     }
 
-    private void NoteRequest()
+    public void Connect(Backend backend)
     {
-        if (_isSaved && Loop.Now - LastActive > 2 * SlowSaveDelayMs)
+        (_backend, _processId) = (backend, SessionId.In(backend.Greeting) ?? backend.ProcessId);
+        backend.Greeting.Clear();
+        backend.Greeting.TrimExcess();
+        _server = new RelaySocket(Loop, backend.Connection, this);
+        _group.AddBackend(this);
+        _server.Start();
+    }
+
+    public Task<List<StepResult>> ExchangeAsync(RequestBatch batch)
+    {
+        var exchange = new Exchange(batch.Steps);
+        if (_server is null)
         {
-            _needlessSaves = 0;
+            exchange.Abandon();
+        }
+        else
+        {
+            _exchange = exchange;
+            _server.Send(batch.Bytes);
+            SetPauses();
         }
 
-        _isSaved = false;
-        _group.LastActive = LastActive = Loop.Now;
+        return exchange.Results;
+    }
+
+    public void NoteMoved() => _group.Host.NoteMoved();
+
+    public void OnBackendChanged()
+    {
+        var backend = Member!.Backend;
+        (_server, _backend) = (backend?.Socket, backend?.Backend);
+        if (backend is null)
+        {
+            _group.RemoveBackend(this);
+            WatchIdleTime();
+        }
+        else
+        {
+            _group.NoteBackend(this);
+        }
+
+        Advance();
+    }
+
+    public void CloseBackend() => Work(async () =>
+    {
+        await (IsSaved ? Task.CompletedTask : SaveAsync());
+        await (NeedsNoBackend && _server is not null ? DetachAsync() : Task.CompletedTask);
+    });
+
+    public void FailRequests(byte[] error)
+    {
+        _cancelled ??= new CancelledRequests(error);
+        Advance();
+    }
+
+    public void EndRefused(byte[] response)
+    {
+        _group.Host.NoteRefused();
+        End(response);
+    }
+
+    public void Refuse(string reason)
+    {
+        if (_isEnded)
+        {
+            return;
+        }
+
+        // The client's encoding may be any, and so may that of a name in the reason.
+        reason = string.Concat(reason.Select(c => char.IsBetween(c, ' ', '~') ? c : '?'));
+        _group.Host.NoteEnded(reason);
+        Expel($"the session cannot move to another server process: {reason}");
+    }
+
+    /// <summary>Without a backend, nobody else would apply <c>idle_session_timeout</c>.</summary>
+    public void WatchIdleTime()
+    {
+        _idleTimer?.Dispose();
+        _idleTimer = IdleTimeoutMs == 0 || _isEnded
+            ? null
+            : new Timer(_ => Loop.Post(Expire), null, Math.Max(0, LastActive + IdleTimeoutMs - Loop.Now), Timeout.Infinite);
+
+        void Expire()
+        {
+            if ((_server is null || Member is { Backend.NeedsHandover: true }) && IsIdle)
+            {
+                End(ErrorResponse.Fatal("57P05", "terminating connection due to idle-session timeout"));
+            }
+        }
+    }
+
+    /// <returns>Completes when the backend has closed its socket, which it does last.</returns>
+    private Task Disconnect(bool politely)
+    {
+        var server = _server;
+        (_server, _backend) = (null, null);
+        _collected.Clear();
+        _exchange?.Abandon();
+        _exchange = null;
+        if (server is not null)
+        {
+            Member?.Pool.NoteClosed(Member);
+        }
+
+        if (server is null || !politely)
+        {
+            server?.Dispose();
+            _group.RemoveBackend(this);
+            return Task.CompletedTask;
+        }
+
+        server.Send(Frames.Terminate);
+        return LingeringClose.CloseAsync(Loop, server, BackendCloseTimeout);
     }
 
     /// <summary>A whole message that answers no request of the client.</summary>
@@ -137,13 +242,13 @@ internal sealed partial class Session
         {
             End(message.Bytes);
         }
-        else if (_reads?.Move is { IsRepeating: true } log)
+        else if (Reads?.Move is { IsRepeating: true } log)
         {
-            ReceiveRepeated(log, message);
+            _router!.ReceiveRepeated(log, message);
         }
-        else if (message.Type == 'S' && _newParameters is not null)
+        else if (message.Type == 'S' && _attachment?.Parameters is { } parameters)
         {
-            _newParameters.Set(message.Body.ToArray());
+            parameters.Set(message.Body.ToArray());
         }
         else if (message.Type is 'S' or 'A' || _exchange is null || (message.Type == 'Z' && !_exchange.HasBegun))
         {
@@ -184,19 +289,6 @@ internal sealed partial class Session
         }
     }
 
-    public void Refuse(string reason)
-    {
-        if (_isEnded)
-        {
-            return;
-        }
-
-        // The client's encoding may be any, and so may that of a name in the reason.
-        reason = string.Concat(reason.Select(c => char.IsBetween(c, ' ', '~') ? c : '?'));
-        _group.Host.NoteEnded(reason);
-        Expel($"the session cannot move to another server process: {reason}");
-    }
-
     /// <summary>Runs a task of the gateway's own on the backend. The client's messages are held until it ends.</summary>
     private void Work(Func<Task> work)
     {
@@ -226,23 +318,6 @@ internal sealed partial class Session
         }
     }
 
-    private Task<List<StepResult>> ExchangeAsync(RequestBatch batch)
-    {
-        var exchange = new Exchange(batch.Steps);
-        if (_server is null)
-        {
-            exchange.Abandon();
-        }
-        else
-        {
-            _exchange = exchange;
-            _server.Send(batch.Bytes);
-            SetPauses();
-        }
-
-        return exchange.Results;
-    }
-
     private async Task SaveAsync()
     {
         if (Member is { Backend: not { IsConfirmed: true } })
@@ -258,15 +333,30 @@ internal sealed partial class Session
             return;
         }
 
-        var parsed = SessionState.Parse(state);
-        bool isSame = SessionState.WithoutUnnamed(state).SequenceEqual(SessionState.WithoutUnnamed(_state));
-        _needlessSaves = isSame ? Math.Min(_needlessSaves + 1, SavesBeforeSlowing) : 0;
-        _savedObstacle = state is null ? Obstacle.Unreadable : parsed.Obstacle;
-        (_state, _isSaved) = (_savedObstacle is null ? state : null, true);
-        string? timeout = parsed.Settings.GetValueOrDefault("idle_session_timeout").Value;
-        _idleTimeoutMs = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out int ms) ? ms : 0;
+        _saved.Keep(state);
         _tracker.Ledger.TrimExcess();
         _group.Host.NoteSaved();
+    }
+
+    // Only for a drain or a waiting session: until its Sync, a client that has prepared a statement holds locks that keep it valid.
+    private async Task SyncAsync()
+    {
+        if (_tracker.LacksOnlySync)
+        {
+            await ExchangeAsync(new RequestBatch().MarkedSync());
+            _tracker.Ledger.Synced();
+        }
+    }
+
+    private bool BeginDrain(bool isIdle)
+    {
+        bool isDue = isIdle && _server is not null && _group.IsDraining && Obstacle is null;
+        if (isDue)
+        {
+            Work(DrainAsync);
+        }
+
+        return isDue;
     }
 
     private async Task DrainAsync()
@@ -280,23 +370,6 @@ internal sealed partial class Session
         await Disconnect(politely: true);
         _group.RemoveBackend(this);
         WatchIdleTime();
-    }
-
-    // Without a backend, nobody else would apply idle_session_timeout.
-    private void WatchIdleTime()
-    {
-        _idleTimer?.Dispose();
-        _idleTimer = IdleTimeoutMs == 0 || _isEnded
-            ? null
-            : new Timer(_ => Loop.Post(Expire), null, Math.Max(0, LastActive + IdleTimeoutMs - Loop.Now), Timeout.Infinite);
-
-        void Expire()
-        {
-            if ((_server is null || Member is { Backend.NeedsHandover: true }) && IsIdle)
-            {
-                End(ErrorResponse.Fatal("57P05", "terminating connection due to idle-session timeout"));
-            }
-        }
     }
 
     // Garbage wakes nothing.
@@ -325,32 +398,18 @@ internal sealed partial class Session
         }
     }
 
-    private void StopWaitingIfIdle()
-    {
-        if (_held.IsEmpty)
-        {
-            _waiting?.Cancel();
-        }
-    }
-
     private async Task AttachAsync()
     {
-        _isAttaching = true;
+        _attachment = new Attachment(this, _tracker, _held, _group.Host.Options.WaitTimeout);
         _idleTimer?.Dispose();
         _group.Attaching++;
         try
         {
-            for (int failures = 0; !_isEnded && _server is null && !_held.IsEmpty && await OpenAsync() is { } backend;)
-            {
-                if (!await TryRestoreAsync(backend) && _connector.Route.IsReady && ++failures == MaxFailedRestores)
-                {
-                    Refuse("the server process ended while its state was restored");
-                }
-            }
+            await _attachment.RunAsync(_saved.Value);
         }
         finally
         {
-            (_isAttaching, _newParameters) = (false, null);
+            _attachment = null;
             _group.Attaching--;
         }
 
@@ -360,80 +419,54 @@ internal sealed partial class Session
         }
     }
 
-    private async Task<Backend?> OpenAsync()
+    /// <returns>The bytes that are meant for the client.</returns>
+    private ReadOnlySpan<byte> TakeReports(PoolMember member, ReadOnlySpan<byte> data)
     {
-        using var waiting = _waiting = new CancellationTokenSource();
-        try
+        var backend = member.Backend!;
+        data = member.Filter(data);
+        if (backend.Refusal is { } refusal)
         {
-            // The login's cryptography must not hold up the loop.
-            return await Task.Run(() => _connector.OpenAsync(waiting.Token));
+            TryAnotherBackend(member, backend, refusal);
+            return default;
         }
-        catch (RefusedException e)
+
+        if (backend is { IsConfirmed: true, Parameters.Count: > 0 })
         {
-            EndRefused(e.Response);
-            return null;
+            // A value that is not ASCII is the session's own, and may have been reported in another session's encoding.
+            foreach (byte[] body in backend.Parameters.Where(body => Ascii.IsValid(body)))
+            {
+                Report(body);
+            }
+
+            backend.Parameters.Clear();
         }
-        catch (OperationCanceledException)
-        {
-            return null;
-        }
-        finally
-        {
-            _waiting = null;
-        }
+
+        return data;
     }
 
-    /// <returns>False when the backend went meanwhile.</returns>
-    private async Task<bool> TryRestoreAsync(Backend backend)
+    // The backend has ended before it read any of the client's messages, so they are held again.
+    private void TryAnotherBackend(PoolMember member, PooledBackend backend, Message refusal)
     {
-        if (_isEnded || _connector.Route.IsSuperseded(backend.Primary) || !_connector.Route.IsReady)
+        if (!backend.NeedsHandover)
         {
-            backend.Dispose();
-            return false;
-        }
-
-        var parameters = _newParameters = new ReportedParameters();
-        foreach (var message in backend.Greeting.Where(message => message.Type == 'S'))
-        {
-            parameters.Set(message.Body.ToArray());
-        }
-
-        Connect(backend);
-        if (_tracker.Ledger.Unnamed.IsUnknown)
-        {
-            _tracker.Ledger.Unnamed.Drop();
-        }
-
-        try
-        {
-            // A Query or another unnamed Parse would drop the unnamed statement at once.
-            bool isReplaced = _held.Span is [(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..];
-            byte[] unnamed = isReplaced ? [] : _tracker.Ledger.Unnamed.Confirmed.ToArray();
-            var restore = new StateTransfer(ExchangeAsync).RestoreAsync(SessionState.Parse(_state), unnamed);
-            if (await restore.WaitAsync(_group.Host.Options.WaitTimeout) is { } reason)
+            _tracker.Rewind();
+            if (member.NoteRefusal(refusal, canRepeat: !backend.Unconfirmed.IsEmpty) is { } reason)
             {
                 Refuse(reason);
-                return true;
+                return;
             }
-        }
-        catch (TimeoutException)
-        {
-            _ = backend.CancelAsync();
-            Refuse("its state was not restored in time; a table of a prepared statement may be locked");
-            return true;
-        }
-        catch (IOException) when (_server is null)
-        {
-            return false;
+
+            byte[] requests = [.. IsReading ? [] : backend.Unconfirmed, .. _held.Span];
+            Reads?.Move?.IsRepeating = false;
+            _held.Clear();
+            _held.Append(requests);
+
+            // Only a cancel request makes a backend private before it is confirmed.
+            _cancelled ??= backend.IsPrivate ? new CancelledRequests() : null;
         }
 
-        // A value that is not ASCII is the session's own, which is restored, and may have been reported in the server's encoding.
-        foreach (byte[] body in parameters.Bodies.Where(body => Ascii.IsValid(body) && _tracker.Parameters.Set(body)))
-        {
-            _client.Send(new MessageBuilder('S').Bytes(body).ToArray());
-        }
-
-        _group.Host.NoteMoved();
-        return _server is not null;
+        _ = Disconnect(politely: false);
+        WatchIdleTime();
+        Advance();
     }
 }

@@ -1,6 +1,8 @@
 using System.Net;
 using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Sessions.Pooling;
+using Redoubt.Gateway.Sessions.Reads;
 using Redoubt.Gateway.Sessions.State;
 using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
@@ -20,7 +22,6 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private const int MaxCollectedBytes = 9 << 20;
 
     private static readonly TimeSpan ClientCloseTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan BackendCloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly RouteSessions _group;
     private readonly BackendConnector _connector;
@@ -34,6 +35,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private RelaySocket? _server;
     private Backend? _backend;
     private CancelledRequests? _cancelled;
+    private ReadRouter? _router;
     private int _processId;
     private bool _isEnded;
 
@@ -48,6 +50,15 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     }
 
     public CancelKey Key { get; }
+
+    public BackendConnector Connector => _connector;
+
+    /// <summary>Null unless the session is pooled, which its login decides.</summary>
+    public PoolMember? Member { get; private set; }
+
+    public DateTimeOffset LoggedInAt { get; } = DateTimeOffset.UtcNow;
+
+    public string? ApplicationName => _tracker.Parameters.Find("application_name\0"u8);
 
     /// <summary>When bytes last passed for a request, on the loop's clock.</summary>
     public long LastActive { get; private set; }
@@ -65,9 +76,22 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private EventLoop Loop => _group.Host.Loop;
 
+    private SessionReads? Reads => _router?.Reads;
+
+    private bool IsReading => Reads is { IsActive: true };
+
+    // The next request must be looked at before a server gets it.
+    private bool MayRoute => IsReading || (Member is not null && _group.Reads.IsOn && _tracker.IsIdle);
+
+    // Further requests wait until the transaction has ended.
+    private bool HoldsRequests => _group.IsDraining || Member is { IsOverdue: true };
+
+    // Each of these ends in another call of Advance.
+    private bool IsOccupied => _isWorking || !_collected.IsEmpty || (_cancelled is not null && !_held.IsEmpty);
+
     // The client went while its statement was held, and may repeat it elsewhere: it must not run later.
     private bool HasGivenUp => _client.HasEnded && !_held.IsEmpty && !_held.Span.EndsWith(Frames.Terminate)
-        && (_server is null || _isAttaching || _group.IsDraining || _cancelled is not null);
+        && (_server is null || _attachment is not null || _group.IsDraining || _cancelled is not null);
 
     /// <summary>Begins to relay. The client has seen the backend's greeting.</summary>
     public void Start(Backend backend)
@@ -104,7 +128,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             return _backend?.CancelAsync() ?? Task.CompletedTask;
         }
 
-        _reads?.Cancel();
+        Reads?.Cancel();
         if (!_held.IsEmpty && _cancelled is null)
         {
             _cancelled = new CancelledRequests();
@@ -173,50 +197,9 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
 
         bool isIdle = _tracker.IsIdle;
-        bool hasLeft = HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X'));
-        if (_client.IsBroken || (hasLeft && _reads is not { IsUnderWay: true }))
+        if (!EndIfOver(isIdle) && !IsOccupied && !BeginDrain(isIdle) && !TakeRead())
         {
-            Dispose();
-        }
-        else if (isIdle && _group.Host.IsStopping && !IsReading && (_held.IsEmpty || _server is null))
-        {
-            Expel();
-        }
-        else if (_isWorking || !_collected.IsEmpty || (_cancelled is not null && !_held.IsEmpty))
-        {
-            // Each ends in another call.
-        }
-        else if (isIdle && _server is not null && _group.IsDraining && Obstacle is null)
-        {
-            Work(DrainAsync);
-        }
-        else if (TakeRead())
-        {
-            // A replica has the session's request or its transaction. One that the client has left incomplete never runs.
-            if (_client.HasEnded && !_reads!.IsUnderWay && !_client.IsCongested)
-            {
-                Dispose();
-            }
-        }
-        else if (_server is null)
-        {
-            AttachIfWanted();
-        }
-        else if (_reads?.Move is { } log)
-        {
-            ContinueMove(log);
-        }
-        else if (HoldsRequests && LacksOnlySync)
-        {
-            Work(SyncAsync);
-        }
-        else if (!_held.IsEmpty)
-        {
-            _held.Consume(ToServer(_held.Span, holding: HoldsRequests && !isIdle));
-        }
-        else if (isIdle && (!IsSaved || (Member is not null && _group.IsAboveShare)))
-        {
-            _group.Sweep();
+            UsePrimary(isIdle);
         }
 
         // As with a direct connection, the backend finishes what it has got, and then finds the end.
@@ -240,77 +223,8 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             : ErrorResponse.Fatal(SqlStates.AdminShutdown, message));
     }
 
-    /// <summary>Ends the session without a word.</summary>
-    public void Dispose()
-    {
-        if (_isEnded)
-        {
-            return;
-        }
-
-        _isEnded = true;
-        _waiting?.Cancel();
-        _idleTimer?.Dispose();
-        _reads?.Dispose();
-        _ = Disconnect(politely: _tracker.IsIdle && _exchange is null);
-        _held.Clear();
-        Member?.Pool.Leave(Member);
-        Member?.Image.Release();
-        _group.Remove(this);
-        _ = LingeringClose.CloseAsync(Loop, _client, ClientCloseTimeout);
-    }
-
-    // Only for a drain or a waiting session: until its Sync, a client that has prepared a statement holds locks that keep it valid.
-    private async Task SyncAsync()
-    {
-        if (_tracker.LacksOnlySync)
-        {
-            await ExchangeAsync(new RequestBatch().MarkedSync());
-            _tracker.Ledger.Synced();
-        }
-    }
-
-    private void DiscardCancelled(CancelledRequests cancelled)
-    {
-        cancelled.IsInTransaction |= _reads?.NoteDiscarded() == true;
-        if (Member is not null && _server is null)
-        {
-            Member.Pool.StopWaiting(Member);
-            LastActive = Loop.Now;
-            WatchIdleTime();
-        }
-
-        try
-        {
-            cancelled.Discard(_held);
-        }
-        catch (ProtocolViolationException e)
-        {
-            End(ErrorResponse.Fatal(SqlStates.ProtocolViolation, e.Message));
-            return;
-        }
-
-        StopWaitingIfIdle();
-        if (cancelled.IsOver)
-        {
-            cancelled.Report(_client);
-            _cancelled = null;
-            return;
-        }
-
-        // What the client sent before it saw the error goes too, so the error waits until all input is read and decrypted.
-        Loop.Post(() =>
-        {
-            if (_cancelled == cancelled && !_isEnded && _held.IsEmpty && cancelled.IsBetweenMessages && !_client.HasInput)
-            {
-                cancelled.Report(_client);
-                _cancelled = cancelled.IsOver ? null : cancelled;
-            }
-        });
-    }
-
-    // A message that has passed in part cannot be followed by another.
-    private void End(ReadOnlySpan<byte> lastMessage)
+    /// <summary>Ends the session with a last message, unless another has passed in part.</summary>
+    public void End(ReadOnlySpan<byte> lastMessage)
     {
         if (_isEnded)
         {
@@ -330,38 +244,142 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         Dispose();
     }
 
-    private void Connect(Backend backend)
+    /// <summary>Ends the session without a word.</summary>
+    public void Dispose()
     {
-        (_backend, _processId) = (backend, SessionId.In(backend.Greeting) ?? backend.ProcessId);
-        backend.Greeting.Clear();
-        backend.Greeting.TrimExcess();
-        _server = new RelaySocket(Loop, backend.Connection, this);
-        _group.AddBackend(this);
-        _server.Start();
+        if (_isEnded)
+        {
+            return;
+        }
+
+        _isEnded = true;
+        _attachment?.StopWaiting();
+        _idleTimer?.Dispose();
+        Reads?.Dispose();
+        _ = Disconnect(politely: _tracker.IsIdle && _exchange is null);
+        _held.Clear();
+        Member?.Pool.Leave(Member);
+        Member?.Image.Release();
+        _group.Remove(this);
+        _ = LingeringClose.CloseAsync(Loop, _client, ClientCloseTimeout);
     }
 
-    /// <returns>Completes when the backend has closed its socket, which it does last.</returns>
-    private Task Disconnect(bool politely)
+    public void NoteActive() => _group.LastActive = LastActive = Loop.Now;
+
+    public void Report(byte[] parameter)
     {
-        var server = _server;
-        (_server, _backend) = (null, null);
-        _collected.Clear();
-        _exchange?.Abandon();
-        _exchange = null;
-        if (server is not null)
+        if (_tracker.Parameters.Set(parameter))
         {
-            Member?.Pool.NoteClosed(Member);
+            _client.Send(new MessageBuilder('S').Bytes(parameter).ToArray());
+        }
+    }
+
+    /// <summary>Sends the primary a request that a replica has answered, behind pgshim's order.</summary>
+    public void Repeat(byte[] order, byte[] request)
+    {
+        _server!.Send(order);
+        ToServer(request, holding: false);
+    }
+
+    /// <summary>The primary has the transaction now. With an error it has failed there, and the held requests get that.</summary>
+    public void FinishMove(byte[]? error)
+    {
+        _cancelled = error is null ? _cancelled : new CancelledRequests(error) { IsInTransaction = true };
+        Advance();
+    }
+
+    private bool EndIfOver(bool isIdle)
+    {
+        bool hasLeft = HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X'));
+        if (_client.IsBroken || (hasLeft && Reads is not { IsUnderWay: true }))
+        {
+            Dispose();
+        }
+        else if (isIdle && _group.Host.IsStopping && !IsReading && (_held.IsEmpty || _server is null))
+        {
+            Expel();
         }
 
-        if (server is null || !politely)
+        return _isEnded;
+    }
+
+    /// <returns>Whether a replica has the session's request or its transaction.</returns>
+    private bool TakeRead()
+    {
+        if (!MayRoute || !_tracker.IsIdle || _cancelled is not null || (_router is null && _held.IsEmpty))
         {
-            server?.Dispose();
-            _group.RemoveBackend(this);
-            return Task.CompletedTask;
+            return false;
         }
 
-        server.Send(Frames.Terminate);
-        return LingeringClose.CloseAsync(Loop, server, BackendCloseTimeout);
+        _router ??= new(this, _client, _tracker, _held, _group.Reads, Math.Min(MaxHeldBytes, _group.Host.Options.MaxMessageBytes));
+        return _router.Take();
+    }
+
+    private void UsePrimary(bool isIdle)
+    {
+        if (_server is null)
+        {
+            AttachIfWanted();
+        }
+        else if (Reads?.Move is { } log)
+        {
+            _router!.ContinueMove(log);
+        }
+        else if (HoldsRequests && LacksOnlySync)
+        {
+            Work(SyncAsync);
+        }
+        else if (!_held.IsEmpty)
+        {
+            _held.Consume(ToServer(_held.Span, holding: HoldsRequests && !isIdle));
+        }
+        else if (isIdle && (!IsSaved || (Member is not null && _group.IsAboveShare)))
+        {
+            _group.Sweep();
+        }
+    }
+
+    private void DiscardCancelled(CancelledRequests cancelled)
+    {
+        cancelled.IsInTransaction |= Reads?.NoteDiscarded() == true;
+        if (Member is not null && _server is null)
+        {
+            Member.Pool.StopWaiting(Member);
+            LastActive = Loop.Now;
+            WatchIdleTime();
+        }
+
+        try
+        {
+            cancelled.Discard(_held);
+        }
+        catch (ProtocolViolationException e)
+        {
+            End(ErrorResponse.Fatal(SqlStates.ProtocolViolation, e.Message));
+            return;
+        }
+
+        if (_held.IsEmpty)
+        {
+            _attachment?.StopWaiting();
+        }
+
+        if (cancelled.IsOver)
+        {
+            cancelled.Report(_client);
+            _cancelled = null;
+            return;
+        }
+
+        // What the client sent before it saw the error goes too, so the error waits until all input is read and decrypted.
+        Loop.Post(() =>
+        {
+            if (_cancelled == cancelled && !_isEnded && _held.IsEmpty && cancelled.IsBetweenMessages && !_client.HasInput)
+            {
+                cancelled.Report(_client);
+                _cancelled = cancelled.IsOver ? null : cancelled;
+            }
+        });
     }
 
     private int ToServer(ReadOnlySpan<byte> data, bool holding)
@@ -383,8 +401,9 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             return 0;
         }
 
-        NoteRequest();
-        _reads?.NotePrimary();
+        _saved.NoteRequest(Loop.Now - LastActive);
+        NoteActive();
+        Reads?.NotePrimary();
         if (Member is null)
         {
             _server!.Send(data[..count]);
@@ -411,9 +430,9 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             return;
         }
 
-        if (_exchange is null && !_isAttaching && !_tracker.IsIdle && _collected.IsEmpty && !IsReading)
+        if (_exchange is null && _attachment is null && !_tracker.IsIdle && _collected.IsEmpty && !IsReading)
         {
-            _group.LastActive = LastActive = Loop.Now;
+            NoteActive();
             ToClient(data);
             Advance();
             return;
