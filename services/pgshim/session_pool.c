@@ -342,6 +342,20 @@ static int put_during_handover(char type, const char *body, size_t length)
     return 0;
 }
 
+/*
+ * Describe analyzes a statement from the library between its two answers, which must not take the transaction's snapshot. Under READ
+ * COMMITTED the analysis leaves nothing of its own snapshot but that flag.
+ */
+static void around_description(char type)
+{
+    static _Bool is_describing;
+    static int isolation;
+    if (type == 't' && !*px.FirstSnapshotSet)
+        is_describing = 1, isolation = *px.XactIsoLevel, *px.XactIsoLevel = ABI_XACT_READ_COMMITTED;
+    else if (is_describing && (type == 'T' || type == 'n' || type == 'E'))
+        is_describing = 0, *px.XactIsoLevel = isolation, *px.FirstSnapshotSet = 0;
+}
+
 static int put_message(char type, const char *body, size_t length)
 {
     if (type == 'S') note_parameter(body, length);
@@ -349,6 +363,7 @@ static int put_message(char type, const char *body, size_t length)
     if (stage) return put_during_handover(type, body, length);
     if (type != 'S' && type != 'N' && type != 'A') is_idle = type == 'Z' && *body == 'I';
     if (type == '1') note_last_statement();
+    around_description(type);
     if (type == 'Z' && is_idle && session_id) report();
     return plain->putmessage(type, body, length);
 }

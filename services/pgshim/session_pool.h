@@ -12,6 +12,7 @@ extern struct pool_api
     void **PG_exception_stack, **error_context_stack;
     volatile uint32_t *InterruptHoldoffCount;
     int *XactIsoLevel, *IdleSessionTimeout, *NLocBuffer;
+    _Bool *FirstSnapshotSet;
     int64_t *PgReloadTime;
     uint64_t *SPI_processed;
 

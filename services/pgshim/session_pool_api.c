@@ -42,7 +42,7 @@ static int knows_tables(void)
 int find_pool_api(void)
 {
     return FIND(TopMemoryContext) && FIND(PG_exception_stack) && FIND(error_context_stack) && FIND(InterruptHoldoffCount)
-        && FIND(XactIsoLevel) && FIND(IdleSessionTimeout) && FIND(NLocBuffer) && FIND(PgReloadTime)
+        && FIND(XactIsoLevel) && FIND(IdleSessionTimeout) && FIND(NLocBuffer) && FIND(FirstSnapshotSet) && FIND(PgReloadTime)
         && FIND(SPI_processed) && FIND(StartTransactionCommand) && FIND(CommitTransactionCommand) && FIND(AbortCurrentTransaction)
         && FIND(FlushErrorState) && FIND(IsTransactionOrTransactionBlock) && FIND(RecoveryInProgress) && FIND(GetFlushRecPtr)
         && FIND(GetCurrentTransactionStartTimestamp) && FIND(SetParallelStartTimestamps) && FIND(RegisterSubXactCallback)

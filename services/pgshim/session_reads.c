@@ -31,7 +31,7 @@ static struct
     _Bool (**ExecutorCheckPerms_hook)(void *range_table, struct abi_list *permissions, _Bool raises);
     void (*DefineCustomEnumVariable)(const char *name, const char *summary, const char *details, int *value, int initial,
                                      const struct abi_enum_entry *, int context, int flags, void *check, void *assign, void *show);
-    _Bool *FirstSnapshotSet, *XactReadOnly;
+    _Bool *XactReadOnly;
     int64_t *MyStartTimestamp;
     uint64_t (*GetXLogReplayRecPtr)(uint32_t *timeline);
     char (*get_rel_relkind)(uint32_t relation), *(*get_func_name)(uint32_t function);
@@ -74,7 +74,7 @@ static _Noreturn void refuse(int outcome)
     raise_error(*pg.MyProcPort ? ABI_ERROR : ABI_FATAL, "RD001", "the statement is left to the primary", NULL);
 }
 
-static int has_snapshot(void) { return *pr.FirstSnapshotSet && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED; }
+static int has_snapshot(void) { return *px.FirstSnapshotSet && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED; }
 
 /* Only a snapshot that an earlier request has taken needs none. */
 static int lacks_floor(void) { return !verdict.has_snapshot && order.level > consistency; }
@@ -305,7 +305,7 @@ void start_reads(int can_pool)
                                 NULL, &consistency, GLOBAL, levels, ABI_PGC_USERSET, hidden, NULL, NULL, NULL);
     pg.DefineCustomStringVariable("redoubt.flush_commits", "Flushes all asynchronous commits when it is shown.", NULL, &unused_value, "",
                                   ABI_PGC_INTERNAL, hidden | ABI_GUC_DISALLOW_IN_FILE, NULL, NULL, flush_commits);
-    is_usable = can_pool && FIND(object_access_hook) && FIND(ExecutorCheckPerms_hook) && FIND(FirstSnapshotSet) && FIND(XactReadOnly)
+    is_usable = can_pool && FIND(object_access_hook) && FIND(ExecutorCheckPerms_hook) && FIND(XactReadOnly)
         && FIND(MyStartTimestamp) && FIND(GetXLogReplayRecPtr) && FIND(get_rel_relkind) && FIND(get_func_name)
         && FIND(get_func_rettype) && has_builtin("show_config_by_name") && has_builtin("show_config_by_name_missing_ok");
     if (!is_usable) return;

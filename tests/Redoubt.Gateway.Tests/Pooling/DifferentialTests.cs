@@ -55,12 +55,13 @@ public sealed class DifferentialTests
         using var direct = await server.LogInAsync(pooled: false, user, "direct", session.Parameters);
         using var pooled = await server.LogInAsync(pooled: true, user, "pooled", session.Parameters);
         var recent = new Queue<byte[][]>();
+        var early = new EarlySnapshots();
         for (char status = 'I'; session.Statements < statements;)
         {
             for (var step = session.Next(status); step is not null;)
             {
                 var expected = await AskAsync(direct, step);
-                var actual = await AskAsync(pooled, step);
+                var actual = await early.AskAsync(step, expected, status, asked => AskAsync(pooled, asked));
                 recent.Enqueue(step.Messages);
                 _ = recent.Count > RememberedSteps ? recent.Dequeue() : null;
                 if (!expected.SequenceEqual(actual, StringComparer.Ordinal) || expected.Contains(Closed))

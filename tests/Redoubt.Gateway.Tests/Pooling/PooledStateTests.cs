@@ -102,6 +102,33 @@ public abstract class PooledStateTests(ShimDatabases databases, int major) : Poo
     }
 
     [Fact]
+    public async Task Describe_after_a_handover_leaves_the_snapshot_to_the_first_query()
+    {
+        await Database.ExecuteAsync("create table pooled_late (n int); grant all on pooled_late to app");
+        await PoolAsync();
+        var (a, b) = (await LogInAsync(), await LogInAsync());
+        await b.ScalarAsync("set work_mem = '9MB'");
+        await a.AskAsync(Parse("select count(*) from pooled_late", "s"), Sync);
+        int rows = 0;
+        foreach (string level in new[] { "read committed", "repeatable read", "serializable" })
+        {
+            await b.ScalarAsync("select 1");
+            await a.ScalarAsync($"begin isolation level {level}");
+            Assert.Equal("tTZ", (await a.AskAsync(Describe("s"), Sync)).Types());
+            Assert.Equal(level, await a.ScalarAsync("show transaction_isolation"));
+            Assert.Null(await a.OutcomeAsync(Query("set transaction isolation level repeatable read, not deferrable")));
+            await Database.ExecuteAsync("insert into pooled_late values (1)");
+            Assert.Equal($"{++rows}", await a.OutcomeAsync(Bind("s"), Execute, Sync));
+
+            // One that a query has taken stays.
+            await Database.ExecuteAsync("insert into pooled_late values (2)");
+            Assert.Equal($"{rows++}", await a.OutcomeAsync(Describe("s"), Bind("s"), Execute, Sync));
+            Assert.Equal("25001", await a.OutcomeAsync(Query("set transaction isolation level serializable")));
+            await a.ScalarAsync("rollback");
+        }
+    }
+
+    [Fact]
     public async Task A_literal_now_keeps_the_time_of_its_own_parse()
     {
         await PoolAsync();

@@ -174,9 +174,7 @@ internal sealed class RandomSession(int number, Random random)
             < 15 => [Bind(name), Execute],
             < 17 => [Describe(name), Bind(name), Execute],
             < 18 => [BindValue(name), Execute],
-
-            // Whether Describe takes the transaction's snapshot is a known difference (pooling.md), so both sides take one after it.
-            < 19 => [Describe(name), Parse("select 1", "snapshot"), Close("snapshot")],
+            < 19 => [Describe(name)],
             _ => [Close(name)],
         };
     }
