@@ -17,12 +17,12 @@
 
 /* What a floor is good for; the first three are the values of redoubt.read_consistency. */
 enum { GLOBAL, SESSION, EVENTUAL, NO_FLOOR };
-enum { READ = 'r', REPEAT = 'x', SKIP = 's' };
+enum { READ = 'r', SKIP = 's' };
 enum { ACCEPTED = 'A', BEHIND = 'B', UNSUITABLE = 'U', TOO_RELAXED = 'C' };
 
 /* The number is a floor for READ, and otherwise the start of the transaction. */
 static struct { uint64_t number; uint8_t kind, level; } __attribute__((packed)) order = { .level = NO_FLOOR };
-static struct { int64_t began; uint8_t outcome, level, has_snapshot; } __attribute__((packed)) verdict = { .outcome = ACCEPTED };
+static struct { int64_t began; uint8_t outcome, level; } __attribute__((packed)) verdict = { .outcome = ACCEPTED };
 
 /* PostgreSQL's variables and functions that only this file uses, by their own names. */
 static struct
@@ -74,11 +74,6 @@ static _Noreturn void refuse(int outcome)
     raise_error(*pg.MyProcPort ? ABI_ERROR : ABI_FATAL, "RD001", "the statement is left to the primary", NULL);
 }
 
-static int has_snapshot(void) { return *px.FirstSnapshotSet && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED; }
-
-/* Only a snapshot that an earlier request has taken needs none. */
-static int lacks_floor(void) { return !verdict.has_snapshot && order.level > consistency; }
-
 /* Statistics and facts of one server are only STABLE. Most are not parallel safe, and the others begin with pg_ or txid_. */
 static int is_portable_builtin(const char *name, char volatility, char parallel)
 {
@@ -124,7 +119,7 @@ static _Bool before_function(uint32_t function)
 static _Bool on_permissions(void *range_table, struct abi_list *permissions, _Bool raises)
 {
     if (is_guarded && verdict.outcome != ACCEPTED) refuse(verdict.outcome);
-    if (is_guarded && *pg.MyProcPort && lacks_floor()) refuse(TOO_RELAXED);
+    if (is_guarded && *pg.MyProcPort && order.level > consistency) refuse(TOO_RELAXED);
 
     /* After a promotion a write would succeed here, and the gateway might repeat it. */
     if (is_guarded && !*pr.XactReadOnly) refuse(UNSUITABLE);
@@ -158,7 +153,7 @@ static void after_subtransaction(int event, uint32_t own, uint32_t parent, void 
     note_outcome(UNSUITABLE);
 }
 
-/* The primary can continue a cursor only where the gateway compares all rows, which it does under one snapshot. */
+/* The primary could not continue a cursor. A transaction under one snapshot ends with its request, and its cursors do too. */
 static int is_portable_command(const char *tag, void *statement)
 {
     if (IS(tag, "BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SET", "RESET", "EXECUTE", "DEALLOCATE",
@@ -242,23 +237,19 @@ static int put_message(char type, const char *body, size_t length)
     if (type != 'Z') return plain->putmessage(type, body, length);
     if (is_guarded)
     {
+        /* No other server has its snapshot, so it could not go on without this one. */
+        if (*body == 'T' && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED) note_outcome(UNSUITABLE);
         verdict.began = px.GetCurrentTransactionStartTimestamp(), verdict.level = (uint8_t) consistency;
-
-        /* A Parse takes the snapshot without starting a query, and later requests come without a floor. */
-        _Bool is_under_snapshot = *body == 'T' && has_snapshot();
-        if (is_under_snapshot && lacks_floor()) note_outcome(TOO_RELAXED);
-        verdict.has_snapshot = is_under_snapshot;
         plain->putmessage(TYPE, (const char *) &verdict, sizeof verdict);
     }
     has_greeted = 1, verdict.outcome = ACCEPTED, order.kind = 0, order.level = NO_FLOOR;
     return plain->putmessage(type, body, length);
 }
 
-/* The snapshot that needs no further floor ends with its transaction, which may be in the middle of a request. */
 static void after_transaction(int event, void *argument)
 {
     (void)event, (void)argument;
-    verdict.has_snapshot = is_after_begin = 0;
+    is_after_begin = 0;
 }
 
 /* ---- start ---- */

@@ -52,21 +52,6 @@ internal sealed class ReplicaLinks : IAsyncDisposable
         }
     }
 
-    /// <summary>Withdraws, and waits for the transactions whose snapshot the primary might not be able to match.</summary>
-    public async Task DrainAsync(int deadlineMs)
-    {
-        using var timeout = new CancellationTokenSource(deadlineMs);
-        Task answers;
-        lock (_gate)
-        {
-            Withdraw();
-            answers = Task.WhenAll(
-                _linked.Select(link => link.AskAsync<DrainAnswer>(id => new DrainRequest(id, deadlineMs, false), timeout.Token)).ToArray());
-        }
-
-        await answers.ConfigureAwait(false);
-    }
-
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);

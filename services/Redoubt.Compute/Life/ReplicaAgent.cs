@@ -25,9 +25,6 @@ public sealed class ReplicaAgent(
 {
     private const int QuickDeathMs = 10_000;
 
-    /// <summary>For the gateways' REPEATABLE READ transactions. Writers wait for a promotion.</summary>
-    private const int DrainBeforeStopMs = 5_000, DrainBeforePromotionMs = 200;
-
     /// <summary>After so long a replica that was prepared has dirty pages again.</summary>
     private const int PreparedForMs = 30_000;
     private readonly Lock _gate = new();
@@ -126,8 +123,7 @@ public sealed class ReplicaAgent(
                     catch (OperationCanceledException) when (end.IsCancellationRequested)
                     {
                         await (follower?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-                        int drainMs = stop.IsCancellationRequested ? DrainBeforeStopMs : DrainBeforePromotionMs;
-                        await links.DrainAsync(drainMs).ConfigureAwait(false);
+                        links.Withdraw();
                         await (stop.IsCancellationRequested ? life.StopAsync() : life.PromoteAsync(stop)).ConfigureAwait(false);
                         throw;
                     }

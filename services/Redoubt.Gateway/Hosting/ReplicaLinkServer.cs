@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Routing;
@@ -10,7 +9,6 @@ namespace Redoubt.Gateway.Hosting;
 internal sealed class ReplicaLinkServer(Route route, ISessions sessions, ILogger logger)
 {
     private const int MaxSilenceMs = 3 * ReplicaState.PeriodMs;
-    private const int DrainPollMs = 2;
 
     public async Task ServeAsync(GatewayLink link, AgentLink agent, ReplicaState first, CancellationToken closing)
     {
@@ -23,11 +21,7 @@ internal sealed class ReplicaLinkServer(Route route, ISessions sessions, ILogger
             for (LinkMessage? message = first; message is not null; message = await link.ReceiveAsync(gone.Token))
             {
                 gone.CancelAfter(MaxSilenceMs);
-                if (message is DrainRequest request)
-                {
-                    _ = DrainAsync(agent, replica, request);
-                }
-                else if (message is ReplicaState { Port: > 0 and <= IPEndPoint.MaxPort } state && state.IsServing != replica.IsServing)
+                if (message is ReplicaState { Port: > 0 and <= IPEndPoint.MaxPort } state && state.IsServing != replica.IsServing)
                 {
                     replica.IsServing = state.IsServing;
                     logger.ReplicaChanged(replica.Name, agent.Address, state.IsServing ? "takes reads" : "takes no new reads");
@@ -48,15 +42,5 @@ internal sealed class ReplicaLinkServer(Route route, ISessions sessions, ILogger
         }
 
         logger.LinkEnded(replica.Name, reason);
-    }
-
-    private static async Task DrainAsync(AgentLink agent, Replica replica, DrainRequest request)
-    {
-        for (var waited = Stopwatch.StartNew(); replica.Snapshots > 0 && waited.ElapsedMilliseconds < request.DeadlineMs;)
-        {
-            await Task.Delay(DrainPollMs);
-        }
-
-        agent.Post(new DrainAnswer(request.Id, replica.Snapshots));
     }
 }

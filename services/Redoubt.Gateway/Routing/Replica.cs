@@ -10,7 +10,6 @@ namespace Redoubt.Gateway.Routing;
 internal sealed class Replica(AgentLink link, ReplicaState first, CancellationToken gone)
 {
     private volatile bool _isServing;
-    private int _snapshots;
 
     public string Name => first.Name;
 
@@ -19,11 +18,6 @@ internal sealed class Replica(AgentLink link, ReplicaState first, CancellationTo
 
     /// <inheritdoc cref="ReplicaState.IsServing"/>
     public bool IsServing { get => _isServing; set => _isServing = value; }
-
-    /// <summary>Open transactions that read under one snapshot. A drain waits for them.</summary>
-    public int Snapshots => Volatile.Read(ref _snapshots);
-
-    public void CountSnapshots(int change) => Interlocked.Add(ref _snapshots, change);
 
     /// <summary>Whether it takes reads for that primary. After a major upgrade, a replica of the earlier volume does not.</summary>
     public bool Serves(Primary? primary) =>

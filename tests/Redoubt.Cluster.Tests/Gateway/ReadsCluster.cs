@@ -98,11 +98,11 @@ internal sealed class ReadsCluster : IAsyncDisposable
     public static Task ExpectAsync(WireClient client, string expected, string sql) => ExpectAsync(client, expected, WireClient.Query(sql));
 
     /// <summary>Opens a transaction on a replica, and returns the rest of the answer to a statement in it.</summary>
-    public static async Task<string> BeginAsync(WireClient client, string sql = "", string mode = "")
+    public static async Task<string> BeginAsync(WireClient client, string sql = "")
     {
         string answer = await Wait.ForAsync("a transaction on a replica", async () =>
         {
-            string seen = await client.AskAsync($"begin {mode} read only; select {Where}; {sql}");
+            string seen = await client.AskAsync($"begin read only; select {Where}; {sql}");
             return seen.StartsWith("on ", StringComparison.Ordinal) ? seen : await client.AskAsync("rollback");
         }, seen => seen != "I");
         return answer["on ".Length..];

@@ -41,6 +41,7 @@ public sealed class ReplicaReadTests
         await WhatOnlyThePrimaryCanAnswerIsLeftToItAsync(client, other);
         await StateFollowsTheSessionAsync(reads, client);
         await TransactionsMoveToThePrimaryAsync(client, other);
+        await OneSnapshotNeverDependsOnAReplicaAsync(client, other);
         await CancelsAndTimeoutsEndAReadAsync(reads, client);
         await AReplicaThatIsBehindCostsNoErrorAsync(reads, client, other);
         Assert.True(await reads.ReportAsync() is { Replicas: ["replica-0"], OnReplicas: > 0, OnPrimary: > 0 });
@@ -62,16 +63,15 @@ public sealed class ReplicaReadTests
         await reads.RoutingAsync();
 
         await BeginAsync(a);
-        await Wait.UntilAsync("a snapshot on the replica", async () =>
-            await b.AskAsync($"begin {Snapshot} read only; select n from t") == "0 T"
-            && (await cluster.QueryAsync<bool>("select count(*) > 0 from pg_locks where relation = 't'::regclass", process: "replica-0")
-                || await b.AskAsync("rollback") != "I"));
+        Assert.Equal("0 T", await b.AskAsync($"begin {Snapshot} read only; select n from t"));
+        await cluster.ExecuteAsync("update t set n = 1");
         await c.SendAsync(Query("begin read only; select 1 from pg_sleep(2); commit"));
         await SleepingAsync(cluster);
         await cluster.DrillAsync("kill", "replica-0");
         Assert.Equal("1 T,I", $"{await a.AskAsync("select 1")},{await a.AskAsync("commit")}");
         Assert.Equal("0 T,I", $"{await b.AskAsync("select n from t")},{await b.AskAsync("commit")}");
         Assert.Equal("1 I", await c.ReadAsync());
+        await cluster.ExecuteAsync("update t set n = 0");
 
         // A replica that has no reads keeps nothing awake, and the next read wakes the primary.
         await reads.RoutingAsync();
@@ -80,12 +80,11 @@ public sealed class ReplicaReadTests
 
         string lsn = await cluster.QueryAsync<string>("select pg_current_wal_flush_lsn()::text");
         string past = (await cluster.Supervisor.AddReplicaAsync(lsn)).Split(' ')[0];
-        await BeginAsync(a, "select n from t", Snapshot);
+        await BeginAsync(a, "select n from t");
         await cluster.ExecuteAsync("update t set n = 1");
-        var removal = cluster.Supervisor.RemoveReplicaAsync("replica-0");
-        Assert.Equal("0 on T", await a.AskAsync(Read));
+        await cluster.Supervisor.RemoveReplicaAsync("replica-0");
+        Assert.Equal("1 off T", await a.AskAsync(Read));
         Assert.Equal("I", await a.AskAsync("commit"));
-        await removal;
         await cluster.WaitForAsync("the past", s => s.Processes.Any(p => p.Name == past && p.State == ProcessStates.Ready));
         await Wait.UntilAsync("no replica to take reads", async () => await reads.ReportAsync() is { Replicas: [] });
         Assert.Equal("1 off I", await a.AskAsync(Read));
@@ -236,24 +235,32 @@ public sealed class ReplicaReadTests
         await BeginAsync(client, "table gone");
         await other.AskAsync("drop table gone");
         Assert.Equal("t I", await client.AskAsync(Parse("rollback"), Run(), Parse(Move), Run(), Sync));
+    }
 
-        // Under one snapshot it goes on only if it has read what it would read now.
-        foreach (bool changes in (bool[])[false, true])
+    private static async Task OneSnapshotNeverDependsOnAReplicaAsync(WireClient client, WireClient other)
+    {
+        await ExpectAsync(client, "1 on I", $"begin {Snapshot} read only; declare c cursor for {Read}; fetch 1 from c; commit");
+        string[][] beginnings =
+        [
+            [$"begin {Snapshot} read only"], [$"begin {Snapshot} read only; select from t"],
+            ["begin read only", $"set transaction {Snapshot}"],
+            ["set default_transaction_isolation = 'repeatable read'", "begin read only"],
+        ];
+        foreach (string[] requests in beginnings)
         {
-            await Wait.UntilAsync("a snapshot on the replica", async () =>
+            await other.AskAsync("update t set n = 1");
+            foreach (string sql in requests)
             {
-                long before = await CountAsync();
-                await client.AskAsync($"begin {Snapshot} read only; declare c cursor for select generate_series(n, 3) from t");
-                Assert.Equal("1 T", await client.AskAsync("fetch 1 from c"));
-                return await CountAsync() == before || await client.AskAsync("rollback") != "I";
-            });
-            await other.AskAsync(changes ? "update t set n = 0" : "update u set n = n");
-            Assert.Equal(changes ? "40001 E" : "t 2 T", await client.AskAsync($"{Move}; fetch 1 from c"));
-            Assert.Equal("I", await client.AskAsync("rollback"));
+                await client.AskAsync(sql);
+            }
+
+            Assert.Equal("1 off T", await client.AskAsync(Read));
+            await other.AskAsync("update t set n = 0");
+            Assert.Equal("t 1 I", await client.AskAsync("select pg_backend_pid() > 0, n from t; commit"));
         }
 
-        async Task<long> CountAsync() => long.Parse(
-            (await other.AskAsync("select count(*) from pg_locks where relation = 't'::regclass"))[..^2], provider: null);
+        await ExpectAsync(client, "0 on I", Read);
+        await client.AskAsync("reset default_transaction_isolation");
     }
 
     private static async Task CancelsAndTimeoutsEndAReadAsync(ReadsCluster reads, WireClient client)
@@ -291,13 +298,12 @@ public sealed class ReplicaReadTests
         await ExpectAsync(relaxed, "8 on I", Read);
         await ExpectAsync(own, "8 on I", Read);
         using var chained = await ConnectAsync(reads.Ports[0]);
-        await BeginAsync(chained, "select n from t", Snapshot);
+        await BeginAsync(chained, "select n from t");
         await reads.Cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");
         await Wait.UntilAsync("the pause", () =>
             reads.Cluster.QueryAsync<bool>("select pg_get_wal_replay_pause_state() = 'paused'", process: "replica-0"));
         await own.AskAsync("update t set n = 9");
 
-        // The Parse takes the next transaction's snapshot, in a request that has no floor.
         Assert.Equal("T", await chained.AskAsync(Parse("commit and chain"), Run(), Parse(Read, "next"), Sync));
         Assert.Equal("9 off T", await chained.AskAsync(Run("next"), Sync));
         Assert.Equal("I", await chained.AskAsync("commit"));

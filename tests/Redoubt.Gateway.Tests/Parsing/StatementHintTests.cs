@@ -12,6 +12,8 @@ public sealed class StatementHintTests
     [InlineData("start transaction read only; select 1", "BeginReadOnly", false)]
     [InlineData("begin; select from only t", "Begin", false)]
     [InlineData("begin read only isolation level serializable", "Other", true)]
+    [InlineData("begin isolation level repeatable read, read only", "Other", true)]
+    [InlineData("begin isolation level repeatable read, read only; table t; commit", "BeginReadOnly", false)]
     [InlineData("commit work; -- done", "End", true)]
     [InlineData("commit and chain", "End", true)]
     [InlineData("abort transaction", "Rollback", true)]

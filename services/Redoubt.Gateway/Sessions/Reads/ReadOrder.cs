@@ -11,8 +11,8 @@ internal static class ReadOrder
     /// <summary>For a replica: answer once the floor is replayed.</summary>
     public static byte[] Read(ulong floor, Freshness freshness) => Build(floor, 'r', freshness);
 
-    /// <summary>For the primary: repeat a request of a transaction that began at that time, with or without running its queries.</summary>
-    public static byte[] Repeat(long began, bool withRows) => Build((ulong)began, withRows ? 'x' : 's', Freshness.None);
+    /// <summary>For the primary: repeat a request of a transaction that began at that time, without running its queries.</summary>
+    public static byte[] Repeat(long began) => Build((ulong)began, 's', Freshness.None);
 
     private static byte[] Build(ulong number, char kind, Freshness freshness)
     {

@@ -18,8 +18,8 @@ internal record struct ReadRequest
     /// <summary>Whether a statement may take a snapshot.</summary>
     public bool MayRead { get; set; }
 
-    /// <summary>Of the first statement that it executes, if that ends the transaction; otherwise null.</summary>
-    public StatementKind? Ending { get; set; }
+    /// <summary>Whether the first statement that it executes rolls the transaction back.</summary>
+    public bool RollsBack { get; set; }
 
     /// <summary>Whether it executes a statement, and does not only prepare or describe one.</summary>
     public bool Executes { get; set; }

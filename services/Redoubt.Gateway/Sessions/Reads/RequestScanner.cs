@@ -94,7 +94,7 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
         if (type is 'Q' or 'B' or 'E' && !request.Executes)
         {
             request.Executes = true;
-            request.Ending = hint.Kind is StatementKind.End or StatementKind.Rollback ? hint.Kind : null;
+            request.RollsBack = hint.Kind == StatementKind.Rollback;
         }
 
         request.First ??= hint.Kind;

@@ -27,7 +27,6 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     // Borrowed for a request, or for the open transaction.
     private ReplicaBackend? _backend;
     private TransactionLog? _log;
-    private bool _hasSnapshot;
 
     // The backend that had the session's state last, and the replica that has shown all that the session has seen.
     private (ReplicaBackend? Backend, long Handovers) _last;
@@ -85,11 +84,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         return IsUnderWay;
     }
 
-    /// <summary>Whether the held request begins by ending the transaction.</summary>
-    public bool IsEnding() => _scanner.Scan(held.Span).Ending is not null;
-
     /// <summary>Whether the held request begins by rolling the transaction back.</summary>
-    public bool IsRollingBack() => _scanner.Scan(held.Span).Ending == StatementKind.Rollback;
+    public bool IsRollingBack() => _scanner.Scan(held.Span).RollsBack;
 
     /// <summary>The primary has repeated the transaction.</summary>
     public void EndMove()
@@ -194,17 +190,16 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     private void Start()
     {
         byte[] request = _request!;
-        bool needsFloor = _scan.MayRead && !_hasSnapshot;
         var pool = _backend?.Pool ?? route.Choose(_wanted == Freshness.Session ? _home : null);
         if (request.Length == 0 || _log?.IsFull == true || (_log is null && route.WasRefused(Shape)))
         {
             FallBack("unsuitable");
         }
-        else if (pool is null || (needsFloor && !pool.Replica.Serves(member.Session.Connector.Route.Primary)))
+        else if (pool is null || (_scan.MayRead && !pool.Replica.Serves(member.Session.Connector.Route.Primary)))
         {
             FallBack("unavailable");
         }
-        else if (!needsFloor)
+        else if (!_scan.MayRead)
         {
             Borrow(pool, ReadOrder.Read(0, _freshness = Freshness.None));
         }
@@ -297,11 +292,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         { Verdict.Outcome: not Verdict.Accepted } or { HasObstacle: true } => "unsuitable",
         { Error: { } error } => ErrorResponse.Field(error.Body, 'C') is "25006" or "0A000" ? "unsuitable" : "error",
 
-        // Without one snapshot, the primary could not continue that portal.
-        { IsSuspended: true, Status: 'T', Verdict.HasSnapshot: false } => "unsuitable",
-
-        // A drain may have found no snapshot to wait for.
-        { Verdict.HasSnapshot: true } when !_hasSnapshot && !_backend!.Pool.Replica.IsServing => "unavailable",
+        // The primary could not continue that portal.
+        { IsSuspended: true, Status: 'T' } => "unsuitable",
         _ => null,
     };
 
@@ -325,9 +317,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         else
         {
             // The image stays as the transaction found it.
-            (_log ??= new TransactionLog()).Add(request, answer);
+            (_log ??= new TransactionLog()).Add(request, answer.Verdict);
             _scanner.KeepStatements();
-            NoteSnapshot(answer.Verdict.HasSnapshot);
             answer.ClearForNextRequest();
         }
 
@@ -364,23 +355,12 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
 
     private void Release()
     {
-        NoteSnapshot(false);
         _backend?.Release();
         _backend = null;
     }
 
-    private void NoteSnapshot(bool hasSnapshot)
-    {
-        if (hasSnapshot != _hasSnapshot)
-        {
-            _backend!.Pool.Replica.CountSnapshots(hasSnapshot ? 1 : -1);
-            _hasSnapshot = hasSnapshot;
-        }
-    }
-
     private void ForgetTransaction()
     {
-        _log?.Dispose();
         _log = null;
         _scanner.ForgetStatements();
     }

@@ -26,15 +26,17 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
 
         if (Is(word, "BEGIN") || Is(word, "START"))
         {
-            var kind = StatementKind.Begin;
+            var (kind, hasOneSnapshot) = (StatementKind.Begin, false);
             while ((word = Next(ref rest)) is not ([] or [(byte)';']))
             {
                 kind = Is(word, "WRITE") || Is(word, "SERIALIZABLE") ? StatementKind.Other
                     : Is(word, "ONLY") && kind == StatementKind.Begin ? StatementKind.BeginReadOnly
                     : kind;
+                hasOneSnapshot |= Is(word, "REPEATABLE");
             }
 
-            return new(kind, IsOver(rest), ShapeOf(text));
+            // A replica takes such a transaction only as a whole.
+            return new(hasOneSnapshot && IsOver(rest) ? StatementKind.Other : kind, IsOver(rest), ShapeOf(text));
         }
 
         if (Is(word, "COMMIT") || Is(word, "END") || Is(word, "ROLLBACK") || Is(word, "ABORT"))
