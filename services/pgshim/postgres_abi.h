@@ -318,6 +318,11 @@ struct abi_running_query { uint64_t before[5]; struct abi_receiver *dest; };
 #define ABI_DestRemote 2
 #define ABI_DestRemoteExecute 3
 
+/* utils/timeout.h, utils/wait_event.h. libpq/libpq-be.h: the beginning of Port. */
+#define ABI_USER_TIMEOUT 13
+#define ABI_PG_WAIT_LOCK 0x03000000U
+struct abi_port { int sock; };
+
 /* catalog/objectaccess.h, tcop/utility.h, access/transam.h, catalog/pg_type.h. */
 #define ABI_OAT_FUNCTION_EXECUTE 4
 #define ABI_PROCESS_UTILITY_TOPLEVEL 0

@@ -5,7 +5,9 @@
  * An order precedes each such request, and a verdict each ReadyForQuery of a replica. Both are messages of the type 'z'. An order follows
  * a Flush, as a handover does (session_pool.c). The other side is Redoubt.Gateway/Sessions/Reads/ReadOrder.cs and Verdict.cs.
  */
+#include <signal.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,6 +16,8 @@
 #define TYPE 'z'
 #define MAX_WAIT_NS 20000000
 #define PAUSE_US 200
+#define LOCK_LOOK_MS 20
+#define WAIT_CLASS 0xFF000000U
 
 /* What a floor is good for; the first three are the values of redoubt.read_consistency. */
 enum { GLOBAL, SESSION, EVENTUAL, NO_FLOOR };
@@ -35,12 +39,15 @@ static struct
     int64_t *MyStartTimestamp;
     uint64_t (*GetXLogReplayRecPtr)(uint32_t *timeline);
     char (*get_rel_relkind)(uint32_t relation), *(*get_func_name)(uint32_t function);
-    uint32_t (*get_func_rettype)(uint32_t function);
+    uint32_t (*get_func_rettype)(uint32_t function), **my_wait_event_info;
+    int (*RegisterTimeout)(int id, void (*handler)(void));
+    void (*enable_timeout_every)(int id, int64_t first, int period_ms), (*disable_timeout)(int id, _Bool keep_indicator);
+    int64_t (*GetCurrentTimestamp)(void);
 } pr;
 
 _Bool is_reader;
 
-static int consistency;
+static int consistency, lock_timer;
 static char *unused_value;
 static _Bool is_usable, has_begun, has_greeted, is_guarded, is_after_begin;
 static struct abi_comm_methods *plain, methods;
@@ -163,6 +170,28 @@ static int is_portable_command(const char *tag, void *statement)
     return IS(tag, "FETCH", "MOVE", "CLOSE CURSOR");
 }
 
+/* ---- locks ---- */
+
+/*
+ * Only the replay holds a lock that a read waits for, and the primary may have released it long ago. This runs in a signal handler. A
+ * worker ends, because its cancellation would pass for statement_timeout. A handover and a report cannot be interrupted at all.
+ */
+static void leave_lock_wait(void)
+{
+    if ((**pr.my_wait_event_info & WAIT_CLASS) != ABI_PG_WAIT_LOCK) return;
+    struct abi_port *port = *pg.MyProcPort;
+    note_outcome(BEHIND);
+    if (port && *px.InterruptHoldoffCount) shutdown(port->sock, SHUT_RDWR);
+    kill(getpid(), port && !*px.InterruptHoldoffCount ? SIGINT : SIGTERM);
+}
+
+/* Not by lock_timeout, which is the session's own. */
+static void watch_locks(void)
+{
+    if (!lock_timer) lock_timer = pr.RegisterTimeout(ABI_USER_TIMEOUT, leave_lock_wait);
+    pr.enable_timeout_every(lock_timer, pr.GetCurrentTimestamp() + LOCK_LOOK_MS * 1000, LOCK_LOOK_MS);
+}
+
 /* ---- a transaction that the primary takes over ---- */
 
 /* A direct client can send an order too. It gets no earlier time than it could have had by beginning earlier. */
@@ -220,6 +249,7 @@ static void read_order(void)
     /* A login trigger has run unguarded, and may have left plans with folded calls. */
     if (is_reader && !is_guarded) is_guarded = 1, drop_plans();
     if (is_reader && !reaches(order.number)) note_outcome(BEHIND);
+    if (is_reader) watch_locks();
     --*px.InterruptHoldoffCount;
 }
 
@@ -237,6 +267,8 @@ static int put_message(char type, const char *body, size_t length)
     if (type != 'Z') return plain->putmessage(type, body, length);
     if (is_guarded)
     {
+        pr.disable_timeout(lock_timer, 0);
+
         /* No other server has its snapshot, so it could not go on without this one. */
         if (*body == 'T' && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED) note_outcome(UNSUITABLE);
         verdict.began = px.GetCurrentTransactionStartTimestamp(), verdict.level = (uint8_t) consistency;
@@ -269,6 +301,7 @@ void begin_reads(void)
         *pg.ExecutorRun_hook = run;
         return;
     }
+    if (is_guarded) watch_locks();
     next_access = *pr.object_access_hook, *pr.object_access_hook = on_access;
     next_permissions = *pr.ExecutorCheckPerms_hook, *pr.ExecutorCheckPerms_hook = on_permissions;
     next_needs_hook = *pg.needs_fmgr_hook, *pg.needs_fmgr_hook = before_function;
@@ -298,7 +331,9 @@ void start_reads(int can_pool)
                                   ABI_PGC_INTERNAL, hidden | ABI_GUC_DISALLOW_IN_FILE, NULL, NULL, flush_commits);
     is_usable = can_pool && FIND(object_access_hook) && FIND(ExecutorCheckPerms_hook) && FIND(XactReadOnly)
         && FIND(MyStartTimestamp) && FIND(GetXLogReplayRecPtr) && FIND(get_rel_relkind) && FIND(get_func_name)
-        && FIND(get_func_rettype) && has_builtin("show_config_by_name") && has_builtin("show_config_by_name_missing_ok");
+        && FIND(my_wait_event_info) && FIND(RegisterTimeout) && FIND(enable_timeout_every) && FIND(disable_timeout)
+        && FIND(GetCurrentTimestamp) && FIND(get_func_rettype)
+        && has_builtin("show_config_by_name") && has_builtin("show_config_by_name_missing_ok");
     if (!is_usable) return;
     original_setting = replace_builtin("show_config_by_name", replaced_setting);
     original_setting_or_null = replace_builtin("show_config_by_name_missing_ok", replaced_setting_or_null);

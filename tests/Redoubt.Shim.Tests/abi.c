@@ -59,6 +59,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
+#include "utils/timeout.h"
 #include "utils/timestamp.h"
 #include "utils/tuplestore.h"
 #include "utils/wait_event.h"
@@ -358,6 +359,9 @@ FIELD(abi_running_query, QueryDesc, dest); VALUE(CURSOR_OPT_HOLD); VALUE(DestRem
 VALUE(PROCESS_UTILITY_TOPLEVEL); VALUE(FirstNormalObjectId); VALUE(FDW_HANDLEROID); IS(FirstSnapshotSet, bool); IS(XactReadOnly, bool);
 IS(object_access_hook, void (*)(ObjectAccessType, uint32, uint32, int, void *)); IS(MyStartTimestamp, int64);
 IS(ExecutorCheckPerms_hook, bool (*)(List *, List *, bool)); IS(GetXLogReplayRecPtr, uint64 (uint32 *)); IS(get_rel_relkind, char (uint32));
+VALUE(USER_TIMEOUT); VALUE(PG_WAIT_LOCK); FIELD(abi_port, Port, sock); IS(my_wait_event_info, uint32 *);
+IS(RegisterTimeout, TimeoutId (TimeoutId, void (*)(void))); IS(enable_timeout_every, void (TimeoutId, int64, int));
+IS(disable_timeout, void (TimeoutId, bool)); IS(GetCurrentTimestamp, int64 (void));
 IS(get_func_name, char *(uint32)); IS(get_func_rettype, uint32 (uint32));
 IS(DefineCustomEnumVariable, void (const char *, const char *, const char *, int *, int, const struct config_enum_entry *, GucContext, int,
                                    GucEnumCheckHook, GucEnumAssignHook, GucShowHook));

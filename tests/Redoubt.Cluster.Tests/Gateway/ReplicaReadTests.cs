@@ -44,6 +44,7 @@ public sealed class ReplicaReadTests
         await OneSnapshotNeverDependsOnAReplicaAsync(client, other);
         await CancelsAndTimeoutsEndAReadAsync(reads, client);
         await AReplicaThatIsBehindCostsNoErrorAsync(reads, client, other);
+        await ALockThatOnlyTheReplicaStillHasDelaysNoReadAsync(reads, client, other);
         Assert.True(await reads.ReportAsync() is { Replicas: ["replica-0"], OnReplicas: > 0, OnPrimary: > 0 });
     }
 
@@ -299,9 +300,7 @@ public sealed class ReplicaReadTests
         await ExpectAsync(own, "8 on I", Read);
         using var chained = await ConnectAsync(reads.Ports[0]);
         await BeginAsync(chained, "select n from t");
-        await reads.Cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");
-        await Wait.UntilAsync("the pause", () =>
-            reads.Cluster.QueryAsync<bool>("select pg_get_wal_replay_pause_state() = 'paused'", process: "replica-0"));
+        await PauseReplayAsync(reads.Cluster);
         await own.AskAsync("update t set n = 9");
 
         Assert.Equal("T", await chained.AskAsync(Parse("commit and chain"), Run(), Parse(Read, "next"), Sync));
@@ -313,5 +312,36 @@ public sealed class ReplicaReadTests
         await ExpectAsync(relaxed, "9 off I", Read);
         await reads.Cluster.QueryAsync<string>("select pg_wal_replay_resume()::text", process: "replica-0");
         await ExpectAsync(client, "9 on I", Read);
+    }
+
+    private static async Task ALockThatOnlyTheReplicaStillHasDelaysNoReadAsync(ReadsCluster reads, WireClient client, WireClient other)
+    {
+        const string Locked = "select count(*) = 2 from pg_locks where mode = 'AccessExclusiveLock' and locktype = 'relation'";
+        await other.AskAsync("""
+            create table w as select 4 n; create table held ();
+            create function in_worker() returns int stable parallel safe language plpgsql as 'begin return (table w); end'
+            """);
+        using var parallel = await ConnectAsync(reads.Ports[0], "-c debug_parallel_query=on");
+        using var open = await ConnectAsync(reads.Ports[0]);
+        await ExpectAsync(parallel, "4 on I", $"select in_worker(), {Where}");
+        await BeginAsync(open);
+        await other.AskAsync("begin; lock w, held");
+        await reads.Cluster.ExecuteAsync("update t set n = n");
+        await Wait.UntilAsync("the replayed locks", () => reads.Cluster.QueryAsync<bool>(Locked, process: "replica-0"));
+        await PauseReplayAsync(reads.Cluster);
+
+        // A rollback is not flushed, so this read may well reach its floor.
+        await other.AskAsync("rollback");
+        Assert.Equal("4 off I", await parallel.AskAsync($"select in_worker(), {Where}"));
+        Assert.Equal("0 off I", await client.AskAsync($"select count(*), {Where} from held"));
+        Assert.Equal("0 off T", await open.AskAsync($"select count(*), {Where} from held"));
+        await reads.Cluster.QueryAsync<string>("select pg_wal_replay_resume()::text", process: "replica-0");
+    }
+
+    private static async Task PauseReplayAsync(TestCluster cluster)
+    {
+        await cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");
+        await Wait.UntilAsync("the pause", () =>
+            cluster.QueryAsync<bool>("select pg_get_wal_replay_pause_state() = 'paused'", process: "replica-0"));
     }
 }
