@@ -37,6 +37,9 @@ internal interface ISessions : IAsyncDisposable
     /// <returns>False when no session has it.</returns>
     Task<bool> CancelAsync(CancelKey key);
 
+    /// <summary>Signals the session of a route that has a process ID.</summary>
+    Task<SignalAnswer> SignalAsync(Route route, SignalRequest request);
+
     /// <summary>Closes the backend of the longest-idle session that can move, because PostgreSQL has no connection left.</summary>
     /// <returns>False when there is no such session.</returns>
     Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation);

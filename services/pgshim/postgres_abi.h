@@ -363,5 +363,6 @@ struct abi_control_file { uint32_t before[3], catalog_version_no; int state; };
 #define ABI_SUBXACT_EVENT_ABORT_SUB 2
 #define ABI_XACT_READ_COMMITTED 1
 #define ABI_BOOTSTRAP_SUPERUSERID 10
+#define ABI_ROLE_PG_SIGNAL_BACKEND 4200
 
 #endif

@@ -61,6 +61,8 @@ extern struct session_api
     void (*RegisterXactCallback)(void (*callback)(int event, void *argument), void *argument);
     void (*on_proc_exit)(void (*callback)(int code, uintptr_t argument), uintptr_t argument);
     void *(*BackendPidGetProc)(int pid);
+    uint32_t (*GetUserId)(void), (*get_role_oid)(const char *name, _Bool missing_ok);
+    _Bool (*superuser_arg)(uint32_t role), (*has_privs_of_role)(uint32_t member, uint32_t role);
 
     /* Statements */
     struct abi_prepared *(*FetchPreparedStatement)(const char *name, _Bool must_exist);
@@ -169,6 +171,13 @@ void start_session_ids(void);
 void exchange_id(int id);
 int was_signalled(void);
 void note_sender(const char *channel, const char *payload);
+
+/* session_signals.c. The numbers are those of SessionSignal.cs. */
+enum { NO_SIGNAL, CANCEL_SIGNAL, TERMINATE_SIGNAL };
+/* Returns whether a gateway has that session, or raises an error if the caller may not signal it. */
+int signal_at_gateway(int id, int signal);
+/* Tells the gateways without waiting: the session may have given up the backend that has got the signal. */
+void confirm_termination(int id);
 
 /* session_statements.c */
 #define LITERAL_SETTINGS 10 /* the first of parse_settings: PostgreSQL does not analyze a statement again when they change */

@@ -46,6 +46,7 @@ int find_session_api(void)
         && FIND(palloc) && FIND(pfree) && FIND(pg_strong_random) && FIND(initStringInfo) && FIND(appendStringInfoChar)
         && FIND(appendStringInfoString) && FIND(appendStringInfo)
         && FIND(ActiveSnapshotSet) && FIND(GetTransactionSnapshot) && FIND(PushActiveSnapshot) && FIND(PopActiveSnapshot)
+        && FIND(GetUserId) && FIND(get_role_oid) && FIND(superuser_arg) && FIND(has_privs_of_role)
         && FIND(fmgr_hook) && FIND(XactLastCommitEnd) && FIND(GetTopTransactionIdIfAny) && FIND(XLogFlush)
         && (pg_major < 19 ? FIND(replorigin_session_origin)
             : check_symbol(SESSION_MOVES, &pg.replorigin_session_origin, "replorigin_xact_state") && FIND(TupleDescFinalize));

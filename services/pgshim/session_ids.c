@@ -53,7 +53,7 @@ static int id_of(int pid)
     return former && !pg.BackendPidGetProc(pid) ? former : pid;
 }
 
-/* An ID without a backend stays as it is, and PostgreSQL says that it is no process. */
+/* An ID without a backend stays as it is. */
 static int pid_of(int id, int signals)
 {
     for (int i = 0, used = id >= FIRST_ID ? used_slots() : 0; i < used; i++)
@@ -131,20 +131,43 @@ static uintptr_t id_datum(uintptr_t pid) { return (uintptr_t) id_of((int) pid); 
 static uintptr_t returns_pid(abi_function original, struct abi_call *call) { return id_datum(original(call)); }
 
 /* The executor sets a constant argument only once. */
-static uintptr_t takes_pid_at(abi_function original, struct abi_call *call, int at, int signals)
+static uintptr_t call_with(abi_function original, struct abi_call *call, int at, int pid)
 {
     uintptr_t given = call->args[at].value, result;
-    if (!call->args[at].isnull) call->args[at].value = (uintptr_t) pid_of((int) given, signals);
+    call->args[at].value = (uintptr_t) pid;
     result = original(call);
     call->args[at].value = given;
     return result;
 }
 
-static uintptr_t takes_pid(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 0, 0); }
+static uintptr_t takes_pid_at(abi_function original, struct abi_call *call, int at)
+{
+    return call->args[at].isnull ? original(call) : call_with(original, call, at, pid_of((int) call->args[at].value, 0));
+}
 
-static uintptr_t signals_pid(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 0, 1); }
+static uintptr_t takes_pid(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 0); }
 
-static uintptr_t takes_pid_second(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 1, 0); }
+static uintptr_t takes_pid_second(abi_function original, struct abi_call *call) { return takes_pid_at(original, call, 1); }
+
+static uintptr_t cancels(abi_function original, struct abi_call *call)
+{
+    int id = (int) call->args[0].value, pid = pid_of(id, 1);
+    return (pid >= FIRST_ID && signal_at_gateway(id, CANCEL_SIGNAL)) || call_with(original, call, 0, pid);
+}
+
+/* The session may get a backend, or give it up, at any time. PostgreSQL refuses a negative timeout. */
+static uintptr_t terminates(abi_function original, struct abi_call *call)
+{
+    int id = (int) call->args[0].value, pid = pid_of(id, 1);
+    if (pid >= FIRST_ID && (int64_t) call->args[1].value >= 0 && signal_at_gateway(id, TERMINATE_SIGNAL))
+    {
+        if ((pid = pid_of(id, 1)) != id) call_with(original, call, 0, pid);
+        return 1;
+    }
+    uintptr_t result = call_with(original, call, 0, pid);
+    if (result && pid != id) confirm_termination(id);
+    return result;
+}
 
 static uintptr_t takes_pid_returns_array(abi_function original, struct abi_call *call)
 {
@@ -209,7 +232,7 @@ static uintptr_t returns_row(abi_function original, struct abi_call *call)
 /* By their names in C, with the first major version in which each shows or takes a PID. */
 #define FUNCTIONS(F) \
     F(17, pg_backend_pid, returns_pid) F(17, pg_stat_get_backend_pid, returns_pid) \
-    F(17, pg_cancel_backend, signals_pid) F(17, pg_terminate_backend, signals_pid) F(17, pg_log_backend_memory_contexts, takes_pid) \
+    F(17, pg_cancel_backend, cancels) F(17, pg_terminate_backend, terminates) F(17, pg_log_backend_memory_contexts, takes_pid) \
     F(17, pg_blocking_pids, takes_pid_returns_array) F(17, pg_safe_snapshot_blocking_pids, takes_pid_returns_array) \
     F(17, pg_stat_get_activity, takes_pid_stores_rows) F(17, pg_stat_get_progress_info, stores_progress) \
     F(17, pg_get_replication_slots, stores_rows) F(17, pg_lock_status, returns_row) \

@@ -352,6 +352,10 @@ IS(DirectFunctionCall1Coll, Datum (PGFunction, uint32, Datum)); IS(appendBinaryS
 IS(hash_search, void *(HTAB *, const void *, HASHACTION, bool *)); IS(hash_seq_init, void (HASH_SEQ_STATUS *, HTAB *));
 CHECK(sizeof hash_get_num_entries(NULL) == sizeof (long));
 
+/* session_signals.c */
+VALUE(ROLE_PG_SIGNAL_BACKEND); IS(GetUserId, uint32 (void)); IS(get_role_oid, uint32 (const char *, bool));
+IS(superuser_arg, bool (uint32)); IS(has_privs_of_role, bool (uint32, uint32));
+
 /* session_reads.c */
 SIZE(abi_enum_entry, struct config_enum_entry); FIELD(abi_enum_entry, struct config_enum_entry, val);
 FIELD(abi_permission, RTEPermissionInfo, relid); FIELD(abi_declare, DeclareCursorStmt, options); FIELD(abi_receiver, DestReceiver, mydest);

@@ -105,7 +105,7 @@ internal sealed class GatewayConnection : IDisposable
     {
         while (await _link.ReceiveAsync(cancellation).ConfigureAwait(false) is { } message)
         {
-            if (((message as ActivityAnswer)?.Id ?? (message as DrainAnswer)?.Id) is not { } id)
+            if (((message as ActivityAnswer)?.Id ?? (message as DrainAnswer)?.Id ?? (message as SignalAnswer)?.Id) is not { } id)
             {
                 take(message);
             }

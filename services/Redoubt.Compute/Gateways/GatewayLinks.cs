@@ -11,6 +11,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan SignalTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly ComputeOptions _options;
@@ -109,6 +110,24 @@ internal sealed class GatewayLinks : IAsyncDisposable
         return await AskAllAsync<ActivityAnswer>(id => new ActivityQuery(id), timeout.Token).ConfigureAwait(false);
     }
 
+    /// <summary>Signals the session that has a process ID, and returns its role; null if no gateway says in time that it has it.</summary>
+    public async Task<string?> SignalAsync(int processId, SessionSignal signal)
+    {
+        using var timeout = new CancellationTokenSource(SignalTimeout);
+        var asked = AskEach<SignalAnswer>(id => new SignalRequest(id, processId, signal), timeout.Token);
+        await foreach (var answer in Task.WhenEach(asked).ConfigureAwait(false))
+        {
+            if (await answer.ConfigureAwait(false) is { Role: { } role })
+            {
+                // A gateway of release 0.2.0 never answers.
+                await timeout.CancelAsync().ConfigureAwait(false);
+                return role;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Drains all linked gateways, until <see cref="Release"/>. The answer is null for one that gives none in time.</summary>
     /// <param name="deadlineMs">For open transactions.</param>
     /// <param name="force">See <see cref="DrainRequest"/>.</param>
@@ -142,11 +161,14 @@ internal sealed class GatewayLinks : IAsyncDisposable
     }
 
     private Task<T?[]> AskAllAsync<T>(Func<long, LinkMessage> request, CancellationToken giveUp)
+        where T : LinkMessage => Task.WhenAll(AskEach<T>(request, giveUp));
+
+    private Task<T?>[] AskEach<T>(Func<long, LinkMessage> request, CancellationToken giveUp)
         where T : LinkMessage
     {
         lock (_gate)
         {
-            return Task.WhenAll(_linked.Select(connection => connection.AskAsync<T>(request, giveUp)).ToArray());
+            return [.. _linked.Select(connection => connection.AskAsync<T>(request, giveUp))];
         }
     }
 

@@ -3,6 +3,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Gateways.Login;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Gateways;
 
@@ -20,15 +21,17 @@ internal sealed class GatewayService : IDisposable
     private readonly ComputeOptions _options;
     private readonly GatewayLinks _links;
     private readonly ILogger _logger;
+    private readonly SignalServer _signals;
     private bool _knowsConnections;
 
     /// <summary>To be made when the configuration is written, before PostgreSQL starts.</summary>
-    public GatewayService(ComputeOptions options, GatewayLinks links, ServerFiles files, AgentLogin login, ILogger logger)
+    public GatewayService(ComputeOptions options, GatewayLinks links, ServerFiles files, OsAccount owner, AgentLogin login, ILogger logger)
     {
         (_options, _links, _logger) = (options, links, logger);
         Session = new KeptSession(files, login);
         Logins = new LoginReader(Session, Path.Combine(options.PgData, "pg_hba.conf"));
         Logins.NoteLoad();
+        _signals = new SignalServer(files.SignalSocket, owner, links);
     }
 
     public KeptSession Session { get; }
@@ -73,6 +76,7 @@ internal sealed class GatewayService : IDisposable
         _links.Floor = null;
         _links.Serve(null);
         _links.Release();
+        _signals.Dispose();
         Session.Dispose();
     }
 }

@@ -687,7 +687,7 @@ internal sealed class PrimaryLife(
         };
         _files.WriteConfiguration(_directory, settings);
         ApplyLoginPolicy();
-        _gateways = new GatewayService(options, sleeper.Links, _files, login, logger);
+        _gateways = new GatewayService(options, sleeper.Links, _files, account, login, logger);
         if (IsClosedAtFirst)
         {
             _files.RefuseClients();

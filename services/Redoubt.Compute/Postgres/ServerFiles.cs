@@ -83,6 +83,9 @@ public sealed class ServerFiles
     /// <summary>The page server's socket.</summary>
     public string PageSocket => Path.Combine(SocketFolder, "pages.sock");
 
+    /// <summary>Where pgshim sends signals for the gateways' sessions. It looks for this name beside <see cref="PageSocket"/>.</summary>
+    public string SignalSocket => Path.Combine(SocketFolder, "signals.sock");
+
     /// <summary>Where pgshim asks for the WAL that a logical decoder reads.</summary>
     public string WalSocket => Path.Combine(SocketFolder, "wal.sock");
 

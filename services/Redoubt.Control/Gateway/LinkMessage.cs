@@ -16,4 +16,6 @@ namespace Redoubt.Control.Gateway;
 [JsonDerivedType(typeof(ReplicaState), "replica")]
 [JsonDerivedType(typeof(FloorQuery), "floorQuery")]
 [JsonDerivedType(typeof(FloorAnswer), "floorAnswer")]
+[JsonDerivedType(typeof(SignalRequest), "signal")]
+[JsonDerivedType(typeof(SignalAnswer), "signalled")]
 public record LinkMessage;

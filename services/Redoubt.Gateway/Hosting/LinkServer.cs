@@ -167,6 +167,9 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
                     case ActivityQuery query:
                         _ = AnswerAsync(agent, GetActivityAsync(agent, route, query));
                         break;
+                    case SignalRequest signal:
+                        _ = AnswerAsync(agent, SignalAsync(agent, route, signal));
+                        break;
                     case DrainRequest request:
                         route.Apply(agent, request);
                         _ = AnswerAsync(agent, DrainAsync(agent, route, request, drains.Token));
@@ -224,6 +227,9 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         var activity = await sessions.GetActivityAsync(route, query);
         return activity with { Busy = activity.Busy + arriving };
     }
+
+    private async Task<LinkMessage> SignalAsync(AgentLink agent, Route route, SignalRequest request) =>
+        route.Primary?.Link == agent ? await sessions.SignalAsync(route, request) : new SignalAnswer(request.Id, Role: null);
 
     private async Task<LinkMessage> DrainAsync(AgentLink agent, Route route, DrainRequest request, CancellationToken cancellation)
     {

@@ -114,6 +114,21 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         return new(query.Id, [.. _withBackend.Select(s => s.ProcessId)], busy, Math.Min(host.Loop.Now - LastActive, int.MaxValue));
     }
 
+    public async Task<SignalAnswer> SignalAsync(SignalRequest request)
+    {
+        var session = _sessions.FirstOrDefault(session => session.Key.ProcessId == request.ProcessId);
+        if (request.Signal == SessionSignal.Terminate)
+        {
+            session?.Terminate();
+        }
+        else if (request.Signal == SessionSignal.Cancel && session is not null)
+        {
+            await session.CancelAsync();
+        }
+
+        return new(request.Id, session?.Connector.Startup.User);
+    }
+
     /// <returns>How many sessions keep their backend or wait for one.</returns>
     public async Task<int> DrainAsync(DrainRequest request, CancellationToken cancellation)
     {

@@ -37,6 +37,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private CancelledRequests? _cancelled;
     private ReadRouter? _router;
     private int _processId;
+    private bool _isTerminated;
     private bool _isEnded;
 
     public Session(RouteSessions group, LoggedInClient client)
@@ -136,6 +137,13 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
 
         return Task.CompletedTask;
+    }
+
+    /// <summary>For <c>pg_terminate_backend</c>. PostgreSQL itself ends a backend that has a request or a transaction of it.</summary>
+    public void Terminate()
+    {
+        _isTerminated = true;
+        Advance();
     }
 
     public void OnData(RelaySocket source, ReadOnlySpan<byte> data)
@@ -294,6 +302,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         if (_client.IsBroken || (hasLeft && Reads is not { IsUnderWay: true }))
         {
             Dispose();
+        }
+        else if (isIdle && _isTerminated)
+        {
+            End(ErrorResponse.Fatal(SqlStates.AdminShutdown, "terminating connection due to administrator command"));
         }
         else if (isIdle && _group.Host.IsStopping && !IsReading && (_held.IsEmpty || _server is null))
         {

@@ -80,6 +80,8 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
         return session is not null;
     });
 
+    public Task<SignalAnswer> SignalAsync(Route route, SignalRequest request) => Loop.RunAsync(() => Of(route).SignalAsync(request));
+
     public Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation) =>
         Loop.RunAsync(() => Of(route).MakeRoomAsync(cancellation));
 

@@ -1,0 +1,62 @@
+using Npgsql;
+using Redoubt.Local.Clusters;
+using static Redoubt.Cluster.Tests.Gateway.WireClient;
+
+namespace Redoubt.Cluster.Tests.Gateway;
+
+/// <summary>SQL's signals reach a session of the gateway whether or not it has a backend.</summary>
+[Full]
+public sealed class SessionSignalTests
+{
+    [Fact]
+    public async Task A_session_without_a_backend_is_cancelled_and_terminated_by_those_who_may()
+    {
+        var (started, port) = await GatewayCluster.StartAsync();
+        await using var cluster = started;
+        await cluster.ExecuteAsync("create sequence never");
+        await cluster.Supervisor.SetGatewayAsync(new LocalGatewaySpec(port) { PoolSize = 1 });
+        await cluster.WaitForAsync("the pool", status => status.Pooling is { Message: null });
+        using WireClient idle = await ConnectAsync(port), queued = await ConnectAsync(port), holder = await ConnectAsync(port);
+        await using var tenant = new NpgsqlConnection(TenantClient.ConnectionString(port));
+        await using var colleague = new NpgsqlConnection(TenantClient.ConnectionString(port));
+        await tenant.OpenAsync();
+        await colleague.OpenAsync();
+        string idleId = await IdAsync(idle), queuedId = await IdAsync(queued), holderId = await IdAsync(holder);
+        await holder.AskAsync("begin");
+
+        foreach (string function in (string[])["pg_cancel_backend", "pg_terminate_backend"])
+        {
+            var refusal = await Assert.ThrowsAsync<PostgresException>(() => AsTenantAsync($"select {function}({idleId})"));
+            Assert.Equal("42501", refusal.SqlState);
+        }
+
+        Assert.Equal(true, await AsTenantAsync($"select pg_terminate_backend({colleague.ProcessID})"));
+        Assert.Equal(false, await AsTenantAsync($"select pg_cancel_backend({colleague.ProcessID})"));
+
+        await QueueAsync();
+        Assert.True(await cluster.QueryAsync<bool>($"select pg_cancel_backend({queuedId}) and pg_cancel_backend({idleId})"));
+        Assert.Equal("57014 I", await queued.ReadAsync());
+        await QueueAsync();
+        Assert.True(await cluster.QueryAsync<bool>($"select pg_terminate_backend({queuedId}) and pg_terminate_backend({idleId}, 1000)"));
+        Assert.Equal(("57P01", "57P01"), (await queued.ReadAsync(), await idle.ReadAsync()));
+        Assert.False(await cluster.QueryAsync<bool>($"select pg_terminate_backend({idleId})"));
+
+        Assert.Equal("f T", await holder.AskAsync("select is_called from never"));
+        Assert.True(await cluster.QueryAsync<bool>($"select pg_terminate_backend({holderId})"));
+        Assert.Equal("57P01", await holder.ReadAsync());
+
+        static async Task<string> IdAsync(WireClient client) => (await client.AskAsync("select pg_backend_pid()"))[..^2];
+
+        async Task<object?> AsTenantAsync(string sql)
+        {
+            await using var command = new NpgsqlCommand(sql, tenant);
+            return await command.ExecuteScalarAsync();
+        }
+
+        async Task QueueAsync()
+        {
+            await queued.SendAsync(Query("select nextval('never')"));
+            await cluster.WaitForAsync("a waiting session", status => status.Pooling is { Waiting: 1 });
+        }
+    }
+}
