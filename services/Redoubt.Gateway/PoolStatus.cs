@@ -10,9 +10,15 @@ namespace Redoubt.Gateway;
 internal sealed record PoolStatus(bool IsOn, List<PoolReport> Pools, List<PinnedSession> Pinned)
 {
     /// <summary>Adds the most telling ones to a report.</summary>
-    public GatewayReport AddTo(GatewayReport report) => !IsOn ? report : report with
+    public GatewayReport AddTo(GatewayReport report)
     {
-        Pools = [.. Pools.OrderByDescending(pool => (pool.Waiting, pool.Sessions)).Take(GatewayReport.MaxListed)],
-        Pinned = [.. Pinned.OrderBy(session => session.Since).Take(GatewayReport.MaxListed)],
-    };
+        var ordered = Pools.OrderByDescending(pool => (pool.Waiting, pool.Sessions)).ToList();
+        return !IsOn ? report : report with
+        {
+            Pools = [.. ordered.Take(GatewayReport.MaxListed)],
+            Pinned = [.. Pinned.OrderBy(session => session.Since).Take(GatewayReport.MaxListed)],
+            OtherPools = ordered.Count <= GatewayReport.MaxListed ? null
+                : ordered.Skip(GatewayReport.MaxListed).Aggregate(new PoolReport(), GatewayTotals.Sum),
+        };
+    }
 }

@@ -43,4 +43,7 @@ public sealed record GatewayReport
 
     /// <summary>Null while all reads go to the primary by choice.</summary>
     public ReadsReport? Reads { get; init; }
+
+    /// <summary>The sums of the pools that do not fit into <see cref="Pools"/>, without names; null when all do.</summary>
+    public PoolReport? OtherPools { get; init; }
 }

@@ -14,11 +14,12 @@ public static class GatewayTotals
     {
         var pools = gateways.SelectMany(gateway => gateway.Pools ?? []).GroupBy(pool => (pool.Branch, pool.Database, pool.Role))
             .Select(same => same.Aggregate(Sum)).OrderByDescending(pool => (pool.Waiting, pool.Sessions)).ToList();
+        var all = pools.Concat(gateways.Select(gateway => gateway.OtherPools).OfType<PoolReport>()).Aggregate(new PoolReport(), Sum);
         return new PoolingStatus
         {
             Size = size,
-            Waiting = pools.Sum(pool => pool.Waiting),
-            Pinned = pools.Sum(pool => pool.Pinned),
+            Waiting = all.Waiting,
+            Pinned = all.Pinned,
             Pools = [.. pools.Take(most)],
             PinnedSessions = [.. gateways.SelectMany(gateway => gateway.Pinned ?? []).OrderBy(session => session.Since).Take(most)],
         };
@@ -45,7 +46,8 @@ public static class GatewayTotals
         };
     }
 
-    private static PoolReport Sum(PoolReport one, PoolReport other) => one with
+    /// <summary>Adds the numbers of another pool to those of one.</summary>
+    public static PoolReport Sum(PoolReport one, PoolReport other) => one with
     {
         Sessions = one.Sessions + other.Sessions,
         Backends = one.Backends + other.Backends,

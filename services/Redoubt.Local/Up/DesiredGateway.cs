@@ -44,6 +44,7 @@ internal static class DesiredGateway
             PoolSize = request.Pool is null ? gateway.PoolSize : poolSize,
             Reads = reads ?? gateway.Reads,
         };
+        gateway = gateway is { PoolSize: null } ? gateway with { PoolQueueLength = null, PoolQueueTimeoutMs = null } : gateway;
         return gateway?.Port switch
         {
             < 1 or > IPEndPoint.MaxPort => throw new CliException(

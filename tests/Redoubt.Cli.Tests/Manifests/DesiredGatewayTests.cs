@@ -58,6 +58,8 @@ public sealed class DesiredGatewayTests
         Assert.Equal(
             new LocalGatewaySpec(declared.Gateway.Port, IsDeclared: true) { PoolSize = 20 },
             Apply(declared, "{gateway: {pool: {}}}").Gateway);
+        Assert.Equal(declared.Gateway with { PoolSize = 9 }, DesiredSpec.Of(declared, Plain with { Pool = "9" }).Gateway);
+        Assert.True(DesiredSpec.Of(declared, Plain with { Pool = "off" }).Gateway is { PoolQueueLength: null, PoolQueueTimeoutMs: null });
         Assert.Contains(
             "The manifest has no spec.gateway.pool: pooling ends.",
             ManifestNotices.Of(ManifestReaderTests.Read("{gateway: {}}"), declared, Apply(declared, "{gateway: {}}")));
