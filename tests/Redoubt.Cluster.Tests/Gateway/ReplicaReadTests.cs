@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Migration.Servers;
 using static Redoubt.Cluster.Tests.Gateway.ReadsCluster;
 using static Redoubt.Cluster.Tests.Gateway.WireClient;
 
@@ -40,6 +41,7 @@ public sealed class ReplicaReadTests
         await EveryStatementSeesEarlierCommitsAsync(client, other);
         await WhatOnlyThePrimaryCanAnswerIsLeftToItAsync(client, other);
         await StateFollowsTheSessionAsync(reads, client);
+        await AnImportReadsOnThePrimaryAndWaitsForNoPoolAsync(reads);
         await TransactionsMoveToThePrimaryAsync(client, other);
         await OneSnapshotNeverDependsOnAReplicaAsync(client, other);
         await CancelsAndTimeoutsEndAReadAsync(reads, client);
@@ -216,6 +218,28 @@ public sealed class ReplicaReadTests
             await using var command = source.CreateCommand($"select {Where}");
             return await command.ExecuteScalarAsync() is "on";
         });
+    }
+
+    // As the copy shares a snapshot between more sessions than the pool has backends, and as the verification reads.
+    private static async Task AnImportReadsOnThePrimaryAndWaitsForNoPoolAsync(ReadsCluster reads)
+    {
+        const string Begin = $"begin {Snapshot} read only";
+        var source = new Server(
+            "source", $"Host=127.0.0.1;Port={reads.Ports[1]};Username=postgres;Options=-c redoubt.read_consistency=eventual");
+        await using NpgsqlConnection leader = await source.OpenAsync(null, default), first = await source.OpenAsync(null, default),
+            second = await source.OpenAsync(null, default);
+        Assert.Equal("off", await AskAsync(leader, $"select {Where}"));
+        object? snapshot = await AskAsync(leader, $"{Begin}; select pg_export_snapshot()");
+        foreach (var worker in (NpgsqlConnection[])[first, second])
+        {
+            Assert.Equal("off", await AskAsync(worker, $"{Begin}; set transaction snapshot '{snapshot}'; select {Where}"));
+        }
+
+        static async Task<object?> AskAsync(NpgsqlConnection session, string sql)
+        {
+            await using var command = new NpgsqlCommand(sql, session);
+            return await Wait.ForAsync("an answer", command.ExecuteScalarAsync());
+        }
     }
 
     private static async Task TransactionsMoveToThePrimaryAsync(WireClient client, WireClient other)
