@@ -38,10 +38,9 @@ internal sealed partial class PgBench
     public async Task<Result> SelectAsync(int clients, int seconds, string protocol, CancellationToken cancellation) =>
         Parse(await RunAsync([.. Transactions(clients, seconds, protocol), "-S"], cancellation));
 
-    /// <summary>Runs a number of select-only transactions for each client. A time limit would include the logins.</summary>
-    public async Task<Result> SelectEachAsync(int clients, int transactions, string protocol, CancellationToken cancellation) =>
-        Parse(await RunAsync(
-            ["-n", "-S", "-M", protocol, "-c", $"{clients}", "-j", $"{Math.Min(clients, 2)}", "-t", $"{transactions}"], cancellation));
+    /// <summary>Begins select-only transactions that run in turns, and returns when all clients have logged in.</summary>
+    public Task<PgBenchTurns> SelectInTurnsAsync(int clients, string protocol, CancellationToken cancellation) => PgBenchTurns.StartAsync(
+        _program, ["-n", "-S", "-M", protocol, "-c", $"{clients}", "-j", $"{Math.Min(clients, 2)}"], _environment, cancellation);
 
     /// <summary>Changes single rows by their key, at random, each in a transaction of its own.</summary>
     /// <param name="clients">How many write.</param>

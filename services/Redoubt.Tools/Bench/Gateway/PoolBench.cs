@@ -8,9 +8,6 @@ internal sealed class PoolBench(BenchCluster cluster, BenchOptions options, int 
     private const int Backends = 20;
     private const int Rounds = 3;
 
-    /// <summary>Of each active client in each round, for each of <c>--seconds</c>.</summary>
-    private const int Transactions = 10;
-
     private const string FirstStatement = "SELECT 1";
 
     private int Active => Math.Max(1, clients / 5);
@@ -49,25 +46,25 @@ internal sealed class PoolBench(BenchCluster cluster, BenchOptions options, int 
         {
             string name = $"pool, pgbench -S, {protocol}{suffix}";
             options.Say(name);
+            await using var ownActive = await new PgBench(own).SelectInTurnsAsync(Active, protocol, cancellation);
             if (peer is null)
             {
-                report.Add(name, "tps", await RateAsync(own, protocol, cancellation));
+                report.Add(name, "tps", await ownActive.RunAsync(options.Seconds, cancellation));
                 continue;
             }
 
             // An application would have to do without named statements there.
             bool isUnnamed = protocol == "prepared" && !bouncer!.KeepsStatements;
+            await using var peerActive =
+                await new PgBench(peer).SelectInTurnsAsync(Active, isUnnamed ? "extended" : protocol, cancellation);
             var rounds = new List<(double, double)>();
             for (int round = 0; round < Rounds; round++)
             {
                 rounds.Add(await (options with { Round = round }).InTurnAsync(
-                    () => RateAsync(own, protocol, cancellation), () => RateAsync(peer, isUnnamed ? "extended" : protocol, cancellation)));
+                    () => ownActive.RunAsync(options.Seconds, cancellation), () => peerActive.RunAsync(options.Seconds, cancellation)));
             }
 
             report.Add(name, "tps", rounds, PgBouncer.PoolName + (isUnnamed ? ", unnamed statements (named ones need 1.21)" : ""));
         }
     }
-
-    private async Task<double> RateAsync(string connectionString, string protocol, CancellationToken cancellation) =>
-        (await new PgBench(connectionString).SelectEachAsync(Active, Transactions * options.Seconds, protocol, cancellation)).Tps;
 }
