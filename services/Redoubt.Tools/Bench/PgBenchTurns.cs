@@ -26,7 +26,8 @@ internal sealed partial class PgBenchTurns : IAsyncDisposable
             program, [.. arguments, "-P", "1", "-T", $"{SecondsOfADay}"], Path.GetTempPath(), environment, ownSession: false));
         try
         {
-            await turns.RunAsync(seconds: 1, cancellation);
+            await turns.NextReportAsync(cancellation);
+            ProcessTree.Pause(turns._process.Id);
             return turns;
         }
         catch
@@ -42,7 +43,7 @@ internal sealed partial class PgBenchTurns : IAsyncDisposable
     {
         ProcessTree.Resume(_process.Id);
 
-        // The first report covers the pause or the logins, and the second the rest of a second in which the clients set off.
+        // The first report covers the pause, and the second the rest of a second in which the clients set off.
         await NextReportAsync(cancellation);
         double began = (await NextReportAsync(cancellation)).Second, last = began, transactions = 0;
         for (int i = 0; i < seconds; i++)

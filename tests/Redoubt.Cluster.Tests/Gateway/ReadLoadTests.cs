@@ -8,16 +8,17 @@ namespace Redoubt.Cluster.Tests.Gateway;
 [Full]
 public sealed class ReadLoadTests
 {
-    private const int Clients = 4;
-    private const string Schema = "create table t as select generate_series(0, 3) id, 0 n; alter table t add primary key (id)";
+    private const int Clients = 12;
+    private const string Schema = "create table t as select generate_series(0, 11) id, 0 n; alter table t add primary key (id)";
 
     [Fact]
     public async Task No_read_is_stale_through_failovers()
     {
         var (pairs, failovers) = Tier.IsSoak ? (100_000, 10) : (2_000, 2);
-        await using var reads = await ReadsCluster.StartAsync(GatewayReads.Auto, pool: 3, copies: 3, replicas: 2);
+        await using var reads = await ReadsCluster.StartAsync(GatewayReads.Auto, pool: 4, copies: 3, replicas: 2);
         await reads.Cluster.ExecuteAsync(Schema);
         int done = 0, onReplicas = 0;
+        var (all, counted) = (Stopwatch.StartNew(), new Stopwatch());
         using var over = new CancellationTokenSource();
         Task[] clients = [.. Enumerable.Range(0, Clients).Select(PairsAsync)];
         for (int round = 0; round <= failovers; round++)
@@ -25,12 +26,15 @@ public sealed class ReadLoadTests
             await reads.Cluster.WaitForAsync("all processes", s => s.Phase == ClusterPhases.Ready);
             await reads.RoutingAsync();
             int target = done + (pairs / (failovers + 1)) + 1;
+            counted.Start();
             await Wait.UntilAsync("further pairs", () => done >= target || clients.Any(client => client.IsCompleted), () => done);
+            counted.Stop();
             await (round < failovers ? reads.Cluster.Supervisor.FailoverAsync(to: null, isPlanned: round % 2 == 1) : over.CancelAsync());
         }
 
         await Task.WhenAll(clients);
-        TestContext.Current.TestOutputHelper!.WriteLine($"{onReplicas} of {done} reads on replicas");
+        TestContext.Current.TestOutputHelper!.WriteLine(
+            $"{onReplicas} of {done} reads on replicas; {counted.Elapsed} for {pairs} pairs, and {all.Elapsed} with the failovers");
         Assert.InRange(onReplicas, pairs / 2, done);
 
         // A killed primary ends the sessions that it has work of.
@@ -44,7 +48,7 @@ public sealed class ReadLoadTests
                 try
                 {
                     while (!over.IsCancellationRequested && await writer.AskAsync($"update t set n = {++n} where id = {id}") == "I"
-                        && await reader.AskAsync(id < 2 ? read : $"begin read only; {read}; commit") is [.., 'I'] seen)
+                        && await reader.AskAsync(id % 4 < 2 ? read : $"begin read only; {read}; commit") is [.., 'I'] seen)
                     {
                         Assert.StartsWith($"{n} ", seen, StringComparison.Ordinal);
                         Interlocked.Add(ref onReplicas, seen == $"{n} on I" ? 1 : 0);

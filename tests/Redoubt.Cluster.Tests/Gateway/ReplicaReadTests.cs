@@ -345,7 +345,7 @@ public sealed class ReplicaReadTests
             create table w as select 4 n; create table held ();
             create function in_worker() returns int stable parallel safe language plpgsql as 'begin return (table w); end'
             """);
-        using var parallel = await ConnectAsync(reads.Ports[0], "-c debug_parallel_query=on");
+        using var parallel = await ConnectAsync(reads.Ports[0], "-c debug_parallel_query=on -c redoubt.read_consistency=eventual");
         using var open = await ConnectAsync(reads.Ports[0]);
         await ExpectAsync(parallel, "4 on I", $"select in_worker(), {Where}");
         await BeginAsync(open);
@@ -353,8 +353,6 @@ public sealed class ReplicaReadTests
         await reads.Cluster.ExecuteAsync("update t set n = n");
         await Wait.UntilAsync("the replayed locks", () => reads.Cluster.QueryAsync<bool>(Locked, process: "replica-0"));
         await PauseReplayAsync(reads.Cluster);
-
-        // A rollback is not flushed, so this read may well reach its floor.
         await other.AskAsync("rollback");
         Assert.Equal("4 off I", await parallel.AskAsync($"select in_worker(), {Where}"));
         Assert.Equal("0 off I", await client.AskAsync($"select count(*), {Where} from held"));

@@ -6,7 +6,7 @@ namespace Redoubt.Tools.Bench.Gateway;
 internal sealed class PoolBench(BenchCluster cluster, BenchOptions options, int clients)
 {
     private const int Backends = 20;
-    private const int Rounds = 3;
+    private const int MaxRounds = 3;
 
     private const string FirstStatement = "SELECT 1";
 
@@ -58,7 +58,7 @@ internal sealed class PoolBench(BenchCluster cluster, BenchOptions options, int 
             await using var peerActive =
                 await new PgBench(peer).SelectInTurnsAsync(Active, isUnnamed ? "extended" : protocol, cancellation);
             var rounds = new List<(double, double)>();
-            for (int round = 0; round < Rounds; round++)
+            for (int round = 0; round < Math.Min(MaxRounds, options.Seconds); round++)
             {
                 rounds.Add(await (options with { Round = round }).InTurnAsync(
                     () => ownActive.RunAsync(options.Seconds, cancellation), () => peerActive.RunAsync(options.Seconds, cancellation)));
