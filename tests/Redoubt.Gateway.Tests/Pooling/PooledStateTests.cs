@@ -129,6 +129,30 @@ public abstract class PooledStateTests(ShimDatabases databases, int major) : Poo
     }
 
     [Fact]
+    public async Task The_same_text_has_the_types_of_its_own_parse()
+    {
+        await Database.ExecuteAsync("create table pooled_types (n int); grant all on pooled_types to app");
+        await PoolAsync();
+        using var a = await TwinsAsync();
+        using var b = await TwinsAsync();
+        byte[][] prepare = [Parse("table pooled_types", "rows"), Parse("select 1 from pooled_types where n = $1", "values"), Sync];
+        await a.AskAsync(prepare);
+        await EachDescribesAsync();
+        await Database.ExecuteAsync("alter table pooled_types alter n type bigint");
+        await b.AskAsync(prepare);
+        await EachDescribesAsync();
+        await EachDescribesAsync();
+
+        async Task EachDescribesAsync()
+        {
+            foreach (var twins in new[] { b, a })
+            {
+                await twins.AskAsync(Describe("values"), Describe("rows"), Sync);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_literal_now_keeps_the_time_of_its_own_parse()
     {
         await PoolAsync();
