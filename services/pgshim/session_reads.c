@@ -5,7 +5,9 @@
  * An order precedes each such request, and a verdict each ReadyForQuery of a replica. Both are messages of the type 'z'. An order follows
  * a Flush, as a handover does (session_pool.c). The other side is Redoubt.Gateway/Sessions/Reads/ReadOrder.cs and Verdict.cs.
  */
+#include <signal.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,15 +16,17 @@
 #define TYPE 'z'
 #define MAX_WAIT_NS 20000000
 #define PAUSE_US 200
+#define LOCK_LOOK_MS 20
+#define WAIT_CLASS 0xFF000000U
 
 /* What a floor is good for; the first three are the values of redoubt.read_consistency. */
 enum { GLOBAL, SESSION, EVENTUAL, NO_FLOOR };
-enum { READ = 'r', REPEAT = 'x', SKIP = 's' };
+enum { READ = 'r', SKIP = 's' };
 enum { ACCEPTED = 'A', BEHIND = 'B', UNSUITABLE = 'U', TOO_RELAXED = 'C' };
 
 /* The number is a floor for READ, and otherwise the start of the transaction. */
 static struct { uint64_t number; uint8_t kind, level; } __attribute__((packed)) order = { .level = NO_FLOOR };
-static struct { int64_t began; uint8_t outcome, level, has_snapshot; } __attribute__((packed)) verdict = { .outcome = ACCEPTED };
+static struct { int64_t began; uint8_t outcome, level; } __attribute__((packed)) verdict = { .outcome = ACCEPTED };
 
 /* PostgreSQL's variables and functions that only this file uses, by their own names. */
 static struct
@@ -31,16 +35,19 @@ static struct
     _Bool (**ExecutorCheckPerms_hook)(void *range_table, struct abi_list *permissions, _Bool raises);
     void (*DefineCustomEnumVariable)(const char *name, const char *summary, const char *details, int *value, int initial,
                                      const struct abi_enum_entry *, int context, int flags, void *check, void *assign, void *show);
-    _Bool *FirstSnapshotSet, *XactReadOnly;
+    _Bool *XactReadOnly;
     int64_t *MyStartTimestamp;
     uint64_t (*GetXLogReplayRecPtr)(uint32_t *timeline);
     char (*get_rel_relkind)(uint32_t relation), *(*get_func_name)(uint32_t function);
-    uint32_t (*get_func_rettype)(uint32_t function);
+    uint32_t (*get_func_rettype)(uint32_t function), **my_wait_event_info;
+    int (*RegisterTimeout)(int id, void (*handler)(void));
+    void (*enable_timeout_every)(int id, int64_t first, int period_ms), (*disable_timeout)(int id, _Bool keep_indicator);
+    int64_t (*GetCurrentTimestamp)(void);
 } pr;
 
 _Bool is_reader;
 
-static int consistency;
+static int consistency, lock_timer;
 static char *unused_value;
 static _Bool is_usable, has_begun, has_greeted, is_guarded, is_after_begin;
 static struct abi_comm_methods *plain, methods;
@@ -73,11 +80,6 @@ static _Noreturn void refuse(int outcome)
     note_outcome(outcome);
     raise_error(*pg.MyProcPort ? ABI_ERROR : ABI_FATAL, "RD001", "the statement is left to the primary", NULL);
 }
-
-static int has_snapshot(void) { return *pr.FirstSnapshotSet && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED; }
-
-/* Only a snapshot that an earlier request has taken needs none. */
-static int lacks_floor(void) { return !verdict.has_snapshot && order.level > consistency; }
 
 /* Statistics and facts of one server are only STABLE. Most are not parallel safe, and the others begin with pg_ or txid_. */
 static int is_portable_builtin(const char *name, char volatility, char parallel)
@@ -124,7 +126,7 @@ static _Bool before_function(uint32_t function)
 static _Bool on_permissions(void *range_table, struct abi_list *permissions, _Bool raises)
 {
     if (is_guarded && verdict.outcome != ACCEPTED) refuse(verdict.outcome);
-    if (is_guarded && *pg.MyProcPort && lacks_floor()) refuse(TOO_RELAXED);
+    if (is_guarded && *pg.MyProcPort && order.level > consistency) refuse(TOO_RELAXED);
 
     /* After a promotion a write would succeed here, and the gateway might repeat it. */
     if (is_guarded && !*pr.XactReadOnly) refuse(UNSUITABLE);
@@ -158,7 +160,7 @@ static void after_subtransaction(int event, uint32_t own, uint32_t parent, void 
     note_outcome(UNSUITABLE);
 }
 
-/* The primary can continue a cursor only where the gateway compares all rows, which it does under one snapshot. */
+/* The primary could not continue a cursor. A transaction under one snapshot ends with its request, and its cursors do too. */
 static int is_portable_command(const char *tag, void *statement)
 {
     if (IS(tag, "BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SET", "RESET", "EXECUTE", "DEALLOCATE",
@@ -166,6 +168,28 @@ static int is_portable_command(const char *tag, void *statement)
     if (*px.XactIsoLevel <= ABI_XACT_READ_COMMITTED) return 0;
     if (!strcmp(tag, "DECLARE CURSOR")) return !(MEMBER(struct abi_declare *, statement, UTILITY_STMT)->options & ABI_CURSOR_OPT_HOLD);
     return IS(tag, "FETCH", "MOVE", "CLOSE CURSOR");
+}
+
+/* ---- locks ---- */
+
+/*
+ * Only the replay holds a lock that a read waits for, and the primary may have released it long ago. This runs in a signal handler. A
+ * worker ends, because its cancellation would pass for statement_timeout. A handover and a report cannot be interrupted at all.
+ */
+static void leave_lock_wait(void)
+{
+    if ((**pr.my_wait_event_info & WAIT_CLASS) != ABI_PG_WAIT_LOCK) return;
+    struct abi_port *port = *pg.MyProcPort;
+    note_outcome(BEHIND);
+    if (port && *px.InterruptHoldoffCount) shutdown(port->sock, SHUT_RDWR);
+    kill(getpid(), port && !*px.InterruptHoldoffCount ? SIGINT : SIGTERM);
+}
+
+/* Not by lock_timeout, which is the session's own. */
+static void watch_locks(void)
+{
+    if (!lock_timer) lock_timer = pr.RegisterTimeout(ABI_USER_TIMEOUT, leave_lock_wait);
+    pr.enable_timeout_every(lock_timer, pr.GetCurrentTimestamp() + LOCK_LOOK_MS * 1000, LOCK_LOOK_MS);
 }
 
 /* ---- a transaction that the primary takes over ---- */
@@ -225,6 +249,7 @@ static void read_order(void)
     /* A login trigger has run unguarded, and may have left plans with folded calls. */
     if (is_reader && !is_guarded) is_guarded = 1, drop_plans();
     if (is_reader && !reaches(order.number)) note_outcome(BEHIND);
+    if (is_reader) watch_locks();
     --*px.InterruptHoldoffCount;
 }
 
@@ -242,23 +267,21 @@ static int put_message(char type, const char *body, size_t length)
     if (type != 'Z') return plain->putmessage(type, body, length);
     if (is_guarded)
     {
-        verdict.began = px.GetCurrentTransactionStartTimestamp(), verdict.level = (uint8_t) consistency;
+        pr.disable_timeout(lock_timer, 0);
 
-        /* A Parse takes the snapshot without starting a query, and later requests come without a floor. */
-        _Bool is_under_snapshot = *body == 'T' && has_snapshot();
-        if (is_under_snapshot && lacks_floor()) note_outcome(TOO_RELAXED);
-        verdict.has_snapshot = is_under_snapshot;
+        /* No other server has its snapshot, so it could not go on without this one. */
+        if (*body == 'T' && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED) note_outcome(UNSUITABLE);
+        verdict.began = px.GetCurrentTransactionStartTimestamp(), verdict.level = (uint8_t) consistency;
         plain->putmessage(TYPE, (const char *) &verdict, sizeof verdict);
     }
     has_greeted = 1, verdict.outcome = ACCEPTED, order.kind = 0, order.level = NO_FLOOR;
     return plain->putmessage(type, body, length);
 }
 
-/* The snapshot that needs no further floor ends with its transaction, which may be in the middle of a request. */
 static void after_transaction(int event, void *argument)
 {
     (void)event, (void)argument;
-    verdict.has_snapshot = is_after_begin = 0;
+    is_after_begin = 0;
 }
 
 /* ---- start ---- */
@@ -278,6 +301,7 @@ void begin_reads(void)
         *pg.ExecutorRun_hook = run;
         return;
     }
+    if (is_guarded) watch_locks();
     next_access = *pr.object_access_hook, *pr.object_access_hook = on_access;
     next_permissions = *pr.ExecutorCheckPerms_hook, *pr.ExecutorCheckPerms_hook = on_permissions;
     next_needs_hook = *pg.needs_fmgr_hook, *pg.needs_fmgr_hook = before_function;
@@ -305,9 +329,11 @@ void start_reads(int can_pool)
                                 NULL, &consistency, GLOBAL, levels, ABI_PGC_USERSET, hidden, NULL, NULL, NULL);
     pg.DefineCustomStringVariable("redoubt.flush_commits", "Flushes all asynchronous commits when it is shown.", NULL, &unused_value, "",
                                   ABI_PGC_INTERNAL, hidden | ABI_GUC_DISALLOW_IN_FILE, NULL, NULL, flush_commits);
-    is_usable = can_pool && FIND(object_access_hook) && FIND(ExecutorCheckPerms_hook) && FIND(FirstSnapshotSet) && FIND(XactReadOnly)
+    is_usable = can_pool && FIND(object_access_hook) && FIND(ExecutorCheckPerms_hook) && FIND(XactReadOnly)
         && FIND(MyStartTimestamp) && FIND(GetXLogReplayRecPtr) && FIND(get_rel_relkind) && FIND(get_func_name)
-        && FIND(get_func_rettype) && has_builtin("show_config_by_name") && has_builtin("show_config_by_name_missing_ok");
+        && FIND(my_wait_event_info) && FIND(RegisterTimeout) && FIND(enable_timeout_every) && FIND(disable_timeout)
+        && FIND(GetCurrentTimestamp) && FIND(get_func_rettype)
+        && has_builtin("show_config_by_name") && has_builtin("show_config_by_name_missing_ok");
     if (!is_usable) return;
     original_setting = replace_builtin("show_config_by_name", replaced_setting);
     original_setting_or_null = replace_builtin("show_config_by_name_missing_ok", replaced_setting_or_null);

@@ -59,6 +59,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
+#include "utils/timeout.h"
 #include "utils/timestamp.h"
 #include "utils/tuplestore.h"
 #include "utils/wait_event.h"
@@ -365,6 +366,10 @@ IS(DirectFunctionCall1Coll, Datum (PGFunction, uint32, Datum)); IS(appendBinaryS
 IS(hash_search, void *(HTAB *, const void *, HASHACTION, bool *)); IS(hash_seq_init, void (HASH_SEQ_STATUS *, HTAB *));
 CHECK(sizeof hash_get_num_entries(NULL) == sizeof (long));
 
+/* session_signals.c */
+VALUE(ROLE_PG_SIGNAL_BACKEND); IS(GetUserId, uint32 (void)); IS(get_role_oid, uint32 (const char *, bool));
+IS(superuser_arg, bool (uint32)); IS(has_privs_of_role, bool (uint32, uint32));
+
 /* session_reads.c */
 SIZE(abi_enum_entry, struct config_enum_entry); FIELD(abi_enum_entry, struct config_enum_entry, val);
 FIELD(abi_permission, RTEPermissionInfo, relid); FIELD(abi_declare, DeclareCursorStmt, options); FIELD(abi_receiver, DestReceiver, mydest);
@@ -372,6 +377,9 @@ FIELD(abi_running_query, QueryDesc, dest); VALUE(CURSOR_OPT_HOLD); VALUE(DestRem
 VALUE(PROCESS_UTILITY_TOPLEVEL); VALUE(FirstNormalObjectId); VALUE(FDW_HANDLEROID); IS(FirstSnapshotSet, bool); IS(XactReadOnly, bool);
 IS(object_access_hook, void (*)(ObjectAccessType, uint32, uint32, int, void *)); IS(MyStartTimestamp, int64);
 IS(ExecutorCheckPerms_hook, bool (*)(List *, List *, bool)); IS(GetXLogReplayRecPtr, uint64 (uint32 *)); IS(get_rel_relkind, char (uint32));
+VALUE(USER_TIMEOUT); VALUE(PG_WAIT_LOCK); FIELD(abi_port, Port, sock); IS(my_wait_event_info, uint32 *);
+IS(RegisterTimeout, TimeoutId (TimeoutId, void (*)(void))); IS(enable_timeout_every, void (TimeoutId, int64, int));
+IS(disable_timeout, void (TimeoutId, bool)); IS(GetCurrentTimestamp, int64 (void));
 IS(get_func_name, char *(uint32)); IS(get_func_rettype, uint32 (uint32));
 IS(DefineCustomEnumVariable, void (const char *, const char *, const char *, int *, int, const struct config_enum_entry *, GucContext, int,
                                    GucEnumCheckHook, GucEnumAssignHook, GucShowHook));

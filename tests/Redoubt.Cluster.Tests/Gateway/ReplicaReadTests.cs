@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Migration.Servers;
 using static Redoubt.Cluster.Tests.Gateway.ReadsCluster;
 using static Redoubt.Cluster.Tests.Gateway.WireClient;
 
@@ -40,9 +41,12 @@ public sealed class ReplicaReadTests
         await EveryStatementSeesEarlierCommitsAsync(client, other);
         await WhatOnlyThePrimaryCanAnswerIsLeftToItAsync(client, other);
         await StateFollowsTheSessionAsync(reads, client);
+        await AnImportReadsOnThePrimaryAndWaitsForNoPoolAsync(reads);
         await TransactionsMoveToThePrimaryAsync(client, other);
+        await OneSnapshotNeverDependsOnAReplicaAsync(client, other);
         await CancelsAndTimeoutsEndAReadAsync(reads, client);
         await AReplicaThatIsBehindCostsNoErrorAsync(reads, client, other);
+        await ALockThatOnlyTheReplicaStillHasDelaysNoReadAsync(reads, client, other);
         Assert.True(await reads.ReportAsync() is { Replicas: ["replica-0"], OnReplicas: > 0, OnPrimary: > 0 });
     }
 
@@ -62,16 +66,15 @@ public sealed class ReplicaReadTests
         await reads.RoutingAsync();
 
         await BeginAsync(a);
-        await Wait.UntilAsync("a snapshot on the replica", async () =>
-            await b.AskAsync($"begin {Snapshot} read only; select n from t") == "0 T"
-            && (await cluster.QueryAsync<bool>("select count(*) > 0 from pg_locks where relation = 't'::regclass", process: "replica-0")
-                || await b.AskAsync("rollback") != "I"));
+        Assert.Equal("0 T", await b.AskAsync($"begin {Snapshot} read only; select n from t"));
+        await cluster.ExecuteAsync("update t set n = 1");
         await c.SendAsync(Query("begin read only; select 1 from pg_sleep(2); commit"));
         await SleepingAsync(cluster);
         await cluster.DrillAsync("kill", "replica-0");
         Assert.Equal("1 T,I", $"{await a.AskAsync("select 1")},{await a.AskAsync("commit")}");
         Assert.Equal("0 T,I", $"{await b.AskAsync("select n from t")},{await b.AskAsync("commit")}");
         Assert.Equal("1 I", await c.ReadAsync());
+        await cluster.ExecuteAsync("update t set n = 0");
 
         // A replica that has no reads keeps nothing awake, and the next read wakes the primary.
         await reads.RoutingAsync();
@@ -80,12 +83,11 @@ public sealed class ReplicaReadTests
 
         string lsn = await cluster.QueryAsync<string>("select pg_current_wal_flush_lsn()::text");
         string past = (await cluster.Supervisor.AddReplicaAsync(lsn)).Split(' ')[0];
-        await BeginAsync(a, "select n from t", Snapshot);
+        await BeginAsync(a, "select n from t");
         await cluster.ExecuteAsync("update t set n = 1");
-        var removal = cluster.Supervisor.RemoveReplicaAsync("replica-0");
-        Assert.Equal("0 on T", await a.AskAsync(Read));
+        await cluster.Supervisor.RemoveReplicaAsync("replica-0");
+        Assert.Equal("1 off T", await a.AskAsync(Read));
         Assert.Equal("I", await a.AskAsync("commit"));
-        await removal;
         await cluster.WaitForAsync("the past", s => s.Processes.Any(p => p.Name == past && p.State == ProcessStates.Ready));
         await Wait.UntilAsync("no replica to take reads", async () => await reads.ReportAsync() is { Replicas: [] });
         Assert.Equal("1 off I", await a.AskAsync(Read));
@@ -218,6 +220,28 @@ public sealed class ReplicaReadTests
         });
     }
 
+    // As the copy shares a snapshot between more sessions than the pool has backends, and as the verification reads.
+    private static async Task AnImportReadsOnThePrimaryAndWaitsForNoPoolAsync(ReadsCluster reads)
+    {
+        const string Begin = $"begin {Snapshot} read only";
+        var source = new Server(
+            "source", $"Host=127.0.0.1;Port={reads.Ports[1]};Username=postgres;Options=-c redoubt.read_consistency=eventual");
+        await using NpgsqlConnection leader = await source.OpenAsync(null, default), first = await source.OpenAsync(null, default),
+            second = await source.OpenAsync(null, default);
+        Assert.Equal("off", await AskAsync(leader, $"select {Where}"));
+        object? snapshot = await AskAsync(leader, $"{Begin}; select pg_export_snapshot()");
+        foreach (var worker in (NpgsqlConnection[])[first, second])
+        {
+            Assert.Equal("off", await AskAsync(worker, $"{Begin}; set transaction snapshot '{snapshot}'; select {Where}"));
+        }
+
+        static async Task<object?> AskAsync(NpgsqlConnection session, string sql)
+        {
+            await using var command = new NpgsqlCommand(sql, session);
+            return await Wait.ForAsync("an answer", command.ExecuteScalarAsync());
+        }
+    }
+
     private static async Task TransactionsMoveToThePrimaryAsync(WireClient client, WireClient other)
     {
         const string Move = "select pg_backend_pid() > 0";
@@ -236,24 +260,32 @@ public sealed class ReplicaReadTests
         await BeginAsync(client, "table gone");
         await other.AskAsync("drop table gone");
         Assert.Equal("t I", await client.AskAsync(Parse("rollback"), Run(), Parse(Move), Run(), Sync));
+    }
 
-        // Under one snapshot it goes on only if it has read what it would read now.
-        foreach (bool changes in (bool[])[false, true])
+    private static async Task OneSnapshotNeverDependsOnAReplicaAsync(WireClient client, WireClient other)
+    {
+        await ExpectAsync(client, "1 on I", $"begin {Snapshot} read only; declare c cursor for {Read}; fetch 1 from c; commit");
+        string[][] beginnings =
+        [
+            [$"begin {Snapshot} read only"], [$"begin {Snapshot} read only; select from t"],
+            ["begin read only", $"set transaction {Snapshot}"],
+            ["set default_transaction_isolation = 'repeatable read'", "begin read only"],
+        ];
+        foreach (string[] requests in beginnings)
         {
-            await Wait.UntilAsync("a snapshot on the replica", async () =>
+            await other.AskAsync("update t set n = 1");
+            foreach (string sql in requests)
             {
-                long before = await CountAsync();
-                await client.AskAsync($"begin {Snapshot} read only; declare c cursor for select generate_series(n, 3) from t");
-                Assert.Equal("1 T", await client.AskAsync("fetch 1 from c"));
-                return await CountAsync() == before || await client.AskAsync("rollback") != "I";
-            });
-            await other.AskAsync(changes ? "update t set n = 0" : "update u set n = n");
-            Assert.Equal(changes ? "40001 E" : "t 2 T", await client.AskAsync($"{Move}; fetch 1 from c"));
-            Assert.Equal("I", await client.AskAsync("rollback"));
+                await client.AskAsync(sql);
+            }
+
+            Assert.Equal("1 off T", await client.AskAsync(Read));
+            await other.AskAsync("update t set n = 0");
+            Assert.Equal("t 1 I", await client.AskAsync("select pg_backend_pid() > 0, n from t; commit"));
         }
 
-        async Task<long> CountAsync() => long.Parse(
-            (await other.AskAsync("select count(*) from pg_locks where relation = 't'::regclass"))[..^2], provider: null);
+        await ExpectAsync(client, "0 on I", Read);
+        await client.AskAsync("reset default_transaction_isolation");
     }
 
     private static async Task CancelsAndTimeoutsEndAReadAsync(ReadsCluster reads, WireClient client)
@@ -291,13 +323,10 @@ public sealed class ReplicaReadTests
         await ExpectAsync(relaxed, "8 on I", Read);
         await ExpectAsync(own, "8 on I", Read);
         using var chained = await ConnectAsync(reads.Ports[0]);
-        await BeginAsync(chained, "select n from t", Snapshot);
-        await reads.Cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");
-        await Wait.UntilAsync("the pause", () =>
-            reads.Cluster.QueryAsync<bool>("select pg_get_wal_replay_pause_state() = 'paused'", process: "replica-0"));
+        await BeginAsync(chained, "select n from t");
+        await PauseReplayAsync(reads.Cluster);
         await own.AskAsync("update t set n = 9");
 
-        // The Parse takes the next transaction's snapshot, in a request that has no floor.
         Assert.Equal("T", await chained.AskAsync(Parse("commit and chain"), Run(), Parse(Read, "next"), Sync));
         Assert.Equal("9 off T", await chained.AskAsync(Run("next"), Sync));
         Assert.Equal("I", await chained.AskAsync("commit"));
@@ -307,5 +336,34 @@ public sealed class ReplicaReadTests
         await ExpectAsync(relaxed, "9 off I", Read);
         await reads.Cluster.QueryAsync<string>("select pg_wal_replay_resume()::text", process: "replica-0");
         await ExpectAsync(client, "9 on I", Read);
+    }
+
+    private static async Task ALockThatOnlyTheReplicaStillHasDelaysNoReadAsync(ReadsCluster reads, WireClient client, WireClient other)
+    {
+        const string Locked = "select count(*) = 2 from pg_locks where mode = 'AccessExclusiveLock' and locktype = 'relation'";
+        await other.AskAsync("""
+            create table w as select 4 n; create table held ();
+            create function in_worker() returns int stable parallel safe language plpgsql as 'begin return (table w); end'
+            """);
+        using var parallel = await ConnectAsync(reads.Ports[0], "-c debug_parallel_query=on -c redoubt.read_consistency=eventual");
+        using var open = await ConnectAsync(reads.Ports[0]);
+        await ExpectAsync(parallel, "4 on I", $"select in_worker(), {Where}");
+        await BeginAsync(open);
+        await other.AskAsync("begin; lock w, held");
+        await reads.Cluster.ExecuteAsync("update t set n = n");
+        await Wait.UntilAsync("the replayed locks", () => reads.Cluster.QueryAsync<bool>(Locked, process: "replica-0"));
+        await PauseReplayAsync(reads.Cluster);
+        await other.AskAsync("rollback");
+        Assert.Equal("4 off I", await parallel.AskAsync($"select in_worker(), {Where}"));
+        Assert.Equal("0 off I", await client.AskAsync($"select count(*), {Where} from held"));
+        Assert.Equal("0 off T", await open.AskAsync($"select count(*), {Where} from held"));
+        await reads.Cluster.QueryAsync<string>("select pg_wal_replay_resume()::text", process: "replica-0");
+    }
+
+    private static async Task PauseReplayAsync(TestCluster cluster)
+    {
+        await cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");
+        await Wait.UntilAsync("the pause", () =>
+            cluster.QueryAsync<bool>("select pg_get_wal_replay_pause_state() = 'paused'", process: "replica-0"));
     }
 }
