@@ -12,6 +12,8 @@ namespace Redoubt.Local.Requests;
 /// <param name="Import">Of "import".</param>
 /// <param name="Upgrade">Of "upgrade".</param>
 /// <param name="History">Of "history".</param>
+/// <param name="Storage">Of "load": the copies that run.</param>
 internal sealed record ControlAnswer(
     string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null,
-    ImportAnswer? Import = null, UpgradeAnswer? Upgrade = null, HistoryLaunch? History = null);
+    ImportAnswer? Import = null, UpgradeAnswer? Upgrade = null, HistoryLaunch? History = null,
+    IReadOnlyList<StorageLaunch>? Storage = null);

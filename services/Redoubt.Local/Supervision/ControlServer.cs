@@ -74,6 +74,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "import" => new ControlAnswer(null, 0, null, null, Import: await _supervisor.Import.HandleAsync(request.Import!)),
                 "upgrade" => new ControlAnswer(null, 0, null, null, Upgrade: await _supervisor.Upgrades.HandleAsync(request.Upgrade!)),
                 "history" => new ControlAnswer(null, 0, null, null, History: _supervisor.HistoryLaunch),
+                "load" => new ControlAnswer(null, 0, null, null, Storage: _supervisor.StorageLaunches),
                 "kept status" => new ControlAnswer(null, 0, await _supervisor.Kept.StatusAsync(Guid.Parse(request.Target!)), null),
                 "kept delete" => new ControlAnswer(null, 0, null, await _supervisor.Kept.DeleteAsync(request.Target!)),
                 "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),

@@ -152,6 +152,10 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>How a command line starts a history command.</summary>
     public Requests.HistoryLaunch HistoryLaunch => History.HistoryProcess.LaunchOf(Definitions[^1], _gateway.Process?.Is);
 
+    /// <summary>How a command line starts the storage program beside each copy that runs.</summary>
+    public IReadOnlyList<Requests.StorageLaunch> StorageLaunches =>
+        [.. StorageProcesses().Copies.Where(p => p.Pid is not null).Select(p => new Requests.StorageLaunch(p.Is.Program, p.Is.Environment))];
+
     /// <summary>The cluster as it is now.</summary>
     public async Task<ClusterStatus> StatusAsync()
     {

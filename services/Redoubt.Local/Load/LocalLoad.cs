@@ -1,0 +1,55 @@
+using Redoubt.Control.Load;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
+
+namespace Redoubt.Local.Load;
+
+/// <summary>Reads the load history of a running local cluster. It wakes no database.</summary>
+internal static class LocalLoad
+{
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>The <see cref="LoadQuery.Volume"/> of a branch, or of the cluster when that is null.</summary>
+    /// <exception cref="CliException">There is no such cluster or branch.</exception>
+    public static async Task<string> VolumeAsync(ClusterPaths paths, string? branch, CancellationToken cancellation) => branch is null
+        ? ClusterSpec.Load(paths.Spec)?.Volume.ToString("D")
+            ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up")
+        : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, branch), cancellation)).Branches[0].Volume;
+
+    /// <exception cref="CliException">The cluster does not run, or its storage does not answer.</exception>
+    public static async Task<LoadReport> ReadAsync(ClusterPaths paths, LoadQuery query, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ReadTimeout);
+        try
+        {
+            var copies = (await ControlClient.AskAsync(paths, new ControlRequest("load"), limit.Token)).Storage!;
+            return await LoadReader.ReadAsync(query, copies, RunAsync, limit.Token);
+        }
+        catch (Exception e) when (e is CliException { ExitCode: CliException.WrongUsage } or LoadUnavailableException { IsOutdated: true })
+        {
+            // An earlier supervisor takes the word for a drill.
+            throw new CliException(
+                $"The cluster runs a release without load history; run ./redoubt down {Options()}, then ./redoubt up {Options()}");
+        }
+        catch (LoadUnavailableException e)
+        {
+            throw Unavailable(e.Message);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw Unavailable($"no answer within {ReadTimeout.TotalSeconds:0} s");
+        }
+
+        string Options() => paths.Options(paths.TryLoad()?.Name ?? "demo");
+
+        CliException Unavailable(string why) => new($"The load history cannot be read ({why}); see ./redoubt status {Options()}");
+    }
+
+    private static async Task<(int, string, string)> RunAsync(StorageLaunch copy, string[] arguments, CancellationToken cancellation)
+    {
+        var result = await Tool.RunAsync(copy.Program, arguments, "/", copy.Environment, cancellation);
+        return (result.ExitCode, result.Output, result.Error);
+    }
+}
