@@ -1,0 +1,29 @@
+namespace Redoubt.WebConsole.Model;
+
+/// <summary>An archive and its recovery window.</summary>
+public sealed record ArchiveView
+{
+    /// <summary>Where it is, without credentials.</summary>
+    public string? Url { get; init; }
+
+    /// <summary>Earliest time that can be restored.</summary>
+    public DateTimeOffset? From { get; init; }
+
+    /// <summary>Time of the newest commit that can be restored.</summary>
+    public DateTimeOffset? To { get; init; }
+
+    /// <summary>Earliest LSN that can be restored; null: nothing can be yet.</summary>
+    public string? FromLsn { get; init; }
+
+    /// <summary>Latest LSN that can be restored.</summary>
+    public string? ToLsn { get; init; }
+
+    /// <summary>For how long a commit has waited to be archived.</summary>
+    public double? LagSeconds { get; init; }
+
+    /// <summary>Estimated time until a restore answers queries.</summary>
+    public long? EstimatedRestoreSeconds { get; init; }
+
+    /// <summary>Why archiving is stalled, or what endangers a restore.</summary>
+    public string? Problem { get; init; }
+}

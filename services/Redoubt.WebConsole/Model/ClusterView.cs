@@ -1,0 +1,46 @@
+using Redoubt.Control.Status;
+
+namespace Redoubt.WebConsole.Model;
+
+/// <summary>A cluster now. A null member is not known, or does not apply.</summary>
+public sealed record ClusterView
+{
+    /// <summary>One of <see cref="ClusterPhases"/>, perhaps with a reason: <c>Degraded: segments</c>.</summary>
+    public required string Phase { get; init; }
+
+    /// <summary>The status's message.</summary>
+    public string? Message { get; init; }
+
+    /// <summary>Major version of PostgreSQL.</summary>
+    public int? Postgres { get; init; }
+
+    /// <summary>The writer's epoch.</summary>
+    public long? Epoch { get; init; }
+
+    /// <summary>Volume durable LSN.</summary>
+    public string? DurableLsn { get; init; }
+
+    /// <summary>Copies of the WAL.</summary>
+    public required int Copies { get; init; }
+
+    /// <summary>Copies that a commit needs.</summary>
+    public required int WriteQuorum { get; init; }
+
+    /// <summary>The primary, the replicas, the gateways and every storage process, also those that do not run.</summary>
+    public required IReadOnlyList<MemberView> Members { get; init; }
+
+    /// <summary>The change streams.</summary>
+    public IReadOnlyList<StreamView> Streams { get; init; } = [];
+
+    /// <summary>Null: the cluster has no archive.</summary>
+    public ArchiveView? Archive { get; init; }
+
+    /// <summary>Null: the cluster has no history window.</summary>
+    public HistoryWindowView? History { get; init; }
+
+    /// <summary>A sentence for each problem that the phase and the members above do not tell, such as a collation mismatch.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>A sentence for each piece of work under way, such as an import or a major upgrade.</summary>
+    public IReadOnlyList<string> Activities { get; init; } = [];
+}

@@ -1,0 +1,46 @@
+using Redoubt.Control.Status;
+
+namespace Redoubt.WebConsole.Model;
+
+/// <summary>A process or a pod.</summary>
+public sealed record MemberView
+{
+    /// <summary>As <c>logs</c> takes it.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>One of <see cref="ProcessRoles"/>.</summary>
+    public required string Role { get; init; }
+
+    /// <summary>One of <see cref="ProcessStates"/>. Storage has that of its worst segment, one of <see cref="SegmentStates"/>.</summary>
+    public required string State { get; init; }
+
+    /// <summary>Why it is in that state.</summary>
+    public string? Message { get; init; }
+
+    /// <summary>Null: it has none, as a local compute.</summary>
+    public string? Zone { get; init; }
+
+    /// <summary>Its Kubernetes node.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>Starts after the first.</summary>
+    public int Restarts { get; init; }
+
+    /// <summary>Storage: up to where it has the WAL. A replica: up to where it has replayed it.</summary>
+    public string? Lsn { get; init; }
+
+    /// <summary>Durable WAL that a replica has not replayed.</summary>
+    public long? LagBytes { get; init; }
+
+    /// <summary>How far a replica, or a standby cluster's follower, is behind.</summary>
+    public double? LagMs { get; init; }
+
+    /// <summary>The time or LSN that a point-in-time replica shows.</summary>
+    public string? AsOf { get; init; }
+
+    /// <summary>Clients of a gateway.</summary>
+    public int? Sessions { get; init; }
+
+    /// <summary>Free space of storage.</summary>
+    public DiskReport? Disk { get; init; }
+}

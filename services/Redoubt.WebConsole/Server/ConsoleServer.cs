@@ -1,0 +1,86 @@
+using System.Buffers.Text;
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Redoubt.WebConsole.Model;
+
+namespace Redoubt.WebConsole.Server;
+
+/// <summary>Serves the console of one cluster on 127.0.0.1 until it is disposed.</summary>
+public sealed class ConsoleServer : IAsyncDisposable
+{
+    private readonly WebApplication _application;
+    private readonly ConsoleApi _api;
+
+    private ConsoleServer(WebApplication application, ConsoleApi api, string url) => (_application, _api, Url) = (application, api, url);
+
+    /// <summary>The page's address. The token is in its fragment, which a browser sends to nobody.</summary>
+    public string Url { get; }
+
+    /// <summary>What <c>console</c> does: prints the URL as the first line of standard output, and serves until it is cancelled.</summary>
+    /// <inheritdoc cref="StartAsync"/>
+    public static async Task RunAsync(IConsoleSource source, int port, CancellationToken cancellation)
+    {
+        await using var server = await StartAsync(source, port, cancellation);
+        await Console.Out.WriteLineAsync(server.Url);
+        await Console.Error.WriteLineAsync($"Open this address to see {source.Style.Cluster}. The console is read-only; Ctrl+C ends it.");
+        await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Returns once it listens.</summary>
+    /// <param name="source">The cluster.</param>
+    /// <param name="port">0: any free one.</param>
+    /// <param name="cancellation">Ends the call.</param>
+    /// <exception cref="ConsoleException">The port cannot be used.</exception>
+    public static async Task<ConsoleServer> StartAsync(IConsoleSource source, int port, CancellationToken cancellation)
+    {
+        // The empty builder reads no variable and no file, so nothing can add an address or a log.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        {
+            kestrel.AddServerHeader = false;
+            kestrel.Limits.MaxRequestBodySize = 0;
+            kestrel.Listen(IPAddress.Loopback, port);
+        });
+        var application = builder.Build();
+        string token = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(24));
+        var api = new ConsoleApi(source);
+        application.Run(new Router(token, api).ServeAsync);
+        try
+        {
+            await application.StartAsync(cancellation);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            await application.DisposeAsync();
+            await api.DisposeAsync();
+            string reason = e.GetBaseException().Message.TrimEnd('.');
+            throw new ConsoleException($"The console cannot listen on port {port} ({reason}); choose another with --port, or leave it out.");
+        }
+
+        api.WarmUp();
+        return new ConsoleServer(application, api, $"{application.Urls.Single()}/#token={token}");
+    }
+
+    /// <summary>Waits until a history command that runs has cleaned up.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _api.StopAsync();
+        await _application.StopAsync(new CancellationToken(canceled: true));
+        await _application.DisposeAsync();
+        await _api.DisposeAsync();
+    }
+
+    /// <summary>Leaves the signals to the command line.</summary>
+    private sealed class CallersLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
