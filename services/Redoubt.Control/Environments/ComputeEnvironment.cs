@@ -110,6 +110,9 @@ public sealed record ComputeEnvironment
     /// <summary>File with the <see cref="Imports.ServerUri"/> of that order.</summary>
     public string? ImportUriFile { get; init; }
 
+    /// <summary>How long the load history is kept; see <see cref="Load.LoadRetention"/>.</summary>
+    public string? LoadHistory { get; init; }
+
     /// <summary>For a branch of a newer major version than its parent.</summary>
     public UpgradeEnvironment? Upgrade { get; init; }
 
@@ -162,5 +165,6 @@ public sealed record ComputeEnvironment
         { Variables.ReaderSocket, ReaderSocket },
         { Variables.ImportFile, ImportFile },
         { Variables.ImportUriFile, ImportUriFile },
+        { Variables.LoadHistory, LoadHistory },
     }.Concat(InitDb ?? []).Concat(Upgrade?.ToVariables() ?? []);
 }

@@ -1,0 +1,28 @@
+using Redoubt.Control.Values;
+
+namespace Redoubt.Control.Load;
+
+/// <summary>How long the load history is kept.</summary>
+public static class LoadRetention
+{
+    /// <summary>The setting that turns sampling off.</summary>
+    public const string Off = "off";
+
+    /// <summary>The default, and the longest.</summary>
+    public static readonly TimeSpan Default = TimeSpan.FromDays(7);
+
+    /// <summary>The shortest.</summary>
+    public static readonly TimeSpan Shortest = TimeSpan.FromHours(1);
+
+    /// <summary>Reads the setting: <see cref="Default"/> for null, and zero for <see cref="Off"/> or <c>0</c>.</summary>
+    /// <exception cref="FormatException">It is neither; the message quotes the text and says what to write.</exception>
+    public static TimeSpan Parse(string? text)
+    {
+        var length = text is null ? Default
+            : text.Trim().Equals(Off, StringComparison.OrdinalIgnoreCase) ? TimeSpan.Zero
+            : Duration.Parse(text).Length;
+        return length == TimeSpan.Zero || (length >= Shortest && length <= Default)
+            ? length
+            : throw new FormatException($"{UserText.Quote(text!)} is no length of the load history; write 1h to 7d, or {Off}.");
+    }
+}
