@@ -2,6 +2,7 @@
 # The pod of kubectl redoubt history, recover, diff and undo (docs/decisions/0207-a-history-command-has-a-pod.md).
 #   history.sh wait FOLDER       the container's process: it lives as long as the command, and passes SIGTERM on to it
 #   history.sh run FOLDER MARK   through kubectl exec: runs the command, so that its output is in no log
+#   history.sh keep FOLDER MARK  through kubectl exec, before any run: the container lives for many commands, until our input ends
 # A line of a zero byte, MARK and a word is for the plugin. FOLDER is where the two processes find each other.
 here=${0%/*} folder=$2
 
@@ -27,8 +28,14 @@ if [ "$1" = wait ]; then
 fi
 
 mark=$3
-echo $$ >"$folder/session.pid" || exit
+[ -s "$folder/session.pid" ] || echo $$ >"$folder/session.pid" || exit
 printf '\000%s begin\n' "$mark" >&2
+
+if [ "$1" = keep ]; then
+  while read -r _; do :; done
+  while read -r command 2>/dev/null <"$folder/command.pid" && kill -0 "$command" 2>/dev/null; do sleep 1; done
+  exit 0
+fi
 
 # In the foreground: a shell makes a process in the background ignore SIGINT, and with it all of its children.
 # shellcheck disable=SC2016 # the inner shell expands them

@@ -22,6 +22,9 @@ internal sealed class Deadline : IDisposable
     /// <summary>Whether the time is up; false after a signal.</summary>
     public bool HasPassed => _source.IsCancellationRequested && !_interrupt.IsCancellationRequested;
 
+    /// <summary>The same length of time from now, for one piece of work of a verb that runs until it is ended.</summary>
+    public Deadline Anew(CancellationToken interrupt) => new(_limit, interrupt);
+
     /// <summary>The beginning of the sentence that reports a timeout, without a full stop.</summary>
     public string Missed(string awaited) => $"Timed out after {Duration.Format(_limit)} (--timeout) waiting for {awaited}";
 

@@ -28,6 +28,8 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     [InlineData("{storage: {autoGrow: {limit: 9999999999999999999Pi}}}", "write at most 1Pi")]
     [InlineData("{storage: {autoGrow: {limit: 1Ti, step: 0%}}}", "such as 25% or 50Gi")]
     [InlineData("{storage: {autoGrow: {limit: 1Ti, step: '25'}}}", "such as 25% or 50Gi")]
+    [InlineData("{monitoring: {loadHistory: 8d}}", "from 1h to 7d")]
+    [InlineData("{monitoring: {loadHistory: 169h}}", "from 1h to 7d")]
     [InlineData("{history: {maxSize: 1Gi}}", "history.window: Required")]
     [InlineData("{history: {window: 30s}}", "30min, 24h or 7d")]
     [InlineData("{history: {window: 366d}}", "up to 365d")]

@@ -1766,7 +1766,7 @@ spec:
                         minLength: 1
                         maxLength: 253
                 monitoring:
-                  description: Prometheus integration.
+                  description: Prometheus integration and load history.
                   type: object
                   default: {}
                   properties:
@@ -1782,6 +1782,13 @@ spec:
                         type: string
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                    loadHistory:
+                      description: How long samples of the active sessions are kept, from 1h to 7d, or "off" in quotes. Defaults to 7d. A change replaces the replicas, and then the primary.
+                      type: string
+                      maxLength: 16
+                      x-kubernetes-validations:
+                        - rule: self.matches('^(off|([1-9][0-9]?|1[0-5][0-9]|16[0-8])h|[1-7]d)$')
+                          message: spec.monitoring.loadHistory is not a whole number of hours or days from 1h to 7d; write for example 24h, 7d or "off"
                 paused:
                   description: Suspends reconciliation, including failover and repair. The status is still updated.
                   type: boolean

@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Load;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
@@ -163,6 +164,7 @@ public static class ComputePodBuilder
             RolePasswordsDir = RolesFolder,
             CacheSizeMb = prefetch,
             DiskSizeFile = "/etc/redoubt/postgres/" + PostgresConfigBuilder.CacheSizeKey,
+            LoadHistory = LoadRetention.ToVariable(spec.Monitoring.LoadHistory),
             InitDb = ComputeEnvironment.InitDbVariables(spec.Bootstrap.InitDb),
         };
         return

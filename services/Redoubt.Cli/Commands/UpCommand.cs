@@ -65,12 +65,17 @@ internal static class UpCommand
             Description = "Size limit of the history window on each copy, such as 10GiB "
                 + "(default: a quarter of the file system, or as before).",
         };
+        var loadHistory = new Option<string?>("--load-history")
+        {
+            Description = "Keep samples of the active sessions for this long, from 1h to 7d, for load and console. "
+                + "off ends the sampling (default: 7d, or as before).",
+        };
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new Command("up", "Start a cluster, and create it if it does not exist.\n\nExample: ./redoubt up --copies 3 --port 5433 --detach")
         {
             name, dir, postgres, copies, groups, pageCopies, pageShards,
             replicas, port, manifest, archive, key, restoreKey, retention, tls, gateway, gatewayPort, sleepAfter,
-            pool, reads, history, historyMaxSize, detach,
+            pool, reads, history, historyMaxSize, loadHistory, detach,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -93,6 +98,7 @@ internal static class UpCommand
                 Reads = parsed.GetValue(reads),
                 History = parsed.GetValue(history),
                 HistoryMaxBytes = BranchOptions.ReadSize(parsed.GetValue(historyMaxSize), historyMaxSize.Name),
+                LoadHistory = parsed.GetValue(loadHistory),
                 Archive = parsed.GetValue(archive),
                 ArchiveKey = parsed.GetValue(key),
                 RestoreKey = parsed.GetValue(restoreKey),

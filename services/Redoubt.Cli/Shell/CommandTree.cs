@@ -49,6 +49,7 @@ internal static class CommandTree
             StatusCommand.Create(),
             ListCommand.Create(),
             LogsCommand.Create(),
+            LoadCommand.Create(),
             UriCommand.Create(),
             PsqlCommand.Create(),
             BinDirCommand.Create(),

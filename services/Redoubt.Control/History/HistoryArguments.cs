@@ -92,7 +92,7 @@ public sealed record HistoryArguments(HistoryVerb Verb)
         : throw new FormatException($"{option} {UserText.Quote(text)} is not a count; write a whole number such as 100.");
 
     /// <summary>A bound of the list is a time, or a duration before now such as <c>2h</c>.</summary>
-    private static DateTimeOffset? ReadBound(string option, string? text, DateTimeOffset now)
+    internal static DateTimeOffset? ReadBound(string option, string? text, DateTimeOffset now)
     {
         try
         {
@@ -158,7 +158,7 @@ public sealed record HistoryArguments(HistoryVerb Verb)
         }
     }
 
-    private static string Future(string option, string text, DateTimeOffset time, DateTimeOffset now) =>
+    internal static string Future(string option, string text, DateTimeOffset time, DateTimeOffset now) =>
         $"{option} {UserText.Quote(text)} is {PointInTime.Format(time)}, which is in the future: it is {PointInTime.Format(now)}; "
         + "append your time zone, such as +01.";
 

@@ -31,7 +31,7 @@ public static class LoadReader
     public static async Task<LoadReport> ReadAsync<TCopy>(
         LoadQuery query, IEnumerable<TCopy> copies, Runner<TCopy> run, CancellationToken cancellation)
     {
-        string[] arguments = ["load", JsonSerializer.Serialize(query, LoadJson.Default.LoadQuery)];
+        string[] arguments = LoadCall.Arguments(query);
         var untried = new Queue<TCopy>(copies.Take(MostCopies));
         List<Task<LoadReport>> running = [];
         LoadUnavailableException? failure = null;
@@ -82,7 +82,7 @@ public static class LoadReader
                 ?? $"the storage program has ended with status {result.ExitCode}";
             throw new LoadUnavailableException(UserText.Escape(said.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.')))
             {
-                IsOutdated = result.Errors.Contains("'load' is not an option", StringComparison.Ordinal),
+                IsOutdated = result.Errors.Contains($"'{LoadCall.Mode}' is not an option", StringComparison.Ordinal),
             };
         }
 

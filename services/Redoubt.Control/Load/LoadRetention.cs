@@ -25,4 +25,9 @@ public static class LoadRetention
             ? length
             : throw new FormatException($"{UserText.Quote(text!)} is no length of the load history; write 1h to 7d, or {Off}.");
     }
+
+    /// <summary>The agent's variable for a setting; null for the default in any spelling, so that naming it restarts nothing.</summary>
+    /// <inheritdoc cref="Parse"/>
+    public static string? ToVariable(string? text) => Parse(text) is var length && length == Default ? null
+        : length == TimeSpan.Zero ? Off : Duration.Format(length);
 }

@@ -10,4 +10,7 @@ public sealed class MonitoringSpec
 
     /// <summary>By which Prometheus finds the PodMonitor.</summary>
     [JsonPropertyName("labels")] public IDictionary<string, string>? Labels { get; set; }
+
+    /// <summary>How long the load history is kept, from 1h to 7d, or <c>off</c>; null: 7d.</summary>
+    [JsonPropertyName("loadHistory")] public string? LoadHistory { get; set; }
 }

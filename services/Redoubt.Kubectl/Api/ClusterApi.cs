@@ -38,6 +38,19 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     public async Task<DatabaseBranch> BranchAsync(string name) => await FindAsync<DatabaseBranch>(DatabaseBranch.Plural, name)
         ?? throw new PluginException($"There is no DatabaseBranch {name} in namespace {ns}; kubectl redoubt branch list shows all.");
 
+    /// <exception cref="PluginException">The cluster has no such branch, or that has no volume.</exception>
+    public async Task<string> BranchVolumeAsync(string cluster, string name)
+    {
+        var branch = await BranchAsync(name);
+        return branch.Spec.Cluster != cluster
+            ? throw new PluginException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster}; name that cluster.")
+            : branch.Status?.VolumeId ?? throw new PluginException(
+                $"Branch {name} has no data ({branch.Status?.Message ?? "not created yet"}); see kubectl get dbb.");
+    }
+
+    public async Task<IReadOnlyList<DatabaseSnapshot>> SnapshotsAsync() =>
+        [.. (await ListAsync(DatabaseSnapshot.Plural)).Select(item => KubernetesJson.Deserialize<DatabaseSnapshot>(item!.ToJsonString()))];
+
     public async Task<IReadOnlyList<DatabaseBranch>> BranchesAsync() =>
         [.. (await ListAsync(DatabaseBranch.Plural)).Select(item => KubernetesJson.Deserialize<DatabaseBranch>(item!.ToJsonString()))];
 
@@ -149,6 +162,8 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     public async Task<IList<Corev1Event>> EventsAsync(string cluster) => (await SendAsync(t => client.CoreV1.ListNamespacedEventAsync(
         ns, fieldSelector: $"involvedObject.kind={DatabaseCluster.KindName},involvedObject.name={cluster}", cancellationToken: t))).Items;
+
+    public Task<V1Node> NodeAsync(string name) => SendAsync(t => client.CoreV1.ReadNodeAsync(name, cancellationToken: t));
 
     public async Task<IList<V1Namespace>> NamespacesAsync() =>
         (await SendAsync(t => client.CoreV1.ListNamespaceAsync(cancellationToken: t))).Items;

@@ -67,6 +67,7 @@ internal sealed class Completion(Grammar grammar, Signals signals)
             await (await invocation.ApiAsync()).NamesAsync(DatabaseSnapshot.Plural),
         "--branch" or "--from" => await (await invocation.ApiAsync()).NamesAsync(DatabaseBranch.Plural),
         "--cluster" => await (await invocation.ApiAsync()).NamesAsync(DatabaseCluster.Plural),
+        "--by" => option.HelpName!.Split('|'),
         "--to" => (await invocation.ClusterAsync()).Status?.ReplicaPods?.Select(r => r.Name) ?? [],
         _ => [],
     };

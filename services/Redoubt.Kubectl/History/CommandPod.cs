@@ -5,6 +5,7 @@ using Redoubt.Control.History;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.History;
 
@@ -12,7 +13,7 @@ namespace Redoubt.Kubectl.History;
 internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsyncDisposable
 {
     /// <summary>Where the command runs.</summary>
-    public const string Container = "compute";
+    private const string Container = "compute";
 
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
 
@@ -58,6 +59,40 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
             throw new PluginException($"{ending}.");
         }
     }
+
+    public async Task<bool> IsRunningAsync(Deadline deadline) => Ending(await api.Until(deadline).FindPodAsync(Name)) is null;
+
+    /// <summary>A session whose script runs.</summary>
+    /// <param name="kubectl">Connects it.</param>
+    /// <param name="mode"><see cref="CommandSession.Run"/> or <see cref="CommandSession.Keep"/>.</param>
+    /// <param name="deadline">When to give up.</param>
+    public async Task<CommandSession> OpenAsync(KubectlProgram kubectl, string mode, Deadline deadline)
+    {
+        var session = new CommandSession(kubectl, Name, Container, mode);
+        try
+        {
+            return await session.BeginAsync(deadline.Token) is not { } said ? session
+                : throw new PluginException($"{await EndingAsync() ?? $"kubectl exec in pod {Name} failed: {said}"}.");
+        }
+        catch (Exception e)
+        {
+            session.Dispose();
+            if (e is OperationCanceledException && deadline.HasPassed)
+            {
+                throw new PluginException($"{deadline.Missed($"kubectl exec in pod {Name}")}.");
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Why a command has ended with a status that is not its own, or with none, as a sentence without its full stop.</summary>
+    public async Task<string> CauseAsync(int? status) => await EndingAsync() ?? status switch
+    {
+        null => $"The connection to pod {Name} broke",
+        137 => $"The command in pod {Name} was killed, probably for lack of memory; try again with a larger --memory",
+        _ => $"The command in pod {Name} ended with status {status}",
+    };
 
     /// <summary>Why the pod has ended, as a sentence without its full stop; null when it has not, or that cannot be found out.</summary>
     public async Task<string?> EndingAsync()

@@ -9,25 +9,30 @@ using Redoubt.Kubectl.Tools;
 namespace Redoubt.Kubectl.History;
 
 /// <summary>
-/// One <c>kubectl exec</c> of <c>images/history.sh run</c>. kubectl's exit status is not believed: the result is whole only if both outputs
+/// One <c>kubectl exec</c> of <c>images/history.sh</c>. kubectl's exit status is not believed: the result is whole only if both outputs
 /// end in the script's mark. The request goes through standard input, because the arguments are in the API server's audit log.
 /// </summary>
 internal sealed class CommandSession : IDisposable
 {
+    /// <summary>The script's modes: it runs one command, or keeps the pod for those of other sessions.</summary>
+    public const string Run = "run", Keep = "keep";
+
     private const string End = "end ";
 
     private readonly string _token = RandomNumberGenerator.GetHexString(32, lowercase: true);
     private readonly Process _kubectl;
     private readonly MarkedStream _output, _notes;
 
-    public CommandSession(KubectlProgram kubectl, string pod, string container)
+    public CommandSession(KubectlProgram kubectl, string pod, string container, string mode)
     {
         var start = kubectl.Command(
-            ["exec", pod, "--container", container, "--stdin", "--", HistoryPod.Script, "run", HistoryPod.Folder, _token]);
+            ["exec", pod, "--container", container, "--stdin", "--", HistoryPod.Script, mode, HistoryPod.Folder, _token]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         _kubectl = ChildProcess.Start(start);
         (_output, _notes) = (new(_kubectl.StandardOutput.BaseStream, _token), new(_kubectl.StandardError.BaseStream, _token));
     }
+
+    public bool HasEnded => _kubectl.HasExited;
 
     /// <summary>Waits until the script runs. Before that it has no request, so nothing can have been changed.</summary>
     /// <returns>Null when it runs; otherwise why not, in kubectl's words.</returns>
@@ -45,15 +50,16 @@ internal sealed class CommandSession : IDisposable
 
     /// <summary>Runs the command, and passes its outputs on.</summary>
     /// <param name="request">What to do.</param>
-    /// <param name="keepPresent">Takes a snapshot when the command asks for one, and returns the sentence about it.</param>
+    /// <param name="output">Gets its standard output.</param>
+    /// <param name="errors">Gets its standard error.</param>
+    /// <param name="keepPresent">For <c>--replace</c>: takes a snapshot when the command asks, and returns the sentence about it.</param>
     /// <param name="cancellation">Gives up. The command stops when the session is disposed.</param>
     /// <returns>Its exit status; null when the connection has ended first.</returns>
-    public async Task<int?> RunAsync(HistoryRequest request, Func<Task<string>> keepPresent, CancellationToken cancellation)
+    public async Task<int?> RunAsync(
+        HistoryRequest request, Stream output, Stream errors, Func<Task<string>>? keepPresent, CancellationToken cancellation)
     {
         request = request with { SnapshotPrompt = request.Replace ? $"\0{_token} snapshot" : null };
         await SendAsync(JsonSerializer.Serialize(request, HistoryJson.Default.HistoryRequest), cancellation);
-        await using var output = Console.OpenStandardOutput();
-        await using var errors = Console.OpenStandardError();
         Task<string?>[] both = [Task.Run(() => _output.CopyToMarkAsync(output, cancellation), cancellation), NotesAsync()];
 
         // When one fails, nobody reads its pipe any more, and the other would wait forever.
@@ -67,7 +73,7 @@ internal sealed class CommandSession : IDisposable
             string? words;
             while ((words = await _notes.CopyToMarkAsync(errors, cancellation)) == "snapshot")
             {
-                await SendAsync(await keepPresent(), cancellation);
+                await SendAsync(await keepPresent!(), cancellation);
             }
 
             return words;

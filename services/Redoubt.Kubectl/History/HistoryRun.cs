@@ -19,27 +19,30 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
     private static readonly TimeSpan SnapshotLimit = TimeSpan.FromMinutes(1);
 
     /// <summary>The options that mean this namespace, for advice.</summary>
-    private string Place => $"-n {api.Namespace}" + (invocation.Kubectl.Context is { } context ? $" --context {context}" : "");
+    private string Place => PlaceOf(invocation, api);
 
     /// <param name="request">As the user has written it.</param>
     /// <param name="sizes">See <see cref="CommandPod.StartAsync"/>.</param>
     /// <returns>The command's exit status.</returns>
     public async Task<int> RunAsync(HistoryRequest request, IReadOnlyDictionary<string, ResourceQuantity> sizes)
     {
-        CheckCluster(request);
-        await CheckBranchAsync(request.Branch);
-        request = request with
+        CheckCluster(cluster, request);
+        if (request.Branch is { } branch)
         {
-            Command = Command,
-            ClusterArguments = $"--cluster {cluster.Name()} {Place}",
+            await api.BranchVolumeAsync(cluster.Name(), branch);
+        }
+
+        request = WithAdvice(request, cluster.Name(), invocation, api) with
+        {
             From = await ResolveAsync(request.From),
             To = await ResolveAsync(request.To),
         };
 
         await using var pod = new CommandPod(api, cluster);
         await pod.StartAsync(sizes, invocation.Deadline);
-        using var session = new CommandSession(invocation.Kubectl, pod.Name, CommandPod.Container);
-        await BeginAsync(session, pod);
+        using var session = await pod.OpenAsync(invocation.Kubectl, CommandSession.Run, invocation.Deadline);
+        await using var output = Console.OpenStandardOutput();
+        await using var errors = Console.OpenStandardError();
 
         string aftermath = request.Apply || request.Verb == HistoryVerb.Recover
             ? $"The change is made wholly or not at all; {request.Advice("history")} shows which."
@@ -47,7 +50,7 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
         int? status;
         try
         {
-            status = await session.RunAsync(request, KeepPresentAsync, invocation.Signals.Token);
+            status = await session.RunAsync(request, output, errors, KeepPresentAsync, invocation.Signals.Token);
             invocation.Signals.Token.ThrowIfCancellationRequested();
         }
         catch (OperationCanceledException)
@@ -61,31 +64,15 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
             return status.Value;
         }
 
-        string cause = await pod.EndingAsync() ?? status switch
-        {
-            null => $"The connection to pod {pod.Name} broke",
-            137 => $"The command in pod {pod.Name} was killed, probably for lack of memory; try again with a larger --memory",
-            _ => $"The command in pod {pod.Name} ended with status {status}",
-        };
-        throw new PluginException($"{cause}. {aftermath}");
+        throw new PluginException($"{await pod.CauseAsync(status)}. {aftermath}");
     }
 
-    private async Task BeginAsync(CommandSession session, CommandPod pod)
-    {
-        try
-        {
-            if (await session.BeginAsync(invocation.Deadline.Token) is { } said)
-            {
-                throw new PluginException($"{await pod.EndingAsync() ?? $"kubectl exec in pod {pod.Name} failed: {said}"}.");
-            }
-        }
-        catch (OperationCanceledException) when (invocation.Deadline.HasPassed)
-        {
-            throw new PluginException($"{invocation.Deadline.Missed($"kubectl exec in pod {pod.Name}")}.");
-        }
-    }
+    /// <summary>The request with what its messages need to advise a command.</summary>
+    public static HistoryRequest WithAdvice(HistoryRequest request, string cluster, Invocation invocation, ClusterApi api) =>
+        request with { Command = Command, ClusterArguments = $"--cluster {cluster} {PlaceOf(invocation, api)}" };
 
-    private void CheckCluster(HistoryRequest request)
+    /// <exception cref="PluginException">The cluster cannot answer the request.</exception>
+    public static void CheckCluster(DatabaseCluster cluster, HistoryRequest request)
     {
         string name = cluster.Name();
         if (cluster.Metadata.DeletionTimestamp is not null)
@@ -109,24 +96,8 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
         }
     }
 
-    private async Task CheckBranchAsync(string? name)
-    {
-        if (name is null)
-        {
-            return;
-        }
-
-        var branch = await api.BranchAsync(name);
-        if (branch.Spec.Cluster != cluster.Name())
-        {
-            throw new PluginException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster.Name()}; name that cluster.");
-        }
-
-        if (branch.Status?.VolumeId is null)
-        {
-            throw new PluginException($"Branch {name} has no data ({branch.Status?.Message ?? "not created yet"}); see kubectl get dbb.");
-        }
-    }
+    private static string PlaceOf(Invocation invocation, ClusterApi api) =>
+        $"-n {api.Namespace}" + (invocation.Kubectl.Context is { } context ? $" --context {context}" : "");
 
     private async Task<HistoryPoint?> ResolveAsync(HistoryPoint? point)
     {

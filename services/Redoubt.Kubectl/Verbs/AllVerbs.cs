@@ -11,5 +11,6 @@ internal static class AllVerbs
         new StatusVerb(), new PsqlVerb(), new SwitchoverVerb(), new PromoteVerb(), new SnapshotVerb(), new RestoreVerb(), new ListVerb(),
         new RecoverVerb(), new DiffVerb(), new UndoVerb(), new BranchVerb(), new StreamVerb(), new ImportVerb(), new ExportVerb(),
         new UpgradeVerb(), new BenchVerb(), new SleepVerb(), new WakeVerb(), new RestartGatewaysVerb(), new LogsVerb(), new ReportVerb(),
+        new LoadVerb(), new ConsoleVerb(),
     ];
 }

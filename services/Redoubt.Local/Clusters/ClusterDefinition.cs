@@ -143,6 +143,7 @@ internal static class ClusterDefinition
         ImportFile = new ImportFolder(paths).OrderFile,
         ImportUriFile = new ImportFolder(paths).UriFile,
         CacheSizeMb = spec.PrefetchMb,
+        LoadHistory = spec.LoadHistory ?? "",
         InitDb = spec.InitDb,
     };
 

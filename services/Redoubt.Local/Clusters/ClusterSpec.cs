@@ -141,6 +141,13 @@ public sealed record ClusterSpec
     /// <summary>The history window; null: none. A release that does not know it runs the same database without one.</summary>
     public LocalHistorySpec? History { get; init; }
 
+    /// <summary>How long the load history is kept, as the agent's variable has it; null: the default.</summary>
+    public string? LoadHistory { get; init; }
+
+    /// <summary><see cref="LoadHistory"/> comes from a manifest, and returns to the default when the manifest has it no more.</summary>
+    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
+    public bool LoadHistoryIsDeclared { get; init; }
+
     /// <summary>Copies that must have a record before it counts: 4 of 6, 2 of 3, 1 of 1.</summary>
     public int WriteQuorum => Shape.WriteQuorum;
 

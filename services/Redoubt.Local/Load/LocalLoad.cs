@@ -25,7 +25,9 @@ internal static class LocalLoad
         try
         {
             var copies = (await ControlClient.AskAsync(paths, new ControlRequest("load"), limit.Token)).Storage!;
-            return await LoadReader.ReadAsync(query, copies, RunAsync, limit.Token);
+            var report = await LoadReader.ReadAsync(query, copies, RunAsync, limit.Token);
+            string off = CommandName.AsTyped($"Load history is off; to turn it on: ./redoubt up --load-history 7d {Options()}");
+            return paths.TryLoad()?.LoadHistory == LoadRetention.Off ? report with { Warnings = [off, .. report.Warnings] } : report;
         }
         catch (Exception e) when (e is CliException { ExitCode: CliException.WrongUsage } or LoadUnavailableException { IsOutdated: true })
         {

@@ -13,7 +13,7 @@ internal static class KubernetesOnly
         "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
         "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter", "spec.history",
         "spec.pointInTimeReplicas", "spec.settings", "spec.storage.pageCopies", "spec.storage.pageShards",
-        "spec.gateway.pool", "spec.gateway.reads",
+        "spec.gateway.pool", "spec.gateway.reads", "spec.monitoring.loadHistory",
     ];
 
     /// <summary>Fields that are not applied, and what does the same for a local cluster.</summary>

@@ -61,7 +61,7 @@ internal static class DesiredSpec
                     throw new CliException($"--replicas {count} is not possible; use 0 to {MostReplicas}.", CliException.WrongUsage),
             },
         };
-        spec = DesiredHistory.In(DesiredLayout.In(spec, request), request);
+        spec = DesiredLoadHistory.In(DesiredHistory.In(DesiredLayout.In(spec, request), request), request);
         spec = existing is null && manifest is not null ? Created(spec, manifest, request.IsRestored) : spec;
         spec = DesiredArchive.In(manifest is null ? spec : With(spec, manifest), request);
         if (request.Secrets is { HasAppPassword: true } && (spec.Bootstrap is not null || manifest!.Has("spec.database.owner")))

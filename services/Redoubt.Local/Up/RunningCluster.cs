@@ -191,6 +191,7 @@ internal static class RunningCluster
             ((spec.Archive, spec.ArchiveKey, spec.ArchiveHours) != (before.Archive, before.ArchiveKey, before.ArchiveHours), "the archive"),
             ((spec.History?.WindowMs, spec.History?.MaxBytes) != (before.History?.WindowMs, before.History?.MaxBytes),
                 "the history window"),
+            (spec.LoadHistory != before.LoadHistory, "the load history"),
             (spec.PrefetchMb != before.PrefetchMb, "spec.compute.prefetchMemory"),
             (!(spec.Settings?.ToHashSet() ?? []).SetEquals(before.Settings?.ToList() ?? []), "spec.settings"),
         ];

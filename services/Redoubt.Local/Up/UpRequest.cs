@@ -40,6 +40,9 @@ internal sealed record UpRequest(string Name)
 
     public long? HistoryMaxBytes { get; init; }
 
+    /// <summary>A duration, or <c>off</c>.</summary>
+    public string? LoadHistory { get; init; }
+
     /// <summary>A URL, or <c>none</c>.</summary>
     public string? Archive { get; init; }
 

@@ -13,7 +13,11 @@ internal sealed class LocalPod
         Folder = folder;
         File.Copy(Repository.PathOf("images", "history.sh"), PathOf("history.sh"));
         Write("kubectl", $$"""
-            case " $* " in *" exec "*) for mark; do :; done; exec "${0%/*}/connection" "${0%/*}/history.sh" run "${0%/*}" "$mark" ;; esac
+            case " $* " in *" exec "*)
+              while [ "$1" != -- ]; do shift; done
+              [ "$3" != load ] || exec "${0%/*}/storage" "$3" "$4"
+              exec "${0%/*}/connection" "${0%/*}/history.sh" "$3" "${0%/*}" "$5" ;;
+            esac
             exec '{{kubectl}}' "$@"
             """);
         Connection("""exec "$@" """);
@@ -26,6 +30,9 @@ internal sealed class LocalPod
     /// <summary>What the command does after it has put its request into the file <c>request</c>.</summary>
     public void Command(string script) =>
         Write("agent.sh", $$"""cd "${0%/*}" && IFS= read -r request && printf %s "$request" >request{{"\n"}}{{script}}""");
+
+    /// <summary>What <c>Redoubt.Storage load QUERY</c> does in any storage pod.</summary>
+    public void Storage(string script) => Write("storage", $$"""cd "${0%/*}"{{"\n"}}{{script}}""");
 
     /// <summary>What stands between the plugin and <c>history.sh</c>, which its arguments run.</summary>
     public void Connection(string script) => Write("connection", script);

@@ -66,6 +66,8 @@ public sealed class PluginUsageTests
     [InlineData("recover orders --before 9", 2, "Write recover table TABLE")]
     [InlineData("diff demo --from 0/1 --cluster other", 2, "different clusters")]
     [InlineData("history --memory 512", 2, "is not a quantity")]
+    [InlineData("load --by database", 2, "write wait, query, user or application")]
+    [InlineData("console --port 65536", 2, "is not a valid port")]
     [InlineData("psql --at a --replica", 2, "leave out --replica")]
     [InlineData("psql --branch a --replica", 2, "not both")]
     [InlineData("status", 1, "set KUBECONFIG")]

@@ -1,0 +1,134 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+
+namespace Redoubt.Control.Load.Drawing;
+
+/// <summary>What <c>load</c> prints, on both command lines: the chart, its legend, the gaps, the top queries and the blockers.</summary>
+public sealed class LoadPage
+{
+    private const int MostQueries = 10, MostBlockers = 5, MostGaps = 6, MostWaits = 3;
+
+    /// <summary>Where the texts of all lists begin.</summary>
+    private const int TextColumn = 18;
+
+    private static readonly string Indent = new(' ', TextColumn);
+
+    private readonly LoadReport _report;
+    private readonly Screen _screen;
+
+    private LoadPage(LoadReport report, Screen screen) => (_report, _screen) = (report, screen);
+
+    /// <summary>Asks for the report, and prints it on standard output.</summary>
+    /// <param name="arguments">The command's.</param>
+    /// <param name="query">What they ask for.</param>
+    /// <param name="cluster">The cluster's name.</param>
+    /// <param name="read">The platform's reader.</param>
+    public static async Task PrintAsync(LoadArguments arguments, LoadQuery query, string cluster, Func<LoadQuery, Task<LoadReport>> read)
+    {
+        var screen = Screen.OfConsole();
+        var report = await read(arguments.IsJson ? query : query with { Points = screen.Points });
+        string subject = (arguments.Instance is { } instance ? $"{instance} in " : "")
+            + (arguments.Branch is { } branch ? $"branch {branch}" : cluster);
+        await Console.Out.WriteAsync(arguments.IsJson ? Json(report) : Draw(report, subject, screen));
+    }
+
+    /// <summary>The report as lines of text.</summary>
+    /// <param name="report">The report.</param>
+    /// <param name="subject">Completes "Load of".</param>
+    /// <param name="screen">What it is drawn on.</param>
+    public static string Draw(LoadReport report, string subject, Screen screen)
+    {
+        var page = new LoadPage(report, screen);
+        IEnumerable<string>[] sections =
+        [
+            page.Heading(subject),
+            report.Total.Any(total => total is not null) ? new LoadChart(report, screen).Lines() : [],
+            page.Legend(), page.Gaps(), page.Queries(), page.Blockers(), page.Notes(),
+        ];
+        return string.Join("\n\n", sections.Select(lines => string.Join('\n', lines)).Where(text => text.Length > 0)) + "\n";
+    }
+
+    private static string Json(LoadReport report)
+    {
+        using var text = new MemoryStream();
+        using (var writer = new Utf8JsonWriter(text, new() { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            JsonSerializer.Serialize(writer, report, LoadJson.Default.LoadReport);
+        }
+
+        return Encoding.UTF8.GetString(text.ToArray()) + "\n";
+    }
+
+    private static string Named(string name) => name.Trim().Length == 0 ? "(none)" : name;
+
+    private IEnumerable<string> Heading(string subject)
+    {
+        yield return _screen.Bold(_screen.Fit($"Load of {subject}", 0)) + $", {Figures.Range(_report.From, _report.To, withDate: true)} UTC";
+        yield return _report.Total.Max() switch
+        {
+            null => "Nothing was sampled in this time.",
+            0 => "No session was active when it was sampled.",
+            { } peak => $"Active sessions: {Figures.Sessions(_report.Average)} on average, "
+                + $"{Figures.Sessions(peak)} in the busiest {Figures.Length(_report.StepSeconds)}.",
+        };
+    }
+
+    private IEnumerable<string> Legend() => Section($"By {_report.By.ToString().ToLowerInvariant()}", _report.Series.Select((series, i) =>
+    {
+        var (glyph, style) = Marks.Of(_report, i, _screen);
+        return $"  {_screen.Styled(style, $"{glyph}{glyph}")}{Amount(series.Average)}{_screen.Fit(Named(series.Name), TextColumn)}";
+    }));
+
+    private IEnumerable<string> Gaps() => Section("Without samples", _report.Gaps.TakeLast(MostGaps).Select(gap =>
+    {
+        var (glyph, name) = Marks.Of(gap.Reason);
+        return $"  {glyph}{glyph}{Figures.Length((gap.To - gap.From).TotalSeconds),12}  {name}, {Range(gap.From, gap.To)}";
+    }), _report.Gaps.Count - MostGaps);
+
+    private IEnumerable<string> Queries() => Section("Top queries", _report.Queries.Take(MostQueries).SelectMany(query =>
+    {
+        var waits = query.Waits.OrderByDescending(wait => wait.Value).Take(MostWaits)
+            .Select(wait => $"{wait.Key} {Figures.Share(wait.Value, query.Average)}");
+        string place = query.Database.Length == 0 ? "" : $"in {query.Database}: ";
+        return (string[])
+        [
+            $"    {Amount(query.Average)}{_screen.Fit(Named(query.Text), TextColumn)}",
+            Indent + _screen.Dim(_screen.Fit(place + string.Join(", ", waits), TextColumn)),
+        ];
+    }), _report.Queries.Count - MostQueries);
+
+    private IEnumerable<string> Blockers() => Section("Blockers, by the time that others waited", _report.Blockers.Take(MostBlockers)
+        .SelectMany(blocker =>
+        {
+            string?[] who =
+            [
+                blocker.Pid == 0 ? null : $"pid {blocker.Pid}", blocker.State, blocker.User.Length == 0 ? null : $"user {blocker.User}",
+                blocker.Application.Length == 0 ? null : $"application {blocker.Application}",
+            ];
+            string session = string.Join(", ", who.Where(part => !string.IsNullOrEmpty(part)));
+            return (string[])
+            [
+                $"{Figures.Length(blocker.WaitedSeconds),TextColumn - 2}  {_screen.Fit(session, TextColumn)}",
+                Detail("ran", blocker.Query), Detail("blocked", blocker.BlockedQuery), Detail("from", Range(blocker.From, blocker.To)),
+            ];
+        }), _report.Blockers.Count - MostBlockers);
+
+    private IEnumerable<string> Notes()
+    {
+        var uncut = _screen with { Width = null };
+        string[] sum = _report.Instances.Count > 1 ? [$"Sampled on {string.Join(", ", _report.Instances)}; --instance selects one."] : [];
+        return sum.Concat(_report.Warnings).Select(sentence => uncut.Fit(sentence, 0));
+    }
+
+    private IEnumerable<string> Section(string title, IEnumerable<string> lines, int more = 0) => lines.ToList() is [_, ..] all
+        ? [_screen.Bold(title), .. all, .. more > 0 ? (string[])[_screen.Dim($"{Indent}and {more} more, which -o json lists")] : []]
+        : [];
+
+    private string Amount(double sessions) => $"{Figures.Sessions(sessions),7}{Figures.Share(sessions, _report.Average),5}  ";
+
+    private string Detail(string label, string text) => $"{Indent}{_screen.Dim($"{label,-8}")}{_screen.Fit(Named(text), TextColumn + 8)}";
+
+    private string Range(DateTimeOffset from, DateTimeOffset to) =>
+        Figures.Range(from, to, withDate: _report.From.UtcDateTime.Date != _report.To.UtcDateTime.Date);
+}

@@ -1,0 +1,57 @@
+using System.Globalization;
+using System.Text;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Control.Load.Drawing;
+
+/// <summary>What a report is drawn on.</summary>
+/// <param name="Width">Columns of the terminal; null: the output is a pipe or a file, and no text is cut.</param>
+/// <param name="HasColor">Whether ANSI colors are written.</param>
+public sealed record Screen(int? Width, bool HasColor)
+{
+    private const int Narrowest = 40, WidestChart = 160, ChartInPipe = 100;
+
+    /// <summary>The points that fit into the chart, for <see cref="LoadQuery.Points"/>.</summary>
+    public int Points => Math.Clamp(Width ?? ChartInPipe, Narrowest, WidestChart) - LoadChart.Margin - 1;
+
+    /// <summary>Standard output. <c>NO_COLOR</c> and <c>TERM=dumb</c> turn colors off.</summary>
+    public static Screen OfConsole() => Console.IsOutputRedirected ? new(null, HasColor: false) : new(
+        Console.WindowWidth is > 0 and var width ? width : 80,
+        string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"))
+        && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb"));
+
+    /// <summary>A user's text on one line, without anything that a terminal would obey, cut where the line ends.</summary>
+    /// <param name="text">The text.</param>
+    /// <param name="column">Where it begins.</param>
+    internal string Fit(string text, int column)
+    {
+        var line = new StringBuilder();
+        int room = Width is { } width ? Math.Max(Narrowest, width) - column - 1 : int.MaxValue;
+        foreach (var rune in string.Join(' ', text.Split([' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries)).EnumerateRunes())
+        {
+            string shown = Rune.GetUnicodeCategory(rune)
+                is UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator
+                ? string.Create(CultureInfo.InvariantCulture, $"\\u{rune.Value:x4}")
+                : UserText.Escape(rune.ToString());
+
+            // From the CJK radicals on, nearly everything takes two columns.
+            room -= rune.Value >= 0x2E80 ? Math.Max(2, shown.Length) : shown.Length;
+            if (room < 0)
+            {
+                return line.Append('…').ToString();
+            }
+
+            line.Append(shown);
+        }
+
+        return line.ToString();
+    }
+
+    internal string Bold(string text) => Styled("1", text);
+
+    internal string Dim(string text) => Styled("2", text);
+
+    /// <param name="style">The parameters of an SGR sequence; null: none.</param>
+    /// <param name="text">The text.</param>
+    internal string Styled(string? style, string text) => HasColor && style is not null && text != "" ? $"\e[{style}m{text}\e[0m" : text;
+}

@@ -1,0 +1,67 @@
+using Redoubt.Control.History;
+using Redoubt.Control.Values;
+using Redoubt.Protocol;
+
+namespace Redoubt.Control.Load;
+
+/// <summary>The options of <c>load</c> as the user wrote them, for both command lines. A null member is not given.</summary>
+public sealed record LoadArguments
+{
+    private static readonly TimeSpan DefaultRange = TimeSpan.FromHours(1);
+
+    /// <summary><c>--since</c>.</summary>
+    public string? Since { get; init; }
+
+    /// <summary><c>--until</c>.</summary>
+    public string? Until { get; init; }
+
+    /// <summary><c>--by</c>.</summary>
+    public string? By { get; init; }
+
+    /// <summary><c>--branch</c>.</summary>
+    public string? Branch { get; init; }
+
+    /// <summary><c>--instance</c>.</summary>
+    public string? Instance { get; init; }
+
+    /// <summary><c>-o</c>: table or json.</summary>
+    public string? Output { get; init; }
+
+    /// <summary>Whether the report is printed as JSON instead of drawn.</summary>
+    public bool IsJson => Output == "json";
+
+    /// <summary>Checks them.</summary>
+    /// <param name="now">What relative times refer to.</param>
+    /// <returns>A query whose <see cref="LoadQuery.Volume"/> the caller fills in.</returns>
+    /// <exception cref="FormatException">Wrong usage; the message is one sentence for the user.</exception>
+    public LoadQuery ToQuery(DateTimeOffset now)
+    {
+        now = now.AddTicks(-(now.UtcTicks % TimeSpan.TicksPerMicrosecond));
+        var since = HistoryArguments.ReadBound("--since", Since, now);
+        var until = HistoryArguments.ReadBound("--until", Until, now) is { } end && end < now ? end : (DateTimeOffset?)null;
+        string? mistake = this switch
+        {
+            { Output: not (null or "table" or "json") } =>
+                $"-o {UserText.Quote(Output)} is not a format of this command; write table or json.",
+            { Branch: not null } when !BranchName.IsValid(Branch) =>
+                $"{UserText.Quote(Branch)} is not a valid branch name; {BranchName.Rule}.",
+            { Instance: not null } when Instance.Trim().Length == 0 => "--instance is empty; give it a value.",
+            _ when since > now => HistoryArguments.Future("--since", Since!, since.Value, now),
+            _ when since > until => "--since is later than --until; swap them.",
+            _ when since == (until ?? now) => "The range of time is empty; write an earlier --since, such as 1h.",
+            _ when (since ?? until) <= DateTimeOffset.UnixEpoch + DefaultRange => "The range begins before 1970; write --since 7d for all.",
+            _ => null,
+        };
+        return mistake is not null ? throw new FormatException(mistake)
+            : new LoadQuery { Volume = "", From = since ?? (until ?? now) - DefaultRange, To = until, By = ReadBy(), Instance = Instance };
+    }
+
+    private LoadDimension ReadBy() => By switch
+    {
+        null or "wait" => LoadDimension.Wait,
+        "query" => LoadDimension.Query,
+        "user" => LoadDimension.User,
+        "application" => LoadDimension.Application,
+        _ => throw new FormatException($"--by {UserText.Quote(By)} is not possible; write wait, query, user or application."),
+    };
+}

@@ -1,0 +1,20 @@
+using k8s.Models;
+
+namespace Redoubt.Kubectl.Api;
+
+/// <summary>What the verbs read from a cluster's pods.</summary>
+internal static class PodState
+{
+    /// <summary>Values of <see cref="Role"/>. That of storage is also the name of its container.</summary>
+    public const string Storage = "storage", Primary = "compute", Replica = "replica", Gateway = "gateway";
+
+    public static string? Role(this V1Pod pod) => pod.GetLabel("redoubt.dev/role");
+
+    public static V1PodCondition? Condition(this V1Pod pod, string type) => pod.Status?.Conditions?.FirstOrDefault(c => c.Type == type);
+
+    public static bool IsReady(this V1Pod pod) => pod.Condition("Ready")?.Status == "True";
+
+    /// <summary>The state of Redoubt's own container, which comes before any sidecar in the spec.</summary>
+    public static V1ContainerStatus? MainContainer(this V1Pod pod) =>
+        pod.Status?.ContainerStatuses?.FirstOrDefault(c => c.Name == pod.Spec.Containers[0].Name);
+}

@@ -1,0 +1,83 @@
+using k8s.Models;
+using Redoubt.Control.History;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+
+namespace Redoubt.Kubectl.History;
+
+/// <summary>
+/// A <see cref="CommandPod"/> for many commands that only read, one at a time. The first one starts it, and one that finds it gone starts
+/// another. An open session keeps it, so it ends by itself when the plugin is killed. Disposing deletes it.
+/// </summary>
+internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name, IReadOnlyDictionary<string, ResourceQuantity> sizes)
+    : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(invocation.Signals.Token);
+
+    /// <summary>It outlives the command that has begun it: the user may come back to the page.</summary>
+    private Task _start = Task.CompletedTask;
+    private CommandPod? _pod;
+    private CommandSession? _keeper;
+
+    /// <returns>The command's exit status.</returns>
+    /// <exception cref="PluginException">The command has not run, or not to its end.</exception>
+    public async Task<int> RunAsync(HistoryRequest request, Stream output, Stream errors, CancellationToken cancellation)
+    {
+        if (request.Writes)
+        {
+            throw new PluginException("The console is read-only; run this command in a terminal.");
+        }
+
+        using var deadline = invocation.Deadline.Anew(cancellation);
+        var cluster = await api.Until(deadline).ClusterAsync(name);
+        HistoryRun.CheckCluster(cluster, request);
+        if (_start.IsCompleted && !(_keeper is { HasEnded: false } && await _pod!.IsRunningAsync(deadline)))
+        {
+            _start = StartAsync();
+        }
+
+        await _start.WaitAsync(cancellation);
+        using var session = await _pod!.OpenAsync(invocation.Kubectl, CommandSession.Run, deadline);
+        int? status = await session.RunAsync(
+            HistoryRun.WithAdvice(request, name, invocation, api), output, errors, keepPresent: null, cancellation);
+        return status is 0 or PluginException.Failed or PluginException.WrongUsage ? status.Value
+            : throw new PluginException($"{await _pod.CauseAsync(status)}.");
+
+        async Task StartAsync()
+        {
+            await RemoveAsync();
+            using var limit = invocation.Deadline.Anew(_end.Token);
+            _pod = new CommandPod(api.Until(limit), cluster);
+            try
+            {
+                await _pod.StartAsync(sizes, limit);
+                _keeper = await _pod.OpenAsync(invocation.Kubectl, CommandSession.Keep, limit);
+            }
+            catch
+            {
+                await RemoveAsync();
+                throw;
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await _start.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await RemoveAsync();
+        _end.Dispose();
+    }
+
+    private async Task RemoveAsync()
+    {
+        var (pod, keeper) = (_pod, _keeper);
+        (_pod, _keeper) = (null, null);
+        if (pod is not null)
+        {
+            await pod.DisposeAsync();
+        }
+
+        keeper?.Dispose();
+    }
+}

@@ -1,0 +1,37 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using k8s.Models;
+using Redoubt.Control.Values;
+using Redoubt.Kubectl.CommandLine;
+
+namespace Redoubt.Kubectl.History;
+
+/// <summary>The options that size a <see cref="CommandPod"/>.</summary>
+internal static partial class PodSizes
+{
+    private static readonly Dictionary<string, Option<string>> Sizes = new()
+    {
+        ["cpu"] = Options.Value("--cpu", "CPU", "CPU request and limit of the pod, such as 500m."),
+        ["memory"] = Options.Value("--memory", "SIZE", "Memory request and limit of the pod. Default limit: 1Gi."),
+        ["ephemeral-storage"] = Options.Value("--disk", "SIZE", "Ephemeral storage request and limit of the pod. Default limit: 10Gi."),
+    };
+
+    public static IEnumerable<Option> All => Sizes.Values;
+
+    /// <summary>Those that are given, by resource.</summary>
+    public static Dictionary<string, ResourceQuantity> Read(Invocation invocation) =>
+        Sizes.Where(s => invocation.Has(s.Value)).ToDictionary(s => s.Key, s => Quantity(s.Value, invocation.Value(s.Value)!));
+
+    private static ResourceQuantity Quantity(Option option, string text) =>
+        (option.HelpName == "CPU" ? Cpu() : Size()).Match(text) is { Success: true } match && text.Any(c => c is >= '1' and <= '9')
+            ? new ResourceQuantity(match.Value.TrimEnd('B'))
+            : throw PluginException.Usage(
+                $"{option.Name}: {UserText.Quote(text)} is not a quantity; write for example "
+                + (option.HelpName == "CPU" ? "500m." : "2Gi."));
+
+    [GeneratedRegex(@"^([0-9]{1,6}m|[0-9]{1,3}(\.[0-9]{1,3})?)\z")]
+    private static partial Regex Cpu();
+
+    [GeneratedRegex(@"^[0-9]{1,6}(\.[0-9]{1,3})?[MGT]i?B?\z")]
+    private static partial Regex Size();
+}

@@ -1,0 +1,66 @@
+using k8s.Models;
+using Redoubt.Control.Load;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>Reads the load history through <c>kubectl exec</c> in a storage pod. It wakes no database.</summary>
+internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl)
+{
+    private const string Program = "/redoubt/Redoubt.Storage";
+
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="branch">One of its branches; null: the cluster itself.</param>
+    /// <param name="query">Its volume is filled in here.</param>
+    /// <param name="deadline">When to give up.</param>
+    /// <exception cref="PluginException">No pod has answered.</exception>
+    public async Task<LoadReport> ReadAsync(DatabaseCluster cluster, string? branch, LoadQuery query, Deadline deadline)
+    {
+        var api = clusterApi.Until(deadline);
+        string name = cluster.Name(), advice = $"see kubectl redoubt status {name} -n {api.Namespace}";
+        string volume = branch is not null ? await api.BranchVolumeAsync(name, branch)
+            : cluster.Status?.VolumeId ?? throw new PluginException($"{name} has no database yet; {advice}");
+        var pods = Candidates(cluster, await api.PodsAsync(name));
+        try
+        {
+            var report = await LoadReader.ReadAsync(query with { Volume = volume }, pods, RunAsync, deadline.Token);
+            return cluster.Spec.Monitoring.LoadHistory != LoadRetention.Off ? report : report with
+            {
+                Warnings = ["Load history is off; remove spec.monitoring.loadHistory to turn it on.", .. report.Warnings],
+            };
+        }
+        catch (LoadUnavailableException e)
+        {
+            throw new PluginException(
+                e.IsOutdated ? $"The storage of {name} runs a release without load history; upgrade Redoubt, or update spec.images.storage."
+                : e.Message.Contains("pods/exec", StringComparison.Ordinal)
+                    ? $"The load history is read inside a storage pod; ask for the rights get and create on pods/exec in {api.Namespace}."
+                : $"The load history of {name} cannot be read ({e.Message}); {advice}");
+        }
+        catch (OperationCanceledException) when (deadline.HasPassed)
+        {
+            throw new PluginException($"{deadline.Missed($"the storage pods of {name}")}; {advice}");
+        }
+    }
+
+    /// <summary>The running pods of the present volume. Those that look well come first, and of these the newest, for an upgrade.</summary>
+    private static IEnumerable<string> Candidates(DatabaseCluster cluster, IList<V1Pod> pods)
+    {
+        var segments = (cluster.Status?.Segments ?? []).ToLookup(segment => segment.Name);
+        return pods.Where(pod => segments.Contains(pod.Name()) && pod.MainContainer()?.State?.Running is not null)
+            .OrderByDescending(pod => pod.IsReady() && pod.Metadata.DeletionTimestamp is null)
+            .ThenByDescending(pod => segments[pod.Name()].All(segment => segment.State == SegmentStates.Complete))
+            .ThenByDescending(pod => pod.CreationTimestamp())
+            .Select(pod => pod.Name());
+    }
+
+    private async Task<(int, string, string)> RunAsync(string pod, string[] arguments, CancellationToken cancellation)
+    {
+        using var untilCancelled = new Deadline(Timeout.InfiniteTimeSpan, cancellation);
+        var result = await kubectl.CaptureAsync(["exec", pod, "--container", PodState.Storage, "--", Program, .. arguments], untilCancelled);
+        return (result.ExitCode, result.Output, result.Errors);
+    }
+}

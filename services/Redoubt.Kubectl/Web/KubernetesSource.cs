@@ -1,0 +1,56 @@
+using System.Text;
+using Redoubt.Control.History;
+using Redoubt.Control.Load;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.History;
+using Redoubt.Kubectl.Operations;
+using Redoubt.WebConsole.Model;
+
+namespace Redoubt.Kubectl.Web;
+
+/// <summary>A DatabaseCluster for the console. The requests of one call go out together, so that it takes one round trip.</summary>
+internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, string name, KeptPod history) : IConsoleSource
+{
+    private readonly NodeZones _zones = new(api, invocation.Signals.Token);
+    private readonly PodLoad _load = new(api, invocation.Kubectl);
+
+    public CommandStyle Style { get; } = new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl.Context), IsKubernetes: true);
+
+    public async Task<ClusterView> ReadClusterAsync(CancellationToken cancellation)
+    {
+        using var deadline = invocation.Deadline.Anew(cancellation);
+        var limited = api.Until(deadline);
+        var (cluster, pods, streams) = (limited.ClusterAsync(name), limited.PodsAsync(name), limited.VisibleStreamsAsync(name));
+        await Task.WhenAll(cluster, pods, streams);
+        var zones = await _zones.OfAsync(await cluster, await pods);
+        return ResourceViews.Of(await cluster, new MemberViews(await cluster, await pods, zones).All(), await streams);
+    }
+
+    public async Task<IReadOnlyList<BranchView>> ReadBranchesAsync(CancellationToken cancellation)
+    {
+        using var deadline = invocation.Deadline.Anew(cancellation);
+        return [.. (await api.Until(deadline).BranchesAsync()).Where(branch => branch.Spec.Cluster == name).Select(ResourceViews.Of)];
+    }
+
+    public async Task<IReadOnlyList<SnapshotView>> ReadSnapshotsAsync(CancellationToken cancellation)
+    {
+        using var deadline = invocation.Deadline.Anew(cancellation);
+        return [.. (await api.Until(deadline).SnapshotsAsync()).Where(snapshot => snapshot.Spec.Cluster == name).Select(ResourceViews.Of)];
+    }
+
+    public async Task<LoadReport> ReadLoadAsync(string? branch, LoadQuery query, CancellationToken cancellation)
+    {
+        using var deadline = invocation.Deadline.Anew(cancellation);
+        return await _load.ReadAsync(await api.Until(deadline).ClusterAsync(name), branch, query, deadline);
+    }
+
+    public async Task<HistoryOutcome> RunHistoryAsync(HistoryRequest request, Stream output, CancellationToken cancellation)
+    {
+        using var notes = new MemoryStream();
+        int status = await history.RunAsync(request, output, notes, cancellation);
+        return new HistoryOutcome(status, Encoding.UTF8.GetString(notes.ToArray()));
+    }
+
+    private static string[] Place(string ns, string? context) => context is null ? ["-n", ns] : ["-n", ns, "--context", context];
+}
