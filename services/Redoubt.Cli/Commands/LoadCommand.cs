@@ -45,8 +45,8 @@ internal static class LoadCommand
 
             var paths = ClusterOptions.Paths(parsed, name, dir);
             query = query with { Volume = await LocalLoad.VolumeAsync(paths, arguments.Branch, cancellation) };
-            await LoadPage.PrintAsync(
-                arguments, query, paths.TryLoad()?.Name ?? parsed.GetValue(name)!, asked => LocalLoad.ReadAsync(paths, asked, cancellation));
+            string cluster = paths.TryLoad()?.Name ?? parsed.GetValue(name)!;
+            await LoadPage.PrintAsync(arguments, query, cluster, asked => LocalLoad.ReadAsync(paths, asked, cancellation));
             return 0;
         });
         return command;

@@ -80,7 +80,8 @@ public static class LoadReader
             string said = result.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 .LastOrDefault(line => !line.StartsWith("command terminated with exit code", StringComparison.Ordinal))
                 ?? $"the storage program has ended with status {result.ExitCode}";
-            throw new LoadUnavailableException(UserText.Escape(said.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.')))
+            said = said.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.');
+            throw new LoadUnavailableException(UserText.Escape(said))
             {
                 IsOutdated = result.Errors.Contains($"'{LoadCall.Mode}' is not an option", StringComparison.Ordinal),
             };

@@ -60,7 +60,8 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl)
     private async Task<(int, string, string)> RunAsync(string pod, string[] arguments, CancellationToken cancellation)
     {
         using var untilCancelled = new Deadline(Timeout.InfiniteTimeSpan, cancellation);
-        var result = await kubectl.CaptureAsync(["exec", pod, "--container", PodState.Storage, "--", Program, .. arguments], untilCancelled);
+        string[] command = ["exec", pod, "--container", PodState.Storage, "--", Program, .. arguments];
+        var result = await kubectl.CaptureAsync(command, untilCancelled);
         return (result.ExitCode, result.Output, result.Errors);
     }
 }

@@ -15,7 +15,8 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
     private readonly NodeZones _zones = new(api, invocation.Signals.Token);
     private readonly PodLoad _load = new(api, invocation.Kubectl);
 
-    public CommandStyle Style { get; } = new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl.Context), IsKubernetes: true);
+    public CommandStyle Style { get; } =
+        new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl.Context), IsKubernetes: true);
 
     public async Task<ClusterView> ReadClusterAsync(CancellationToken cancellation)
     {

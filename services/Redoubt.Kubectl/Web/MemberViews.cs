@@ -41,7 +41,8 @@ internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IR
             { Status.Phase: "Failed" } => (ProcessStates.Failed, pod.Status.Message ?? Ending(state?.Terminated)),
             _ when state?.Terminated is { } end =>
                 (pod.Spec.RestartPolicy == "Always" ? ProcessStates.Restarting : ProcessStates.Stopped, Ending(end)),
-            _ when state?.Waiting is { Reason: "CrashLoopBackOff" } => (ProcessStates.Failed, Ending(pod.MainContainer()!.LastState?.Terminated)),
+            _ when state?.Waiting is { Reason: "CrashLoopBackOff" } =>
+                (ProcessStates.Failed, Ending(pod.MainContainer()!.LastState?.Terminated)),
             _ when state?.Running is null => (ProcessStates.Starting, state?.Waiting?.Message ?? pod.Condition("PodScheduled")?.Message),
             _ when pod.GetLabel("redoubt.dev/reachable") == "no" => (ProcessStates.Unreachable, "It does not answer."),
             _ when pod.IsReady() => null,
@@ -57,13 +58,15 @@ internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IR
     /// <summary>In a failover a replica's label changes before the status does.</summary>
     private MemberView Primary()
     {
-        var pod = OfRole(PodState.Primary).OrderBy(p => p.Metadata.DeletionTimestamp is not null || p.Status?.Phase is "Failed" or "Succeeded")
+        var pod = OfRole(PodState.Primary)
+            .OrderBy(p => p.Metadata.DeletionTimestamp is not null || p.Status?.Phase is "Failed" or "Succeeded")
             .ThenBy(p => p.Name() != _status.Primary).FirstOrDefault();
         string name = pod?.Name() ?? _status.Primary ?? _status.Sleep?.ReleasedPod ?? $"{cluster.Name()}-compute";
         var member = Member(name, ProcessRoles.Primary, ProcessStates.Ready) with { LagMs = _status.Follow?.LagSeconds * 1000 };
         return _status.Sleep?.Since is not null && (_status.Sleep.ReleasedPod is not null || member.State == ProcessStates.Ready)
             ? member with { State = ProcessStates.Sleeping, Message = null }
-            : pod is null && (_status.Epoch is null || _status.Sleep?.WakingSince is not null) ? member with { State = ProcessStates.Starting }
+            : pod is null && (_status.Epoch is null || _status.Sleep?.WakingSince is not null)
+                ? member with { State = ProcessStates.Starting }
             : member;
     }
 

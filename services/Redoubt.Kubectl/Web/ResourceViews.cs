@@ -18,7 +18,8 @@ internal static class ResourceViews
     /// <summary>They are there only while they have something to say.</summary>
     private static readonly string[] WarningConditions =
     [
-        ConditionTypes.StorageRolledBack, ConditionTypes.CollationMismatch, ConditionTypes.FeaturesDisabled, ConditionTypes.SubscriptionsHeld,
+        ConditionTypes.StorageRolledBack, ConditionTypes.CollationMismatch, ConditionTypes.FeaturesDisabled,
+        ConditionTypes.SubscriptionsHeld,
     ];
 
     public static ClusterView Of(DatabaseCluster cluster, IReadOnlyList<MemberView> members, IEnumerable<ChangeStream> streams)
@@ -58,7 +59,8 @@ internal static class ResourceViews
                 ToLsn = status.Archive?.Lsn,
                 LagSeconds = status.Archive?.LagSeconds,
                 EstimatedRestoreSeconds = status.Archive?.EstimatedRestoreSeconds,
-                Problem = cluster.Condition(ConditionTypes.Archiving)?.Reason == "Beginning" ? null : Unmet(cluster, ConditionTypes.Archiving),
+                Problem = cluster.Condition(ConditionTypes.Archiving)?.Reason == "Beginning" ? null
+                    : Unmet(cluster, ConditionTypes.Archiving),
             },
             History = cluster.Spec.History is not { } window ? null
                 : new HistoryWindowView(window.Window, Time(status.History?.FromTime), status.History?.Bytes, status.History?.Message),
@@ -123,7 +125,8 @@ internal static class ResourceViews
         State = stream.Status?.Phase ?? StreamStates.Starting,
         Message = stream.Status?.Phase is null ? NotReported : stream.Status.Message,
         Database = stream.Spec.Database ?? cluster.Spec.Database.Name,
-        Destination = stream.Spec.Kafka is { } kafka ? $"kafka://{string.Join(',', kafka.Brokers)}/{stream.Spec.TopicPrefix ?? stream.Name()}"
+        Destination = stream.Spec.Kafka is { } kafka
+            ? $"kafka://{string.Join(',', kafka.Brokers)}/{stream.Spec.TopicPrefix ?? stream.Name()}"
             : $"folder {stream.Spec.Folder?.Path ?? stream.Name()} on the claim {stream.Spec.Folder?.ClaimName}",
         LagBytes = stream.Status?.LagBytes,
         LagSeconds = stream.Status?.LagSeconds,

@@ -93,7 +93,8 @@ public sealed class ConsoleTests(InstalledFixture installed)
         await using var locking = new NpgsqlCommand($"""BEGIN; UPDATE "{Markup}" SET name = 'secret'""", holder);
         await locking.ExecuteNonQueryAsync();
         await using var waiter = await shop.ConnectPatientlyAsync();
-        await using var update = new NpgsqlCommand($"""UPDATE "{Markup}" SET name = 'secret' WHERE id = 1""", waiter) { CommandTimeout = 0 };
+        await using var update = new NpgsqlCommand($"""UPDATE "{Markup}" SET name = 'secret' WHERE id = 1""", waiter);
+        update.CommandTimeout = 0;
         var waiting = update.ExecuteNonQueryAsync();
         try
         {

@@ -61,7 +61,7 @@ public sealed partial class LoadPageTests
 
     [Fact]
     public void Any_load_fits_the_terminal_and_shows_in_its_column() => Gen.Select(
-        Gen.Int[40, 200], Gen.Bool, Gen.OneOfConst(1, 7, 60, 7200, 500_000), Gen.Int[-4, 4], Gen.Double[0.01, 1].Array[1, 31]).Sample(
+        Gen.Int[40, 200], Gen.Bool, Gen.OneOf<int>(1, 7, 60, 7200, 500_000), Gen.Int[-4, 4], Gen.Double[0.01, 1].Array[1, 31]).Sample(
         (width, hasColor, step, exponent, shares) =>
         {
             double?[] values = [.. shares.Select(share => (double?)(share * Math.Pow(10, exponent)))];
@@ -75,7 +75,8 @@ public sealed partial class LoadPageTests
     /// <summary>An hour with a sleep, a failover and a lock that is held for eight minutes.</summary>
     private static LoadReport Afternoon()
     {
-        static double?[] Values(Func<int, double> at) => [.. Enumerable.Range(0, 60).Select(m => m is >= 3 and < 14 ? null : (double?)at(m))];
+        static double?[] Values(Func<int, double> at) =>
+            [.. Enumerable.Range(0, 60).Select(m => m is >= 3 and < 14 ? null : (double?)at(m))];
 
         (string Name, double?[] Values)[] bands =
         [
@@ -95,7 +96,12 @@ public sealed partial class LoadPageTests
             Series = [.. bands.Select(band => new LoadSeries(band.Name, band.Values.Average()!.Value, band.Values))],
             Queries =
             [
-                new(Update, "1", "app", 1.6, new Dictionary<string, double> { ["Lock:transactionid"] = 0.68, ["Quorum"] = 0.6, ["CPU"] = 0.32 }),
+                new(Update, "1", "app", 1.6, new Dictionary<string, double>
+                {
+                    ["Lock:transactionid"] = 0.68,
+                    ["Quorum"] = 0.6,
+                    ["CPU"] = 0.32,
+                }),
                 new("SELECT * FROM orders WHERE customer = ?", "2", "app", 1.25, new Dictionary<string, double>
                 {
                     ["CPU"] = 1.06,

@@ -27,7 +27,8 @@ public sealed class LoadSettingTests
         Assert.All(Pods(), (pod, i) =>
         {
             Assert.Equal(variable, pod.Spec.Containers[0].Env.SingleOrDefault(e => e.Name == Variables.LoadHistory)?.Value);
-            Assert.Equal(variable is null, pod.GetAnnotation(Names.SpecHashAnnotation) == before[i].GetAnnotation(Names.SpecHashAnnotation));
+            string hash = pod.GetAnnotation(Names.SpecHashAnnotation);
+            Assert.Equal(variable is null, hash == before[i].GetAnnotation(Names.SpecHashAnnotation));
         });
 
         V1Pod[] Pods() =>

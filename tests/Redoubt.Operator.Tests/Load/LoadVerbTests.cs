@@ -34,7 +34,8 @@ public sealed class LoadVerbTests : IAsyncLifetime
             metadata: {name: pods}
             rules: [{apiGroups: [""], resources: [pods], verbs: [list]}]
             """);
-        foreach (var (kind, role) in ((string, string)[])[("Role", "pods"), ("ClusterRole", "redoubt-view"), ("ClusterRole", "redoubt-history")])
+        (string, string)[] roles = [("Role", "pods"), ("ClusterRole", "redoubt-view"), ("ClusterRole", "redoubt-history")];
+        foreach (var (kind, role) in roles)
         {
             _harness.Create($$"""
                 apiVersion: rbac.authorization.k8s.io/v1

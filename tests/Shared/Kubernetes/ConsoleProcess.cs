@@ -21,7 +21,8 @@ internal sealed class ConsoleProcess : IAsyncDisposable
     /// <param name="arguments">All that comes before the verb.</param>
     public static async Task<ConsoleProcess> StartAsync(string program, IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(program, [.. arguments, "console"]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, [.. arguments, "console"]);
+        start.RedirectStandardOutput = start.RedirectStandardError = true;
         var console = new ConsoleProcess(Process.Start(start)!);
         try
         {

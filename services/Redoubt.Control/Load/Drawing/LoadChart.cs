@@ -69,7 +69,7 @@ internal sealed class LoadChart
     private static string Label(double? value, char axis) =>
         $"{value?.ToString("0.###", CultureInfo.InvariantCulture)} {axis}".PadLeft(Margin);
 
-    /// <summary>A cell shows the band at its middle. Colors allow eighths of a cell at the top; a load is never rounded to nothing.</summary>
+    /// <summary>A cell shows the band at its middle. Colors allow eighths at the top. No load is rounded to nothing.</summary>
     private (char Glyph, string? Style) Cell(int point, int row)
     {
         double total = _report.Total[point] ?? 0, filled = Math.Min(1, (total / _perRow) - row);

@@ -64,7 +64,8 @@ public sealed class LoadPage
 
     private IEnumerable<string> Heading(string subject)
     {
-        yield return _screen.Bold(_screen.Fit($"Load of {subject}", 0)) + $", {Figures.Range(_report.From, _report.To, withDate: true)} UTC";
+        string range = Figures.Range(_report.From, _report.To, withDate: true);
+        yield return $"{_screen.Bold(_screen.Fit($"Load of {subject}", 0))}, {range} UTC";
         yield return _report.Total.Max() switch
         {
             null => "Nothing was sampled in this time.",
