@@ -60,7 +60,7 @@ newest() { (cd "$runtime" && printf '%s\n' "$1"/10.* | sort -V | tail -n 1); }
 
 pack_tarball() {
   local parts=(dotnet "$(newest host/fxr)") framework
-  # The command line needs the base framework, the stream ASP.NET Core too.
+  # The command line and the stream need the base framework and ASP.NET Core.
   while read -r framework; do
     parts+=("$(newest "shared/$framework")")
   done < <(grep -hoE 'Microsoft\.[A-Za-z]+\.App' "$lib"/*/*.runtimeconfig.json | sort -u)

@@ -78,7 +78,8 @@ internal static class StatusCommand
     private static IEnumerable<string> StoppedStreams(ClusterStatus status) =>
         (status.Streams ?? []).Where(s => s.State == Control.Streams.StreamStates.Stopped).Select(s => $"Stream {s.Name} is {s.Summary}");
 
-    private static async Task<ClusterStatus> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
+    /// <summary>Also of a cluster that is stopped.</summary>
+    public static async Task<ClusterStatus> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
     {
         if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } status })
         {

@@ -7,6 +7,7 @@ using Redoubt.Cli.Commands.History;
 using Redoubt.Cli.Commands.Imports;
 using Redoubt.Cli.Commands.Streams;
 using Redoubt.Cli.Commands.Upgrades;
+using Redoubt.Cli.Commands.WebConsole;
 using Redoubt.Cli.Inspect;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Values;
@@ -49,6 +50,7 @@ internal static class CommandTree
             StatusCommand.Create(),
             ListCommand.Create(),
             LogsCommand.Create(),
+            ConsoleCommand.Create(),
             UriCommand.Create(),
             PsqlCommand.Create(),
             BinDirCommand.Create(),

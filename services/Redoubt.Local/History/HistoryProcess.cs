@@ -12,7 +12,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.History;
 
-/// <summary>Runs a history command of a local cluster in the compute's program, which writes to our standard output and error.</summary>
+/// <summary>Runs a history command of a local cluster in the compute's program, which writes the result itself.</summary>
 internal static class HistoryProcess
 {
     /// <summary>Of a scratch folder in the cluster's, before the ID of the command's process. No process's folder has a dot.</summary>
@@ -41,9 +41,15 @@ internal static class HistoryProcess
         return new HistoryLaunch(primary.Program, ClusterDefinition.Merge(own, live.ToVariables()));
     }
 
+    /// <summary>The command writes to our standard output and error.</summary>
     /// <returns>The exit status.</returns>
     /// <exception cref="CliException">The cluster does not run.</exception>
-    public static async Task<int> RunAsync(ClusterPaths paths, HistoryRequest request, CancellationToken cancellation)
+    public static Task<int> RunAsync(ClusterPaths paths, HistoryRequest request, CancellationToken cancellation) =>
+        RunAsync(paths, request, null, cancellation);
+
+    /// <summary>The same with its standard output and error copied into streams. A process runs one command at a time.</summary>
+    public static async Task<int> RunAsync(
+        ClusterPaths paths, HistoryRequest request, (Stream Output, Stream Notes)? into, CancellationToken cancellation)
     {
         var launch = await AskAsync(paths, cancellation);
         RemoveAbandoned(paths);
@@ -53,6 +59,8 @@ internal static class HistoryProcess
         var start = new ProcessStartInfo("setsid", [launch.Program, HistoryEnvironment.Mode])
         {
             RedirectStandardInput = true,
+            RedirectStandardOutput = into is not null,
+            RedirectStandardError = into is not null,
             WorkingDirectory = "/",
         };
         foreach (var (name, value) in launch.Environment.Append(new(Variables.DataDir, scratch)))
@@ -66,6 +74,9 @@ internal static class HistoryProcess
             ClusterArguments = paths.Options(paths.TryLoad()?.Name ?? "demo"),
         };
         using var process = Process.Start(start)!;
+        var copied = into is not var (output, notes) ? Task.CompletedTask : Task.WhenAll(
+            process.StandardOutput.BaseStream.CopyToAsync(output, CancellationToken.None),
+            process.StandardError.BaseStream.CopyToAsync(notes, CancellationToken.None));
         try
         {
             await TellAsync(process, request);
@@ -77,6 +88,7 @@ internal static class HistoryProcess
             Remove(scratch);
         }
 
+        await copied;
         return process.ExitCode is >= 0 and <= CliException.WrongUsage ? process.ExitCode : throw new CliException(
             $"The command's process was killed or has crashed (status {process.ExitCode}); "
             + (request.Writes ? $"{request.Advice("history")} shows whether the change was made." : "run the command again."));

@@ -6,6 +6,9 @@ public sealed record ArchiveView
     /// <summary>Where it is, without credentials.</summary>
     public string? Url { get; init; }
 
+    /// <summary>The file with its encryption key, for the local <c>restore</c>.</summary>
+    public string? KeyFile { get; init; }
+
     /// <summary>Earliest time that can be restored.</summary>
     public DateTimeOffset? From { get; init; }
 

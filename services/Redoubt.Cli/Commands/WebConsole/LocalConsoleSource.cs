@@ -1,0 +1,70 @@
+using System.Text;
+using Redoubt.Control.History;
+using Redoubt.Control.Load;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.History;
+using Redoubt.Local.Load;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Snapshots;
+using Redoubt.Local.Toolchain;
+using Redoubt.WebConsole.Model;
+
+namespace Redoubt.Cli.Commands.WebConsole;
+
+/// <summary>A local cluster for the web console. Each call asks anew, so the console outlives a restart or a restore.</summary>
+internal sealed class LocalConsoleSource(ClusterPaths paths, string name) : IConsoleSource
+{
+    public CommandStyle Style { get; } = new(
+        CommandName.AsTyped("./redoubt status").Split(' ')[0],
+        name,
+        paths.Folder == ClusterPaths.Of(name, null).Folder ? ["--name", name] : ["--name", name, "--dir", paths.Folder],
+        IsKubernetes: false);
+
+    private ClusterSpec Spec =>
+        ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up");
+
+    public Task<ClusterView> ReadClusterAsync(CancellationToken cancellation) =>
+        AsTypedAsync(async () => LocalViews.Cluster(await StatusCommand.ReadAsync(paths, cancellation), Spec));
+
+    public Task<IReadOnlyList<BranchView>> ReadBranchesAsync(CancellationToken cancellation) =>
+        AsTypedAsync<IReadOnlyList<BranchView>>(async () =>
+        {
+            var branches = (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.List), cancellation)).Branches;
+            var spec = Spec;
+            return [.. branches.Select(branch => LocalViews.Branch(branch, spec))];
+        });
+
+    public Task<IReadOnlyList<SnapshotView>> ReadSnapshotsAsync(CancellationToken cancellation) =>
+        AsTypedAsync<IReadOnlyList<SnapshotView>>(async () =>
+        {
+            using var client = await SnapshotClient.OpenAsync(paths, cancellation);
+            var kept = (Spec.Kept ?? []).SelectMany(volume => volume.Snapshots.Select(snapshot =>
+                LocalViews.Snapshot(snapshot.ToSnapshot()) with { Message = $"Of an earlier volume, PostgreSQL {volume.Postgres}" }));
+            return [.. kept, .. (await client.ListAsync(cancellation)).Select(LocalViews.Snapshot)];
+        });
+
+    public Task<LoadReport> ReadLoadAsync(string? branch, LoadQuery query, CancellationToken cancellation) => AsTypedAsync(async () =>
+        await LocalLoad.ReadAsync(paths, query with { Volume = await LocalLoad.VolumeAsync(paths, branch, cancellation) }, cancellation));
+
+    public Task<HistoryOutcome> RunHistoryAsync(HistoryRequest request, Stream output, CancellationToken cancellation) =>
+        AsTypedAsync(async () =>
+        {
+            using var notes = new MemoryStream();
+            int status = await HistoryProcess.RunAsync(paths, request, (output, notes), cancellation);
+            return new HistoryOutcome(status, Encoding.UTF8.GetString(notes.ToArray()));
+        });
+
+    /// <summary>An error names the command as the user types it, as it would on the terminal.</summary>
+    private static async Task<T> AsTypedAsync<T>(Func<Task<T>> read)
+    {
+        try
+        {
+            return await read();
+        }
+        catch (Exception e) when (Failure.Foreseen(e) is { } failure)
+        {
+            throw new ConsoleException(CommandName.AsTyped(failure.Message));
+        }
+    }
+}

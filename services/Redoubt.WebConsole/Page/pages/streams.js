@@ -1,0 +1,52 @@
+import { command } from "../lib/commands.js";
+import { h, render } from "../lib/dom.js";
+import * as format from "../lib/format.js";
+import { badge, card, empty, facts, heading, note, toneOf, when } from "../lib/parts.js";
+
+const MOST_TABLES = 30;
+
+/**
+ * @param {HTMLElement} view
+ * @param {Visit} visit
+ */
+export function streams(view, visit) {
+  const how = visit.about.isKubernetes ? "Apply a ChangeStream to publish tables." : "Create one to publish tables.";
+  visit.onStatus(({ value, error }) =>
+    render(
+      view,
+      heading("Streams", "A change stream publishes each committed change to Kafka or to a folder."),
+      when(value ? { value } : { error }, "Asking the cluster…", ({ cluster }) =>
+        cluster.streams.length > 0 ? cluster.streams.map(show) : h("section.card", {}, empty("No streams", how, command("createStream"))),
+      ),
+    ),
+  );
+}
+
+/** @param {Stream} stream */
+function show(stream) {
+  const { lagSeconds, lagBytes, message } = stream;
+  const tone = toneOf(stream.state);
+  const lag = [lagSeconds !== undefined && format.duration(lagSeconds), lagBytes !== undefined && format.bytes(lagBytes)];
+  const tables = stream.tables.toSorted((a, b) => Number(a.state === "Streaming") - Number(b.state === "Streaming"));
+  const rows = tables
+    .slice(0, MOST_TABLES)
+    .map((table) => h("li", {}, h("code", {}, table.name), h("span.muted.small", {}, table.message), badge(table.state)));
+  return card(
+    stream.name,
+    badge(stream.state),
+    message && (tone === "good" ? h("p.muted", {}, message) : note(message, tone)),
+    stream.slotWarning && note(stream.slotWarning, "warning"),
+    h(
+      "div.wide",
+      {},
+      facts([
+        ["Database", stream.database],
+        ["Lag", lag.filter(Boolean).join(", ")],
+        ["Destination", stream.destination && h("code", {}, stream.destination)],
+      ]),
+    ),
+    rows.length > 0 && h("ul.rows", { "aria-label": "Tables" }, rows),
+    tables.length > MOST_TABLES && h("p.muted.small", {}, "The command lists more tables."),
+    command("streamStatus", { subject: stream.name }),
+  );
+}

@@ -1,0 +1,83 @@
+using System.Text.Json;
+using Redoubt.Control.History;
+using Redoubt.WebConsole.Model;
+
+namespace Redoubt.WebConsole.Server;
+
+/// <summary>Runs <c>history</c> and <c>undo</c> for the page, one at a time. No request of it applies anything.</summary>
+internal sealed class TransactionReader(IConsoleSource source) : IDisposable
+{
+    private const int PageSize = 50;
+
+    /// <summary>Of a command's output. A transaction may have changed gigabytes.</summary>
+    private const int MostBytes = 8 << 20;
+
+    private readonly SemaphoreSlim _turn = new(1);
+
+    public async Task<Reply> ListAsync(QueryValues query, CancellationToken cancellation)
+    {
+        var request = new HistoryRequest(HistoryVerb.List)
+        {
+            Table = query.Text("table"),
+            MinRows = query.Number("rows", 0, long.MaxValue),
+            Until = query.Time("until"),
+            Limit = PageSize + 1,
+        };
+        var (output, outcome) = await RunAsync(request, cancellation);
+        if (outcome is not { ExitStatus: 0 })
+        {
+            throw new ConsoleException(outcome is null ? "These transactions name too many tables; use the command." : LastNote(outcome));
+        }
+
+        using var document = JsonDocument.Parse(output);
+        List<JsonElement> all = [.. document.RootElement.EnumerateArray()];
+
+        // The first of the next page is the bound of that page, which includes it.
+        string? older = all.Count > PageSize ? all[^1].GetProperty("time").GetString() : null;
+        return Reply.Json(new { Transactions = all.Take(PageSize), Older = older });
+    }
+
+    public async Task<Reply> UndoAsync(QueryValues query, CancellationToken cancellation)
+    {
+        var request = new HistoryRequest(HistoryVerb.Undo)
+        {
+            Xid = (ulong)(query.Number("xid", 1, long.MaxValue) ?? throw query.Wrong("xid", "a transaction ID")),
+            SkipConflicts = query.Number("skip", 0, 1) == 1,
+        };
+        var (output, outcome) = await RunAsync(request, cancellation);
+
+        // Conflicts end the command with status 1 after a whole document.
+        var excerpt = UndoExcerpt.Of(output);
+        return outcome is null || excerpt.IsWhole ? Reply.Json(excerpt) : throw new ConsoleException(LastNote(outcome));
+    }
+
+    /// <summary>Returns when no command runs; none can start afterwards.</summary>
+    public Task IdleAsync() => _turn.WaitAsync();
+
+    public void Dispose() => _turn.Dispose();
+
+    private static string LastNote(HistoryOutcome outcome) =>
+        outcome.Notes.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault()
+        ?? $"The command has ended with status {outcome.ExitStatus}; run it in a terminal.";
+
+    /// <returns>No outcome if the command was stopped because of its output's size.</returns>
+    private async Task<(byte[] Output, HistoryOutcome? Outcome)> RunAsync(HistoryRequest request, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var output = new BoundedBuffer(MostBytes, enough.Cancel);
+        try
+        {
+            var outcome = await source.RunHistoryAsync(request with { Output = HistoryOutput.Json }, output, enough.Token);
+            return (output.ToArray(), output.IsCut ? null : outcome);
+        }
+        catch (Exception) when (output.IsCut)
+        {
+            return (output.ToArray(), null);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+}
