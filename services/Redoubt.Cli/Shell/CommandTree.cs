@@ -51,6 +51,7 @@ internal static class CommandTree
             ListCommand.Create(),
             LogsCommand.Create(),
             ConsoleCommand.Create(),
+            LoadCommand.Create(),
             UriCommand.Create(),
             PsqlCommand.Create(),
             BinDirCommand.Create(),

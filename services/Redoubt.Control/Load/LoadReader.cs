@@ -31,7 +31,7 @@ public static class LoadReader
     public static async Task<LoadReport> ReadAsync<TCopy>(
         LoadQuery query, IEnumerable<TCopy> copies, Runner<TCopy> run, CancellationToken cancellation)
     {
-        string[] arguments = ["load", JsonSerializer.Serialize(query, LoadJson.Default.LoadQuery)];
+        string[] arguments = LoadCall.Arguments(query);
         var untried = new Queue<TCopy>(copies.Take(MostCopies));
         List<Task<LoadReport>> running = [];
         LoadUnavailableException? failure = null;
@@ -80,9 +80,10 @@ public static class LoadReader
             string said = result.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 .LastOrDefault(line => !line.StartsWith("command terminated with exit code", StringComparison.Ordinal))
                 ?? $"the storage program has ended with status {result.ExitCode}";
-            throw new LoadUnavailableException(UserText.Escape(said.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.')))
+            said = said.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.');
+            throw new LoadUnavailableException(UserText.Escape(said))
             {
-                IsOutdated = result.Errors.Contains("'load' is not an option", StringComparison.Ordinal),
+                IsOutdated = result.Errors.Contains($"'{LoadCall.Mode}' is not an option", StringComparison.Ordinal),
             };
         }
 
