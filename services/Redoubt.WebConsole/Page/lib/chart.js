@@ -133,6 +133,7 @@ export class LoadChart {
     const start = Date.parse(load.from) / 1000;
 
     // Each series is drawn from zero up to the sum so far, the tallest first.
+    /** @type {(number | null)[]} */
     let sums = load.total.map((total) => (total === null ? null : 0));
     const stacks = load.series.map((series) => {
       sums = sums.map((sum, point) => (sum === null ? null : sum + (series.values[point] ?? 0)));

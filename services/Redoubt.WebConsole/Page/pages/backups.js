@@ -95,7 +95,11 @@ function timeline({ archive, history }, snapshots, target) {
 function archiveCard({ archive, phase }, about, target) {
   if (!archive) {
     const how = about.isKubernetes ? "Set spec.objectStore" : "Name an object store";
-    return card("Archive", undefined, empty("No archive", `${how} for point-in-time recovery, even if all disks are lost.`, command("archive")));
+    return card(
+      "Archive",
+      undefined,
+      empty("No archive", `${how} for point-in-time recovery, even if all disks are lost.`, command("archive")),
+    );
   }
   const chosen = restorable(archive, target);
   const time = chosen && format.moment(chosen.value * 1000);
@@ -103,7 +107,11 @@ function archiveCard({ archive, phase }, about, target) {
   const isStopped = phase === "Stopped";
   return card(
     "Archive",
-    archive.problem ? badge("At risk", "warning") : archive.fromLsn ? badge("Restorable", "good") : badge(isStopped ? "Unknown" : "Starting"),
+    archive.problem
+      ? badge("At risk", "warning")
+      : archive.fromLsn
+        ? badge("Restorable", "good")
+        : badge(isStopped ? "Unknown" : "Starting"),
     h("div", { hidden: !archive.problem }, archive.problem && note(archive.problem, "warning")),
     facts([
       ["Location", archive.url && h("code", {}, archive.url)],
@@ -113,7 +121,12 @@ function archiveCard({ archive, phase }, about, target) {
     ]),
     chosen
       ? [
-          h("label.action", {}, h("span.label", {}, `Restore ${time} into a new cluster`), h("input", { type: "range", ...chosen, "aria-valuetext": time })),
+          h(
+            "label.action",
+            {},
+            h("span.label", {}, `Restore ${time} into a new cluster`),
+            h("input", { type: "range", ...chosen, "aria-valuetext": time }),
+          ),
           command("restore", { url: archive.url, key: archive.keyFile, time: format.utc(chosen.value * 1000) }),
         ]
       : command("archiveStatus", {}, "Ask what can be restored"),
@@ -127,7 +140,8 @@ function archiveCard({ archive, phase }, about, target) {
 function historyCard({ history, phase }, about) {
   if (!history) {
     const text = `${about.isKubernetes ? "Set spec.history" : "Turn it on"} to branch, compare and undo hours or days back.`;
-    const content = phase === "Stopped" ? empty("Not known", "The cluster is stopped.") : empty("No history window", text, command("keepHistory"));
+    const content =
+      phase === "Stopped" ? empty("Not known", "The cluster is stopped.") : empty("No history window", text, command("keepHistory"));
     return card("History window", undefined, content);
   }
   return card(
@@ -158,7 +172,11 @@ function snapshotList(all) {
           "summary",
           {},
           h("strong", {}, snapshot.name),
-          h("span.muted.small", {}, [snapshot.time && format.moment(snapshot.time), snapshot.lsn, snapshot.message].filter(Boolean).join(" · ")),
+          h(
+            "span.muted.small",
+            {},
+            [snapshot.time && format.moment(snapshot.time), snapshot.lsn, snapshot.message].filter(Boolean).join(" · "),
+          ),
           badge(snapshot.state),
         ),
         command("restoreSnapshot", { subject: snapshot.name }, "Restore it into a new cluster"),

@@ -63,7 +63,10 @@ function tree(all, chosen) {
    */
   function item(branch) {
     if (!left.delete(branch)) return undefined;
-    const remarks = [branch.bytes !== undefined && format.bytes(branch.bytes), branch.expires && `expires ${format.relative(branch.expires)}`];
+    const remarks = [
+      branch.bytes !== undefined && format.bytes(branch.bytes),
+      branch.expires && `expires ${format.relative(branch.expires)}`,
+    ];
     const node = h(
       "a.node",
       { href: link("branches", undefined, { name: branch.name }), "aria-current": branch === chosen && "true" },

@@ -20,7 +20,9 @@ export function history(view, visit) {
   let refreshes = 0;
   const [nextList, nextUndo] = [latest(visit.signal), latest(visit.signal)];
   const table = /** @type {HTMLInputElement} */ (h("input", { type: "search", placeholder: "Table", "aria-label": "Table" }));
-  const rows = /** @type {HTMLInputElement} */ (h("input", { type: "number", min: 0, placeholder: "Min. rows", "aria-label": "Minimum rows" }));
+  const rows = /** @type {HTMLInputElement} */ (
+    h("input", { type: "number", min: 0, placeholder: "Min. rows", "aria-label": "Minimum rows" })
+  );
   const form = h("form.controls", {}, table, rows, h("button.button", { type: "submit" }, "Refresh"));
   const [left, right] = [h("div"), h("div.detail", { tabindex: -1 })];
   const about = "Committed transactions, the newest first. Reading them wakes no database.";

@@ -83,7 +83,10 @@ export function load(view, visit) {
     render(
       actions,
       zoomed
-        ? [h("a.button", { href: link("load", query, zoomed) }, "Zoom in"), h("a.button", { href: link("load", query, unselected) }, "Clear")]
+        ? [
+            h("a.button", { href: link("load", query, zoomed) }, "Zoom in"),
+            h("a.button", { href: link("load", query, unselected) }, "Clear"),
+          ]
         : h("span.muted.small", {}, "Drag across the chart to narrow it"),
     );
     if (shown.value) form.show(range?.[0] ?? Date.parse(shown.value.from), range?.[1] ?? Date.parse(shown.value.to));
@@ -177,7 +180,9 @@ function findings(report, palette) {
  * @param {(value: string) => string} href
  */
 function tabs(label, options, present, href) {
-  const links = Object.entries(options).map(([value, text]) => h("a", { href: href(value), "aria-current": value === present && "true" }, text));
+  const links = Object.entries(options).map(([value, text]) =>
+    h("a", { href: href(value), "aria-current": value === present && "true" }, text),
+  );
   return h("div.tabs", { role: "group", "aria-label": label }, links);
 }
 

@@ -38,7 +38,10 @@ export function overview(view, visit) {
     if (answer.value) chart.show(answer.value);
     render(
       below,
-      when(answer, "Reading the load history…", (load) => [legend(load, chart.palette), load.warnings.map((text) => h("p.muted", {}, text))]),
+      when(answer, "Reading the load history…", (load) => [
+        legend(load, chart.palette),
+        load.warnings.map((text) => h("p.muted", {}, text)),
+      ]),
     );
     render(queries, answer.value && answer.value.queries.length > 0 && queryList(answer.value, chart.palette, 3));
   }
@@ -85,7 +88,14 @@ function tiles(cluster) {
     tile(
       "topology",
       "Storage copies",
-      [`${complete(copies)} of ${cluster.copies}`, h("span.zone-pips", {}, byZone(copies).map(([, zone]) => pips(zone)))],
+      [
+        `${complete(copies)} of ${cluster.copies}`,
+        h(
+          "span.zone-pips",
+          {},
+          byZone(copies).map(([, zone]) => pips(zone)),
+        ),
+      ],
       `A commit needs ${cluster.writeQuorum}`,
     ),
     tile(

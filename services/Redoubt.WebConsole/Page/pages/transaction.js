@@ -51,7 +51,11 @@ function script(xid, { sql, rowCount, conflictCount, isWhole }, query) {
   if (isWhole && rowCount === 0) return undefined;
   const apply = conflictCount > 0 ? command("undoRest", { xid }, "Undo only the other rows") : command("undo", { xid }, "Undo it");
   if (sql) {
-    return [h("div.card-top", {}, h("h3", {}, "Undo SQL"), copyButton(sql, "the undo SQL")), scroller("Undo SQL", h("pre", {}, sql)), apply];
+    return [
+      h("div.card-top", {}, h("h3", {}, "Undo SQL"), copyButton(sql, "the undo SQL")),
+      scroller("Undo SQL", h("pre", {}, sql)),
+      apply,
+    ];
   }
   if (conflictCount > 0 && !query.has("skip")) {
     return [h("a.button", { href: link("history", query, { skip: 1 }) }, "Show the SQL for the other rows"), apply];

@@ -1,0 +1,27 @@
+using System.Text;
+using Redoubt.WebConsole.Server;
+
+namespace Redoubt.Cli.Tests.WebConsole;
+
+public sealed class ConsoleUndoTests
+{
+    [Fact]
+    public async Task An_undo_that_is_cut_anywhere_shows_whole_rows_and_no_part_of_its_sql()
+    {
+        string rows = string.Join(',', Enumerable.Range(0, 103).Select(id => $$$"""{"wanted":{"sql":"{{{id}}}"}}"""));
+        byte[] json = Encoding.UTF8.GetBytes($$"""{"xid":7,"notes":["n"],"rows":[{{rows}}],"conflicts":[],"sql":"BEGIN; COMMIT;"}""");
+        for (int most = 0; most <= json.Length; most++)
+        {
+            int calls = 0;
+            using var buffer = new BoundedBuffer(most, () => calls++);
+            await buffer.WriteAsync(json.AsMemory(0, 100));
+            await buffer.WriteAsync(json.AsMemory(100));
+            var excerpt = UndoExcerpt.Of(buffer.ToArray());
+
+            Assert.Equal((most, most < json.Length ? 1 : 0, most == json.Length), (buffer.Length, calls, excerpt.IsWhole));
+            Assert.Equal(Math.Min(excerpt.RowCount, 100), excerpt.Rows.Count);
+            Assert.True(excerpt.Sql is null or "BEGIN; COMMIT;");
+            Assert.True(!excerpt.IsWhole || excerpt is { RowCount: 103, Sql: not null, Notes.Count: 1 });
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using Redoubt.WebConsole.Advice;
+using Redoubt.WebConsole.Model;
+
+namespace Redoubt.Cli.Tests.WebConsole;
+
+public sealed class ConsoleVerdictTests
+{
+    private static readonly CommandStyle Local = new("./redoubt", "shop", [], IsKubernetes: false);
+    private static readonly CommandStyle Kubernetes = new("kubectl redoubt", "shop", [], IsKubernetes: true);
+
+    /// <summary>The states are those of the copies 0, 1, …, which are in the zones a, b, c, a, b, c. The others are complete.</summary>
+    [Theory]
+    [InlineData("Ready", "", "Good: All is well: shop is ready, and all 6 copies of storage are complete.")]
+    [InlineData("Sleeping", "", "Good: All is well: shop sleeps until a client connects, and all 6 copies of storage are complete.")]
+    [InlineData("Stopped", "", "Notice: shop is stopped. start")]
+    [InlineData("Recovering", "", "Notice: shop is recovering: the reason. logs")]
+    [InlineData("Waiting", "", "Warning: shop cannot start: the reason. status")]
+    [InlineData("Degraded: parameters", "", "Warning: shop serves, but is degraded: the reason. status")]
+    [InlineData("Failed", "", "Critical: shop has failed: the reason. logs")]
+    [InlineData("Degraded", "stopped", "Warning: s0 is down; shop still serves, on 5 of 6 copies of storage. startProcess s0")]
+    [InlineData("Ready", "behind repairing",
+        "Warning: s0 and s1 are catching up; shop still serves, on 4 of 6 copies of storage, with none to spare. storageLogs s0")]
+    [InlineData("Degraded", "stopped complete complete stopped",
+        "Warning: Zone a is down; shop still serves, on 4 of 6 copies of storage, with none to spare. startProcess zone-a")]
+    [InlineData("Unavailable", "failed failed failed",
+        "Critical: shop cannot commit: 3 of 6 copies of storage are complete, and a commit needs 4. storageLogs s0")]
+    public void The_verdict_is_one_sentence_with_what_to_do(string phase, string states, string expected)
+    {
+        var verdict = Verdict.Of(Cluster(phase, states), Local)[0];
+        Assert.Equal(expected, $"{verdict.Severity}: {verdict.Sentence} {verdict.Command} {verdict.Subject}".TrimEnd());
+    }
+
+    [Fact]
+    public void A_ready_cluster_is_not_well_while_anything_needs_a_look()
+    {
+        var ready = Cluster("Ready", "");
+        MemberView replica = new() { Name = "r", Role = "replica", State = "ready" };
+        (ClusterView Cluster, string Sentence)[] cases =
+        [
+            (ready with { Archive = new() { Problem = "access denied" } }, "Backups are at risk: access denied."),
+            (ready with { History = new("1d", null, 0, "it is full.") }, "The history window is shorter than asked: it is full."),
+            (ready with { Streams = [new() { Name = "o", State = "Stopped", Message = "no key" }] }, "Stream o is stopped: no key."),
+            (ready with { Streams = [new() { Name = "o", State = "Streaming", SlotWarning = "80 %" }] }, "Stream o may lose its slot: 80 %."),
+            (ready with { Members = [.. ready.Members, replica with { LagMs = 42_000 }] }, "r is 42 s behind the primary."),
+            (ready with { Members = [.. ready.Members, replica with { State = "unreachable" }] }, "r is unreachable."),
+            (ready with { Warnings = ["Collations have changed"], Activities = ["An import runs"] }, "Collations have changed."),
+        ];
+        foreach (var (cluster, sentence) in cases)
+        {
+            var verdict = Verdict.Of(cluster, Kubernetes)[0];
+            Assert.Equal((Severity.Warning, sentence), (verdict.Severity, verdict.Sentence));
+            Assert.Contains(verdict.Command!, CommandTemplates.Of(Kubernetes).Keys);
+        }
+    }
+
+    [Fact]
+    public void The_worst_finding_comes_first()
+    {
+        var cluster = Cluster("Degraded", "stopped");
+        cluster = cluster with { Members = [.. cluster.Members.SkipLast(1), cluster.Members[^1] with { Disk = new(9, 0, "full", null) }] };
+        var findings = Verdict.Of(cluster, Kubernetes);
+        Assert.Equal([Severity.Critical, Severity.Warning], findings.Select(finding => finding.Severity));
+        Assert.Equal("s5 is short of disk space.", findings[0].Sentence);
+        Assert.Equal("storageLogs", findings[1].Command);
+    }
+
+    private static ClusterView Cluster(string phase, string states) => new()
+    {
+        Phase = phase,
+        Message = "the reason",
+        Copies = 6,
+        WriteQuorum = 4,
+        Members =
+        [
+            new() { Name = "compute", Role = "primary", State = "ready" },
+            .. Enumerable.Range(0, 6).Select(copy => new MemberView
+            {
+                Name = $"s{copy}",
+                Role = "storage",
+                Zone = $"{"abc"[copy % 3]}",
+                State = states.Split(' ', StringSplitOptions.RemoveEmptyEntries).ElementAtOrDefault(copy) ?? "complete",
+            }),
+        ],
+    };
+}

@@ -1,0 +1,33 @@
+using Redoubt.Cli.Shell;
+using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Verbs;
+using Redoubt.WebConsole.Advice;
+
+namespace Redoubt.Docs.Tests;
+
+/// <summary>The web console shows only commands and options that exist.</summary>
+public sealed class ConsoleCommandTests
+{
+    [Fact]
+    public void The_command_line_parses_every_local_command()
+    {
+        foreach (string[] words in CommandTemplates.Of(new("./redoubt", "shop", ["--name", "shop"], IsKubernetes: false)).Values)
+        {
+            Assert.Empty(CommandTree.Parse([.. words[1..].Select(Filled)]).Errors);
+        }
+    }
+
+    [Fact]
+    public void The_plugin_parses_every_command_of_its_own()
+    {
+        var grammar = new Grammar(AllVerbs.Create());
+        var all = CommandTemplates.Of(new("kubectl redoubt", "shop", ["-n", "prod"], IsKubernetes: true)).Values;
+        foreach (string[] words in all.Where(words => words[1] == "redoubt"))
+        {
+            var (parsed, verb, others) = grammar.Parse([.. words[2..].Select(Filled)]);
+            Assert.True(verb is not null && parsed.Errors.Count == 0 && !others.Any(word => word[0] == '-'), string.Join(' ', words));
+        }
+    }
+
+    private static string Filled(string word) => word == "{by}" ? "wait" : word[0] == '{' ? "7" : word;
+}
