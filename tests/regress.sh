@@ -50,7 +50,8 @@ run() {
   mkdir -p "$scratch/$side/results" && chmod -R 777 "$scratch/$side"
   await "$server/postgres"
   psql -Xq "$server/postgres" -c 'CREATE DATABASE regression TEMPLATE template0'
-  for setting in "lc_messages TO 'C'" "lc_monetary TO 'C'" "lc_numeric TO 'C'" "lc_time TO 'C'" "bytea_output TO 'hex'" "timezone_abbreviations TO 'Default'"; do
+  for setting in "lc_messages TO 'C'" "lc_monetary TO 'C'" "lc_numeric TO 'C'" "lc_time TO 'C'" "bytea_output TO 'hex'" "timezone_abbreviations TO 'Default'" \
+    "compute_query_id TO regress"; do
     psql -Xq "$server/postgres" -c "ALTER DATABASE regression SET $setting"
   done
   for file in $(sed -n 's/^test: *//p' "$regress/parallel_schedule"); do

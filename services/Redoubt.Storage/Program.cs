@@ -1,5 +1,7 @@
+using Redoubt.Control.Load;
 using Redoubt.Processes;
 using Redoubt.Storage;
+using Redoubt.Storage.Load;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
@@ -13,6 +15,11 @@ try
     {
         await MomentFinder.RunAsync(new Settings(words, Environment.GetEnvironmentVariable), default);
         return 0;
+    }
+
+    if (args is [LoadCall.Mode, .. var query])
+    {
+        return await LoadCommand.RunAsync(query);
     }
 
     if (args is ["check-formats", .. var folders])

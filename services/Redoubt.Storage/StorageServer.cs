@@ -178,6 +178,7 @@ public sealed class StorageServer : IAsyncDisposable
             app.MapGrpcService<SnapshotGrpcService>();
             app.MapGrpcService<BranchGrpcService>();
             app.MapGrpcService<HistoryGrpcService>();
+            app.MapGrpcService<LoadGrpcService>();
             StatusEndpoints.Map(app, host, metrics, options, logger);
             if (seeding is not null)
             {

@@ -20,7 +20,7 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
 __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 #endif
 
-#define MAX_CALLBACKS 4
+#define MAX_CALLBACKS 8
 
 int pg_major;
 
@@ -40,6 +40,7 @@ static const char *const consequences[] = {
     [REPLICA_READS] = "Reads on replicas are off, so the primary serves every read",
     [RECORD_SKIPPING] = "Record skipping is off, so a replica fetches every page that changes",
     [USAGE_REPORTS] = "Page usage is not recorded, so a new compute starts with a cold cache",
+    [WAIT_NAMES] = "Waits for storage have no name, so the load history shows them as local reads",
 };
 
 static int is_server(void) { return dlsym(RTLD_DEFAULT, "PostmasterMain") || dlsym(RTLD_DEFAULT, "PostgresMain"); }

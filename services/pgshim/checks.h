@@ -5,7 +5,7 @@
 #pragma GCC visibility push(hidden)
 
 /* What depends on an assumption. If one of ESSENTIAL fails, the process ends. Any other is logged once, and its caller turns it off. */
-enum feature { ESSENTIAL, SESSION_MOVES, POOLING, REPLICA_READS, RECORD_SKIPPING, USAGE_REPORTS };
+enum feature { ESSENTIAL, SESSION_MOVES, POOLING, REPLICA_READS, RECORD_SKIPPING, USAGE_REPORTS, WAIT_NAMES };
 
 /* Known in the callbacks below, and after them. */
 extern int pg_major;

@@ -98,6 +98,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "activity.h"
 #include "checks.h"
 #include "outbound.h"
 #include "postgres_abi.h"
@@ -902,7 +903,7 @@ broken:
 
 /* Fetches up to MAX_BLOCKS pages into the given buffers. 0 or NOT_TO_KEEP. Otherwise the buffers are undefined: READ_AGAIN when the pages may be in the file by now,
  * or -1 and EIO. */
-static int fetch(const char *path, uint32_t block, uint32_t count, char *const *pages)
+static int fetch_pages(const char *path, uint32_t block, uint32_t count, char *const *pages)
 {
     int64_t start = now_ms(), deadline = start + timeout_ms;
     int pause_ms = 5, error, final = 0, keep = 1;
@@ -929,6 +930,14 @@ static int fetch(const char *path, uint32_t block, uint32_t count, char *const *
             block, count, path, (long long) (now_ms() - start), strerror(error));
     errno = EIO;
     return -1;
+}
+
+static int fetch(const char *path, uint32_t block, uint32_t count, char *const *pages)
+{
+    uint32_t former = begin_page_wait();
+    int result = fetch_pages(path, block, count, pages);
+    end_page_wait(former);
+    return result;
 }
 
 /* ---- which pages are in use ---- */

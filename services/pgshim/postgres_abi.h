@@ -90,6 +90,9 @@ struct abi_lock { uint16_t tranche; char rest[126]; };
 #define ABI_NUM_BUFFER_PARTITIONS 128
 #define ABI_PG_WAIT_LWLOCK 0x01000000U
 
+/* utils/backend_status.h: the start of PgBackendStatus. */
+struct abi_backend_status { int st_changecount, st_procpid; };
+
 /* access/xlogutils.h, storage/bufmgr.h. */
 #define ABI_STANDBY_SNAPSHOT_PENDING 2
 #define ABI_BLK_NEEDS_REDO 0

@@ -52,6 +52,7 @@
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/array.h"
+#include "utils/backend_status.h"
 #include "utils/builtins.h"
 #include "utils/fmgrtab.h"
 #include "utils/guc_tables.h"
@@ -166,6 +167,10 @@ IS(XLogRecGetBlockTagExtended, bool (XLogReaderState *, uint8, RelFileLocator *,
 IS(XLogReadBufferForRedoExtended, XLogRedoAction (XLogReaderState *, uint8, ReadBufferMode, bool, int *));
 IS(PageInit, void (Page, size_t, size_t));
 IS(MarkBufferDirty, void (int)); IS(ReleaseBuffer, void (int)); IS(UnlockReleaseBuffer, void (int));
+
+/* activity.c */
+FIELD(abi_backend_status, PgBackendStatus, st_procpid); IS(MyBEEntry, PgBackendStatus *); IS(my_wait_event_info, uint32 *);
+IS(WaitEventExtensionNew, uint32 (const char *));
 
 /* pgshim.c and checks.c */
 SIZE(abi_buffer, BufferDescPadded); FIELD(abi_buffer, BufferDesc, tag); FIELD(abi_buffer, BufferDesc, buf_id); VALUE(BM_VALID);

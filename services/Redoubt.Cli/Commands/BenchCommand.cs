@@ -28,7 +28,7 @@ internal static class BenchCommand
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
         Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(), BenchImportCommand.Create(),
-        BenchUpgradeCommand.Create(), BenchHistoryCommand.Create(),
+        BenchUpgradeCommand.Create(), BenchHistoryCommand.Create(), BenchSamplingCommand.Create(),
     };
 
     private static Command Traffic()

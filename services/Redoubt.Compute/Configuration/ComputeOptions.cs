@@ -1,6 +1,7 @@
 using System.Net;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Load;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
@@ -120,6 +121,9 @@ public sealed record ComputeOptions
     /// <summary>Whether the working set is saved to storage, and the cache is warmed from it.</summary>
     public bool WarmsCache { get; init; }
 
+    /// <summary>How long the load history is kept; zero: nothing is sampled.</summary>
+    public TimeSpan LoadHistory { get; init; }
+
     /// <summary>Memory for log that some segment has not acknowledged, MiB.</summary>
     public required int LogWindowMb { get; init; }
 
@@ -236,6 +240,7 @@ public sealed record ComputeOptions
             DiskSizeFile = s.Optional(Variables.DiskSizeFile),
             DiskKeepFreePercent = s.Number(Variables.DiskKeepFreePercent, 0, 100, 0),
             WarmsCache = s.Number("REDOUBT_CACHE_WARMING", 0, 1, branch is null ? 1 : 0) == 1,
+            LoadHistory = ReadLoadHistory(s),
             LogWindowMb = s.Number("REDOUBT_LOG_WINDOW_MB", 4, 1 << 16, 64),
             PageTimeoutMs = s.Number("REDOUBT_PAGE_TIMEOUT_MS", 100, 3_600_000, 60_000),
             StopTimeoutMs = s.Number("REDOUBT_STOP_TIMEOUT_MS", 100, 3_600_000, 25_000),
@@ -244,6 +249,18 @@ public sealed record ComputeOptions
             HorizonAgeMs = s.Number("REDOUBT_HORIZON_AGE_MS", 1_000, 86_400_000, 60_000),
             ShipmentsInFlight = s.Number("REDOUBT_SHIPMENTS_IN_FLIGHT", 1, 1024, 2),
         };
+    }
+
+    private static TimeSpan ReadLoadHistory(Settings s)
+    {
+        try
+        {
+            return LoadRetention.Parse(s.Optional(Variables.LoadHistory));
+        }
+        catch (FormatException e)
+        {
+            throw new ConfigurationException($"{Variables.LoadHistory}: {e.Message}");
+        }
     }
 
     private static string? ReadReaderSocket(Settings s, bool isReplica)

@@ -20,6 +20,9 @@ internal sealed class SimpleSession : IDisposable
         _input = new BufferedStream(_stream);
     }
 
+    /// <summary>How the columns of rows are read.</summary>
+    public Encoding TextEncoding { get; set; } = Encoding.UTF8;
+
     /// <summary>Logs in, with the agent's <see cref="SessionSettings"/>. Text is not converted.</summary>
     /// <exception cref="Npgsql.PostgresException">PostgreSQL refuses.</exception>
     /// <exception cref="SocketException">It does not listen.</exception>
@@ -64,7 +67,7 @@ internal sealed class SimpleSession : IDisposable
                     results.Add([]);
                     break;
                 case 'D':
-                    results[^1].Add(Row(body));
+                    results[^1].Add(Row(body, TextEncoding));
                     break;
                 case 'E':
                     throw Error(Encoding.UTF8.GetString(body));

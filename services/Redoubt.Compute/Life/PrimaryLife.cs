@@ -10,6 +10,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Serving;
 using Redoubt.Compute.Physical;
 using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Sampling;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
 using Redoubt.Compute.Upgrades;
@@ -18,6 +19,7 @@ using Redoubt.Compute.Warming;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
+using Redoubt.Load.Samples;
 using Redoubt.Migration.Logical;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -75,6 +77,7 @@ internal sealed class PrimaryLife(
     private LocalCache? _cache;
     private Warmer? _warmer;
     private CacheWarming? _warming;
+    private LoadSampler? _sampler;
     private LogFacts? _facts;
     private ChangedPages? _changed;
     private LeftPages? _left;
@@ -228,6 +231,7 @@ internal sealed class PrimaryLife(
     {
         status.Login = null;
         _gateways?.Dispose();
+        await (_sampler?.DisposeAsync() ?? default).ConfigureAwait(false);
         await EndIdleWatchAsync().ConfigureAwait(false);
         _watchingIdle.Dispose();
         await EndServingAsync().ConfigureAwait(false);
@@ -748,6 +752,9 @@ internal sealed class PrimaryLife(
             status.Set(ProcessStates.Ready);
             logger.Ready(_server.Pid, options.Port, volume.Epoch, clock.TotalMs, clock.ToString());
             sleeper.Started(clock);
+            _sampler = new LoadSampler(
+                options, _files, new AgentLogin(_files, options.Port, _names!), settings.InForce,
+                [.. segments.Select(s => s.Process).Distinct()], isPrimary: true, logger);
             _idle = new IdleWatch(sleeper, _gateways, _files, login, _server.Pid, Obstacle, WriteCheckpointAsync).RunAsync(_watchingIdle.Token);
 
             string? Obstacle() => !_writer.HasWriteQuorum ? "storage has no write quorum"
@@ -946,6 +953,8 @@ internal sealed class PrimaryLife(
     private async Task<LifeEnd> ShutDownAsync(Task savingWorkingSet, long began, LifeEnd clean)
     {
         _gateways?.Dispose();
+        await (_sampler?.StopAsync(clean == LifeEnd.Slept ? RunEnd.Asleep : RunEnd.Stopped) ?? Task.CompletedTask).ConfigureAwait(false);
+        var saving = Task.WhenAll(savingWorkingSet, _sampler?.Sent ?? Task.CompletedTask);
 
         // The replicas' feedback ends after the sessions, which could remove rows; PostgreSQL would send all log there before it ends.
         _server!.StopFast();
@@ -980,7 +989,7 @@ internal sealed class PrimaryLife(
             await new StatisticsAtStop(options, _writer!, _directory, logger)
                 .KeepAsync(_facts!, PatienceWithoutQuorum).ConfigureAwait(false);
             _cleanStop.Leave(begins);
-            await Task.WhenAny(savingWorkingSet, Task.Delay(WorkingSetWait, CancellationToken.None)).ConfigureAwait(false); // a successor would fence it
+            await Task.WhenAny(saving, Task.Delay(WorkingSetWait, CancellationToken.None)).ConfigureAwait(false); // a successor would fence it
             if ((end = clean) == LifeEnd.Stopped)
             {
                 status.Set(ProcessStates.Stopped); // a successor need not wait for this process's end

@@ -6,10 +6,12 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Serving;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
+using Redoubt.Compute.Sampling;
 using Redoubt.Compute.Volume;
 using Redoubt.Compute.Warming;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
+using Redoubt.Load.Samples;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -38,6 +40,7 @@ internal sealed class ReplicaLife(
     private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan ReplayPatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SamplesPatience = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Clients wait: the next primary starts from storage in less.</summary>
     private static readonly TimeSpan PromotionPatience = TimeSpan.FromSeconds(2);
@@ -55,6 +58,7 @@ internal sealed class ReplicaLife(
     private PageServer? _pages;
     private LocalCache? _cache;
     private CacheWarming? _warming;
+    private LoadSampler? _sampler;
     private SpilledFiles? _spilled;
     private LogFacts? _facts;
     private AgentStatement? _checkpoints;
@@ -140,6 +144,8 @@ internal sealed class ReplicaLife(
             status.Set(ProcessStates.Ready);
             Purpose?.Serve(login);
             logger.ReplicaReady(_server.Pid, options.Port, _clock.TotalMs, _clock.ToString());
+            _sampler = Purpose is not null ? null : new LoadSampler(
+                options, _files, new AgentLogin(_files, options.Port, _names!), settings.InForce, processes, options.Follow is not null, logger);
             if (options is { WarmsCache: true, AsOf: null })
             {
                 var store = new WorkingSetStore(processes, options.Volume, _control.SystemIdentifier, epoch: 0, logger);
@@ -209,8 +215,10 @@ internal sealed class ReplicaLife(
         {
             status.Set(ProcessStates.Stopping);
             logger.Stopping();
+            await (_sampler?.StopAsync(RunEnd.Stopped) ?? Task.CompletedTask).ConfigureAwait(false);
             _server.StopFast();
             await (_warming?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            await Task.WhenAny(_sampler?.Sent ?? Task.CompletedTask, Task.Delay(SamplesPatience)).ConfigureAwait(false);
             await Task.WhenAny(_server.Exited, Task.Delay(StopPatience)).ConfigureAwait(false);
         }
     }
@@ -220,6 +228,7 @@ internal sealed class ReplicaLife(
         status.Login = null;
         status.Replica = null;
         status.Cache = null;
+        await (_sampler?.DisposeAsync() ?? default).ConfigureAwait(false);
         if (_server is not null)
         {
             _server.Kill();
@@ -311,6 +320,7 @@ internal sealed class ReplicaLife(
             return;
         }
 
+        await (_sampler?.StopAsync(RunEnd.Stopped) ?? Task.CompletedTask).ConfigureAwait(false);
         _server!.StopFast();
         if (await Task.WhenAny(_server.Exited, Task.Delay(PromotionPatience, stop)).ConfigureAwait(false) != _server.Exited)
         {

@@ -43,15 +43,15 @@ internal static class FrontendProtocol
 
     public static byte[] Query(string sql) => Message('Q', Encoding.UTF8.GetBytes(sql + '\0'));
 
-    /// <summary>The columns of a DataRow.</summary>
-    public static string?[] Row(ReadOnlySpan<byte> body)
+    /// <summary>The columns of a DataRow, by default as UTF-8.</summary>
+    public static string?[] Row(ReadOnlySpan<byte> body, Encoding? encoding = null)
     {
         string?[] row = new string?[BinaryPrimitives.ReadInt16BigEndian(body)];
         body = body[2..];
         for (int i = 0; i < row.Length; i++)
         {
             int length = BinaryPrimitives.ReadInt32BigEndian(body);
-            row[i] = length < 0 ? null : Encoding.UTF8.GetString(body.Slice(4, length));
+            row[i] = length < 0 ? null : (encoding ?? Encoding.UTF8).GetString(body.Slice(4, length));
             body = body[(4 + Math.Max(0, length))..];
         }
 

@@ -8,6 +8,9 @@ internal sealed class OwnSessions
     /// <summary>Includes logins under way, so PostgreSQL has never counted more of them.</summary>
     public long Count => Volatile.Read(ref _count);
 
+    /// <summary>The newest process of the sampler, which <c>pg_stat_activity</c> does not show.</summary>
+    public int UnlistedPid { get; set; }
+
     public async Task<T> CountAsync<T>(Func<Task<T>> open)
     {
         Interlocked.Increment(ref _count);

@@ -31,6 +31,7 @@ public sealed class ServerFiles
 
     /// <summary>A parameter that PostgreSQL does not know: only a server with pgshim, which reads nothing there, starts on this directory. In a folder that base backups leave out.</summary>
     private const string Guard = "pg_stat_tmp/redoubt.conf";
+    private const string QueryIds = "compute_query_id";
 
     /// <summary>Left out as well: a stock server would run with <c>full_page_writes = off</c>, and look for the agent's folders.</summary>
     private const string OwnParameters = "pg_stat_tmp/agent.conf";
@@ -304,6 +305,7 @@ public sealed class ServerFiles
             .. LogPipes?.Parameters ?? [],
             .. raised.Select(p => (p.Name, p.Value)),
             .. ofCopy.Where(p => p.Value is not null).Select(p => (p.Name, p.Value!)),
+            .. _options.LoadHistory > TimeSpan.Zero && !settings.InForce.ContainsKey(QueryIds) ? new[] { (QueryIds, "on") } : [],
             .. more ?? [],
             .. LogOnDisk.Parameters(settings.InForce, disk),
         ];

@@ -45,7 +45,7 @@ internal sealed class ServerActivity(KeptSession session, OwnSessions own)
             (_sessions, _statistics) = (sessions, results[2][0][1]);
         }
 
-        _processes = [.. results[0].Select(Pid)];
+        _processes = [.. results[0].Select(Pid), own.UnlistedPid];
         return results[0].Where(row => row[5] != "t" && !ofGateways.Contains(Pid(row))).Select(Describe)
             .Concat(results[1].Select(row => $"subscription {UserText.Quote(row[0]!)} is enabled"))
             .OfType<string>().OrderBy(reason => reason == Autovacuum).FirstOrDefault();

@@ -57,6 +57,9 @@ public sealed class StorageProcess : IDisposable
     /// <summary>For finding a time in the root's WAL.</summary>
     public HistoryService.HistoryServiceClient History => new(_place.Channel);
 
+    /// <summary>For the load history.</summary>
+    public LoadService.LoadServiceClient Load => new(_place.Channel);
+
     public string Host => _place.Address.Host;
 
     /// <summary>By which the processes know each other; null: no TLS.</summary>

@@ -18,7 +18,7 @@ internal static class CallRules
     private static readonly FrozenSet<string> OfComputes = Names(
         Segments,
         "OpenEpoch", "Truncate", "CatchUp", "EndEpoch", "ConfirmEpoch", "GetBootstrap", "GetFreeSpace", "Attend", "Configure",
-        "PutSpill", "GetSpill", "TrimSpill", "PutWorkingSet").ToFrozenSet();
+        "PutSpill", "GetSpill", "TrimSpill", "PutWorkingSet").Append("/redoubt.load.v1.LoadService/PutLoad").ToFrozenSet();
 
     /// <summary>Computes and peers make these.</summary>
     private static readonly FrozenSet<string> OfBoth = Names(Segments, "GetState", "GetPages", "FetchLog").ToFrozenSet();
@@ -56,7 +56,7 @@ internal static class CallRules
     /// <summary>Peers, replicas and the issuer make these calls all the time. Work that they leave ends idleness by itself.</summary>
     public static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1)
         is "GetState" or "GetProcessState" or "GetBranchStates" or "Attend" or "GetSlot" or "LocateLsn"
-        or "SyncPins" or "List" or "Inspect" or "CompareDisks";
+        or "SyncPins" or "List" or "Inspect" or "CompareDisks" or "PutLoad" or "ListLoad" or "GetLoad" or "ListLoadVolumes";
 
     /// <summary>The volume that a request names; null: such a request can only be for the root.</summary>
     public static string? VolumeOf(object request) => request switch
@@ -80,6 +80,7 @@ internal static class CallRules
         TrimSpillRequest r => r.Volume,
         PutWorkingSetRequest r => r.Volume,
         GetWorkingSetRequest r => r.Volume,
+        PutLoadRequest r => r.Volume,
         CreateSnapshotRequest r => r.Volume,
         ListSnapshotsRequest r => r.Volume,
         DeleteSnapshotRequest r => r.Volume,

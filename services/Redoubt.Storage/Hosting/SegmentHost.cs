@@ -5,6 +5,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.Load;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
@@ -100,6 +101,8 @@ internal sealed class SegmentHost : IDisposable
         }
 
         Branches = new BranchHost(Root, Copies);
+        Load = new LoadStore(options, Branches.Catalog);
+        LoadKeeper = new LoadKeeper(Load, Branches.Catalog, _peers, Budget, options.Time, logger);
         metrics.Branches(() => Branches.Report);
         metrics.Shards(() => (Root.Segments[0].Core.Ledger.ReportShards(), Root.Segments[0].State().Hydrating));
         Disk.RefillBallast();
@@ -123,6 +126,11 @@ internal sealed class SegmentHost : IDisposable
     public VolumeWorkers Workers => _workers;
 
     public BranchHost Branches { get; }
+
+    /// <summary>The load histories of the root and its branches.</summary>
+    public LoadStore Load { get; }
+
+    public LoadKeeper LoadKeeper { get; }
 
     /// <summary>The root, and the branches that are open now. They may close at any time.</summary>
     public List<VolumeHost> Volumes => [Root, .. Branches.Open.All.Select(b => b.Volume).OfType<VolumeHost>()];
@@ -152,6 +160,7 @@ internal sealed class SegmentHost : IDisposable
             _tasks.Add(Task.Run(() => HostedIssuer.RunAsync(_options, file, _peers.All.Append(_self), Budget, _logger, _stopping.Token)));
         }
 
+        _tasks.Add(Task.Run(() => LoadKeeper.RunAsync(_stopping.Token)));
         _tasks.Add(Task.Run(RehearseSnapshotAsync));
     }
 

@@ -65,6 +65,9 @@ internal sealed class Peer : IDisposable
     /// <summary>For what the root's WAL tells.</summary>
     public HistoryService.HistoryServiceClient History => new(Invoker);
 
+    /// <summary>For the load history.</summary>
+    public LoadService.LoadServiceClient Load => new(Invoker);
+
     private CallInvoker Invoker => (_budget is { IsIdle: true } ? _quiet : _usual).Use();
 
     /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>

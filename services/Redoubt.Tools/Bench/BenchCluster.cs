@@ -91,7 +91,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         Name = $"bench-{Environment.ProcessId}{suffix}", Volume = Guid.NewGuid(), Postgres = options.Postgres, Copies = options.Copies, Groups = options.Groups,
         Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = LeaseMs,
         Router = options.Zones?.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards,
-        History = options.History, Settings = options.Tuning,
+        History = options.History, Settings = options.Tuning, LoadHistory = options.LoadHistory,
     };
 
     private static async Task<BenchCluster> StartAsync(

@@ -22,6 +22,9 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     /// <summary>Redoubt's history window; null: none.</summary>
     public LocalHistorySpec? History { get; init; }
 
+    /// <summary>Redoubt's load history; null: the default.</summary>
+    public string? LoadHistory { get; init; }
+
     /// <summary>Redoubt's <c>spec.settings</c>; null: none.</summary>
     public IReadOnlyDictionary<string, int>? Tuning { get; init; }
 

@@ -13,13 +13,16 @@ namespace Redoubt.Storage.Tests.Branches;
 public sealed class BranchCertificateTests
 {
     private static readonly MethodDescriptor[] Methods =
-        [.. SegmentService.Descriptor.Methods, .. SnapshotService.Descriptor.Methods, .. BranchService.Descriptor.Methods];
+    [
+        .. SegmentService.Descriptor.Methods, .. SnapshotService.Descriptor.Methods, .. BranchService.Descriptor.Methods,
+        .. LoadService.Descriptor.Methods,
+    ];
 
     private static readonly string[] ForBranches =
     [
         "Attend", "CatchUp", "Configure", "ConfirmEpoch", "EndEpoch", "FetchLog", "FetchPinnedPages", "GetBase", "GetBootstrap",
-        "GetFreeSpace", "GetPages", "GetPinnedPages", "GetSpill", "GetState", "GetWorkingSet", "OpenEpoch", "PutSpill", "PutWorkingSet",
-        "TrimSpill", "Truncate",
+        "GetFreeSpace", "GetPages", "GetPinnedPages", "GetSpill", "GetState", "GetWorkingSet", "OpenEpoch", "PutLoad", "PutSpill",
+        "PutWorkingSet", "TrimSpill", "Truncate",
     ];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -1,0 +1,112 @@
+using Redoubt.Load.Samples;
+using Redoubt.Load.Statements;
+
+namespace Redoubt.Compute.Sampling;
+
+/// <summary>Collects the samples of one minute. No text of a statement gets past it with its literals.</summary>
+/// <param name="run">Who samples.</param>
+/// <param name="number">Minutes since 1970.</param>
+internal sealed class MinuteBuilder(Run run, long number)
+{
+    private const int MostRemembered = 512;
+    private readonly List<Activity> _activities = [];
+    private readonly List<LockWait> _lockWaits = [];
+    private readonly HashSet<Term> _terms = [];
+    private readonly Dictionary<string, Term> _names = [];
+
+    /// <summary>By the text as it was sampled: prepared and long statements are scanned once a minute.</summary>
+    private readonly Dictionary<(string? Database, string Text), Term> _statements = [];
+
+    private Dictionary<string, (string Name, bool IsLatin1)> _databases = [];
+    private ulong _sampled;
+
+    public long Number => number;
+
+    public SampleLimits Limits { get; set; }
+
+    /// <summary>Adds the sample of a second.</summary>
+    /// <returns>Whether any session was active.</returns>
+    public async Task<bool> AddAsync(int second, List<SessionRow> sample, SamplingSession session, CancellationToken stop)
+    {
+        var rows = sample.DistinctBy(row => row.Pid).ToDictionary(row => row.Pid);
+        var active = sample.FindAll(row => row.IsLoad && LeaderOf(row).IsLoad);
+        await NameDatabasesAsync(active, session, stop).ConfigureAwait(false);
+        int remote = sample.Count(row => row.Wait == WaitNames.PagesEvent);
+        bool areRemote = remote > 0 && remote >= sample.Count(row => row.Wait == "DataFileRead");
+        foreach (var row in active)
+        {
+            var (wait, leader) = (Name(WaitNames.Of(row.WaitType, row.Wait, areRemote)), LeaderOf(row));
+            _activities.Add(new Activity(second, wait, StatementOf(leader), UserOf(leader), ApplicationOf(leader), 1));
+            Limits |= row.IsUntracked ? SampleLimits.Untracked : SampleLimits.None;
+        }
+
+        _sampled |= 1UL << second;
+        var waiters = active.Where(row => row.WaitType == "Lock").GroupBy(row => (row.Wait, StatementOf(LeaderOf(row))));
+        if (waiters.Select(alike => alike.ToArray()).ToList() is [_, ..] groups)
+        {
+            var chains = await LockChains.FindAsync(session, rows, groups, stop).ConfigureAwait(false);
+            if (chains.Select(c => c.Head).Where(pid => pid != 0 && !rows.ContainsKey(pid)).ToHashSet() is { Count: > 0 } idle)
+            {
+                var found = await session.FindAsync(idle, stop).ConfigureAwait(false);
+                await NameDatabasesAsync(found, session, stop).ConfigureAwait(false);
+                found.ForEach(row => rows[row.Pid] = row);
+            }
+
+            foreach (var (waiter, head) in chains.Where(c => c.Head == 0 || rows.ContainsKey(c.Head)))
+            {
+                _lockWaits.Add(new LockWait(second, second, BlockerOf(rows.GetValueOrDefault(head), StatementOf(LeaderOf(waiter))), 1));
+            }
+        }
+
+        return active.Count > 0;
+
+        SessionRow LeaderOf(SessionRow row) => row.Type == "parallel worker" ? rows.GetValueOrDefault(row.LeaderPid, row) : row;
+    }
+
+    /// <summary>The minute so far. It shares its lists with this builder.</summary>
+    public Minute Build() => new(run, number) { Sampled = _sampled, Limits = Limits, Activities = _activities, LockWaits = _lockWaits };
+
+    private async Task NameDatabasesAsync(List<SessionRow> rows, SamplingSession session, CancellationToken stop)
+    {
+        if (rows.Exists(row => row.DatabaseId is { } id && !_databases.ContainsKey(id)))
+        {
+            _databases = await session.DatabasesAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    private Blocker BlockerOf(SessionRow? row, Term blocked) => row is null
+        ? new Blocker(0, Name(""), Name(""), Name("prepared transaction"), Name(""), blocked)
+        : new Blocker(row.Pid, UserOf(row), ApplicationOf(row), Name(row.State ?? ""), StatementOf(row), blocked);
+
+    private Term UserOf(SessionRow row) => Name(row.User ?? "(none)");
+
+    private Term ApplicationOf(SessionRow row) =>
+        Name(row.Application is { Length: > 0 } name ? name : row.Type == "client backend" ? "(none)" : row.Type);
+
+    private Term Name(string bytes) => _names.TryGetValue(bytes, out var term) ? term : _names[bytes] = new Term(Literals.Decode(bytes));
+
+    private Term StatementOf(SessionRow row)
+    {
+        // A statement that failed may have its quotes anywhere. A fast-path call leaves the text of an earlier statement.
+        string text = row.State switch
+        {
+            "disabled" => "(not tracked)",
+            "idle in transaction (aborted)" => "(failed statement)",
+            "fastpath function call" => "(function call)",
+            _ => row.Query,
+        };
+        if (!_statements.TryGetValue((row.DatabaseId, text), out var term))
+        {
+            var (database, isLatin1) = _databases.GetValueOrDefault(row.DatabaseId ?? "", ("", false));
+            term = new Term(Literals.Remove(text, isLatin1), Literals.Decode(database));
+            term = _terms.Add(term) || !_terms.TryGetValue(term, out var known) ? term : known;
+            if (_statements.Count < MostRemembered)
+            {
+                _statements[(row.DatabaseId, text)] = term;
+            }
+        }
+
+        term.QueryId = term.QueryId == 0 ? row.QueryId : term.QueryId;
+        return term;
+    }
+}

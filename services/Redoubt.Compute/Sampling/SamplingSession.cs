@@ -1,0 +1,109 @@
+using System.Globalization;
+using System.Text;
+using Npgsql;
+using Redoubt.Compute.Gateways;
+using Redoubt.Compute.Postgres;
+
+namespace Redoubt.Compute.Sampling;
+
+/// <summary>The sampler's connection and its SQL. pgshim leaves it out of <c>pg_stat_activity</c>.</summary>
+/// <remarks>It is a WAL sender that streams nothing, like <see cref="KeptSession"/>, or else an ordinary session.</remarks>
+internal sealed class SamplingSession : IDisposable
+{
+    /// <summary>So many slots of each kind stay free for others; an ordinary session's count includes background processes.</summary>
+    public const int SpareWalSenders = 3, SpareConnections = 10;
+
+    private const string Setup = $"""
+        SET redoubt.unlisted = on; SET log_min_messages = panic; SET plan_cache_mode = force_generic_plan;
+        PREPARE sessions(int[]) AS SELECT {SessionRow.Columns} FROM pg_stat_get_activity(NULL)
+          WHERE CASE WHEN $1 IS NOT NULL THEN pid = ANY ($1)
+                     ELSE pid <> pg_backend_pid() AND wait_event_type IS DISTINCT FROM 'Activity'
+                          AND (wait_event IS DISTINCT FROM 'ClientRead' OR state = 'active') END;
+        PREPARE blockers(int[]) AS SELECT pid, array_to_string(pg_blocking_pids(pid), ' ') FROM unnest($1) pid;
+        SELECT pg_backend_pid();
+        """;
+
+    private const string Databases = "SELECT oid, datname, pg_encoding_to_char(encoding) = 'LATIN1' FROM pg_database";
+
+    /// <summary>DROP, RENAME and the use as a template lock a database, and then wait five seconds for its sessions to end.</summary>
+    private const string Wanted = """
+        SELECT FROM pg_locks WHERE locktype = 'object' AND classid = 'pg_database'::regclass
+           AND objid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND mode IN ('ShareLock', 'AccessExclusiveLock')
+        """;
+
+    private readonly SimpleSession _session;
+
+    private SamplingSession(SimpleSession session) => _session = session;
+
+    /// <summary>Logs in; see <see cref="KeptSession.IsFailure"/>.</summary>
+    public static async Task<SamplingSession> OpenAsync(ServerFiles files, AgentLogin login, bool isWalSender, CancellationToken stop)
+    {
+        SimpleSession session;
+        try
+        {
+            session = await Open().ConfigureAwait(false);
+        }
+        catch (Npgsql.PostgresException e) when (!e.IsTransient || e.SqlState == PostgresErrorCodes.ObjectNotInPrerequisiteState)
+        {
+            // Finds out what the superuser and a database are called now.
+            await (await login.OpenAsync(stop).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+            session = await Open().ConfigureAwait(false);
+        }
+
+        try
+        {
+            session.TextEncoding = Encoding.Latin1;
+            var (users, limit, spare) = isWalSender ? ("pg_stat_get_wal_senders", "max_wal_senders", SpareWalSenders)
+                : ("pg_stat_get_backend_idset", "max_connections", SpareConnections);
+            string prepare = string.Create(CultureInfo.InvariantCulture, $"""
+                PREPARE server AS
+                  SELECT count(*) + {spare} <= current_setting('{limit}')::int, current_setting('compute_query_id') = 'off' FROM {users}()
+                """);
+            var results = await session.QueryAsync(Setup + prepare, stop).ConfigureAwait(false);
+            files.OwnSessions.UnlistedPid = int.Parse(results[0][0][0]!, CultureInfo.InvariantCulture);
+            return new SamplingSession(session);
+        }
+        catch
+        {
+            session.Dispose();
+            throw;
+        }
+
+        Task<SimpleSession> Open()
+        {
+            var opening = () => SimpleSession.OpenAsync(files.ServerSocket, login.Role, login.Database, isWalSender, stop);
+            return isWalSender ? opening() : files.OwnSessions.CountAsync(opening);
+        }
+    }
+
+    /// <summary>The processes that are not idle, and whether the session may keep its slot.</summary>
+    public async Task<(List<SessionRow> Rows, bool HasRoom, bool LacksQueryIds)> SampleAsync(CancellationToken stop)
+    {
+        var results = await _session.QueryAsync("EXECUTE sessions(NULL); EXECUTE server", stop).ConfigureAwait(false);
+        return (results[0].ConvertAll(row => new SessionRow(row)), results[1][0][0] == "t", results[1][0][1] == "t");
+    }
+
+    /// <summary>Certain processes, also idle ones.</summary>
+    public async Task<List<SessionRow>> FindAsync(IEnumerable<int> pids, CancellationToken stop) =>
+        (await ExecuteAsync("sessions", pids, stop).ConfigureAwait(false)).ConvertAll(row => new SessionRow(row));
+
+    /// <summary><c>pg_blocking_pids</c> of each process.</summary>
+    public async Task<List<(int Pid, int[] Blockers)>> BlockersAsync(IEnumerable<int> pids, CancellationToken stop) =>
+        (await ExecuteAsync("blockers", pids, stop).ConfigureAwait(false))
+            .ConvertAll(row => (Pid(row[0]!), Array.ConvertAll(row[1]!.Split(' ', StringSplitOptions.RemoveEmptyEntries), Pid)));
+
+    /// <summary>The databases by OID.</summary>
+    public async Task<Dictionary<string, (string Name, bool IsLatin1)>> DatabasesAsync(CancellationToken stop) =>
+        (await _session.QueryAsync(Databases, stop).ConfigureAwait(false))[0].ToDictionary(row => row[0]!, row => (row[1]!, row[2] == "t"));
+
+    /// <summary>Whether somebody waits for the sessions of this one's database to end.</summary>
+    public async Task<bool> IsInTheWayAsync(CancellationToken stop) =>
+        (await _session.QueryAsync(Wanted, stop).ConfigureAwait(false))[0].Count > 0;
+
+    public void Dispose() => _session.Dispose();
+
+    private static int Pid(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+    private async Task<List<string?[]>> ExecuteAsync(string name, IEnumerable<int> pids, CancellationToken stop) =>
+        (await _session.QueryAsync($"EXECUTE {name}('{{{string.Join(',', pids)}}}')", stop).ConfigureAwait(false))[0];
+}

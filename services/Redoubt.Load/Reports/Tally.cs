@@ -1,0 +1,36 @@
+using Redoubt.Load.Samples;
+
+namespace Redoubt.Load.Reports;
+
+/// <summary>The session-seconds of one term, split by a small number: a point of the chart, or a wait.</summary>
+/// <param name="term">Whose they are.</param>
+internal sealed class Tally(Term term)
+{
+    private const int Searched = 16;
+
+    public Term Term => term;
+
+    public long Total { get; private set; }
+
+    /// <summary>A number may occur more than once.</summary>
+    public List<(int Number, long Count)> Parts { get; } = [];
+
+    /// <summary>The tally of a term, which is added if it is new.</summary>
+    public static Tally Of(Dictionary<Term, Tally> tallies, Term term) =>
+        tallies.TryGetValue(term, out var tally) ? tally : tallies[term] = new Tally(term);
+
+    public void Add(int number, int count)
+    {
+        Total += count;
+        for (int i = Parts.Count - 1; i >= Math.Max(0, Parts.Count - Searched); i--)
+        {
+            if (Parts[i].Number == number)
+            {
+                Parts[i] = (number, Parts[i].Count + count);
+                return;
+            }
+        }
+
+        Parts.Add((number, count));
+    }
+}

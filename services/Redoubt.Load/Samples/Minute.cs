@@ -1,0 +1,41 @@
+using System.Numerics;
+
+namespace Redoubt.Load.Samples;
+
+/// <summary>The samples of one run in one minute: the unit that is sent, stored and merged. Versions of it only grow.</summary>
+/// <param name="Run">Who sampled.</param>
+/// <param name="Number">Minutes since 1970.</param>
+public sealed record Minute(Run Run, long Number)
+{
+    /// <summary>Bit i is set when second i was sampled.</summary>
+    public ulong Sampled { get; init; }
+
+    /// <summary>False once the seconds are added up.</summary>
+    public bool HasSeconds { get; init; } = true;
+
+    /// <summary>What the samples lack.</summary>
+    public SampleLimits Limits { get; init; }
+
+    /// <summary>Whether the run ends in this minute.</summary>
+    public RunEnd End { get; init; }
+
+    /// <summary>The second at which it does.</summary>
+    public int EndSecond { get; init; }
+
+    /// <summary>The active sessions.</summary>
+    public IReadOnlyList<Activity> Activities { get; init; } = [];
+
+    /// <summary>The blockers of those that waited for a lock.</summary>
+    public IReadOnlyList<LockWait> LockWaits { get; init; } = [];
+
+    /// <summary>Of two versions, the one with the larger number has all that the other has.</summary>
+    public int Progress => BitOperations.PopCount(Sampled) + BitOperations.PopCount((uint)Limits) + (End == RunEnd.None ? 0 : 1);
+
+    /// <summary>The fullest version of each minute, by time. Of equal versions, one with seconds is preferred.</summary>
+    public static List<Minute> Merge(IEnumerable<Minute> versions) =>
+    [
+        .. versions.GroupBy(m => (m.Number, m.Run.Id))
+            .Select(same => same.MaxBy(m => (2 * m.Progress) + (m.HasSeconds ? 1 : 0))!)
+            .OrderBy(m => m.Number).ThenBy(m => m.Run.Id),
+    ];
+}

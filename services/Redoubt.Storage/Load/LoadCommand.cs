@@ -1,0 +1,46 @@
+using System.Text.Json;
+using Redoubt.Control.Load;
+using Redoubt.Load.Reports;
+using Redoubt.Processes;
+using Redoubt.Protocol;
+using Redoubt.Storage.Peers;
+
+namespace Redoubt.Storage.Load;
+
+/// <summary><c>Redoubt.Storage load</c>, as <see cref="LoadCall"/> describes it. It asks only storage, so it wakes no database.</summary>
+internal static class LoadCommand
+{
+    /// <returns>The exit status.</returns>
+    public static async Task<int> RunAsync(string[] arguments)
+    {
+        List<Peer> peers = [];
+        try
+        {
+            string json = arguments switch
+            {
+                [] or ["-"] => await Console.In.ReadToEndAsync().ConfigureAwait(false),
+                [var text] => text,
+                _ => throw new FormatException("Give the query as one argument, or on standard input."),
+            };
+            var query = JsonSerializer.Deserialize(json, LoadJson.Default.LoadQuery);
+            string id = Guid.TryParse(query?.Volume, out var guid) ? guid.ToString() : throw new FormatException("The query names no volume.");
+            var settings = new Settings([], Environment.GetEnvironmentVariable);
+            SystemAuthorities.LeaveUnread(settings);
+            var volume = VolumeSettings.Read(settings);
+            peers.AddRange(volume.Segments.Select((copy, index) => new Peer(index, copy.Address, volume.Tls, new DrillState())));
+            var reader = new ReportReader([.. peers.Select(peer => new PeerLoad(peer, id))], TimeProvider.System);
+            var report = await reader.ReadAsync(query!, CancellationToken.None).ConfigureAwait(false);
+            Console.WriteLine(JsonSerializer.Serialize(report, LoadJson.Default.LoadReport));
+            return 0;
+        }
+        catch (Exception e) when (e is FormatException or IOException or ConfigurationException or JsonException)
+        {
+            await Console.Error.WriteLineAsync(e is JsonException ? $"The query is not valid: {e.Message}" : e.Message).ConfigureAwait(false);
+            return 1;
+        }
+        finally
+        {
+            peers.ForEach(peer => peer.Dispose());
+        }
+    }
+}

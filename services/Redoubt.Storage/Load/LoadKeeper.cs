@@ -1,0 +1,119 @@
+using Grpc.Core;
+using Redoubt.Load.Files;
+using Redoubt.Load.Reports;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Pacing;
+using Redoubt.Storage.Peers;
+
+namespace Redoubt.Storage.Load;
+
+/// <summary>Tidies the load histories, and fetches what other copies have and this one lacks. That also fills a rebuilt copy.</summary>
+/// <param name="store">This copy's.</param>
+/// <param name="catalog">The root's branches.</param>
+/// <param name="peers">The other copies.</param>
+/// <param name="budget">Says when the process is idle, or short of space.</param>
+/// <param name="time">Ends pauses.</param>
+/// <param name="logger">Told of failures.</param>
+internal sealed partial class LoadKeeper(
+    LoadStore store, IBranchCatalog catalog, PeerSet peers, WorkBudget budget, TimeProvider time, ILogger logger)
+{
+    private const int RoundsPerScrub = 24;
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1), Every = TimeSpan.FromMinutes(10), Idle = TimeSpan.FromHours(1);
+    private readonly WakeUp _changed = new(time);
+
+    /// <summary>Runs until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(RepeatAsync(cancellation), RemoveGoneAsync(cancellation));
+
+    /// <summary>One round.</summary>
+    /// <returns>False when it should be repeated soon: a peer did not answer, or has a branch that is unknown here.</returns>
+    public async Task<bool> SyncAsync(bool scrubs, CancellationToken cancellation)
+    {
+        store.RemoveGone();
+        store.Tidy(scrubs);
+        bool isComplete = true;
+        foreach (var peer in budget.IsUrgent ? [] : peers.All)
+        {
+            try
+            {
+                using var call = peer.Load.ListLoadVolumesAsync(new ListLoadVolumesRequest(), null, PeerLoad.Deadline, cancellation);
+                foreach (var (volume, digest) in (await call.ConfigureAwait(false)).Digests)
+                {
+                    var folder = store.Find(volume);
+                    isComplete &= folder is not null;
+                    if (folder is not null && LoadStore.DigestOf(folder) != digest)
+                    {
+                        await FetchAsync(new PeerLoad(peer, volume), folder, cancellation).ConfigureAwait(false);
+                    }
+                }
+            }
+            catch (Exception e) when (e is RpcException or IOException { InnerException: RpcException })
+            {
+                isComplete &= e is RpcException { StatusCode: StatusCode.Unimplemented };
+            }
+        }
+
+        return isComplete;
+    }
+
+    private static async Task FetchAsync(PeerLoad peer, LoadFolder folder, CancellationToken cancellation)
+    {
+        // Samples first: a folder without any does not take the note that sampling is off.
+        var headers = (await peer.ListAsync(cancellation).ConfigureAwait(false)).OrderBy(h => h.First);
+        foreach (string[] names in headers.Where(folder.Wants).Select(h => h.Name).Chunk(ILoadCopy.MaxNames))
+        {
+            foreach (var file in await peer.GetAsync(names, cancellation).ConfigureAwait(false))
+            {
+                try
+                {
+                    folder.Put(file.Span);
+                }
+                catch (InvalidDataException)
+                {
+                    // The peer has lost it meanwhile.
+                }
+            }
+        }
+    }
+
+    [LoggerMessage(560, LogLevel.Warning, "the load history cannot be maintained now: {Error}")]
+    private static partial void LoadUpkeepFailed(ILogger log, string error);
+
+    private async Task RepeatAsync(CancellationToken cancellation)
+    {
+        var pause = FirstPause;
+        for (int round = 1; ; round++)
+        {
+            await budget.PauseAsync(pause, Idle, cancellation).ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+            bool isComplete = true;
+            try
+            {
+                isComplete = await SyncAsync(round % RoundsPerScrub == 0, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+            {
+                LoadUpkeepFailed(logger, e.Message);
+            }
+
+            pause = isComplete || pause * 2 > Every ? Every : pause * 2;
+        }
+    }
+
+    private async Task RemoveGoneAsync(CancellationToken cancellation)
+    {
+        catalog.Changed += _changed.Set;
+        while (!cancellation.IsCancellationRequested)
+        {
+            await _changed.WaitAsync(Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
+            try
+            {
+                await Task.Run(store.RemoveGone, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                LoadUpkeepFailed(logger, e.Message);
+            }
+        }
+    }
+}

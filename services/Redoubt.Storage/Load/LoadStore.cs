@@ -1,0 +1,53 @@
+using System.Collections.Concurrent;
+using Redoubt.Load.Files;
+using Redoubt.Storage.Branches.Catalog;
+
+namespace Redoubt.Storage.Load;
+
+/// <summary>
+/// This copy's load histories, in <c>load/VOLUME</c>. A branch's is outside its folder, so that reading it does not open the branch.
+/// Thread-safe.
+/// </summary>
+/// <param name="options">The root's.</param>
+/// <param name="catalog">Its branches.</param>
+internal sealed class LoadStore(StorageOptions options, IBranchCatalog catalog)
+{
+    private readonly string _parent = Path.Combine(options.DataDir, "load");
+    private readonly ConcurrentDictionary<string, LoadFolder> _folders = [];
+
+    /// <summary>The volumes that have a folder.</summary>
+    public IEnumerable<string> Volumes => (Directory.Exists(_parent) ? Directory.GetDirectories(_parent) : [])
+        .Select(path => Path.GetFileName(path));
+
+    /// <summary>Equal on copies that have the same samples.</summary>
+    public static ulong DigestOf(LoadFolder folder) => folder.List().Aggregate(0UL, (sum, header) => sum + header.Digest);
+
+    /// <summary>Null: it is neither the root nor a branch that users see.</summary>
+    public LoadFolder? Find(string volume) => volume == options.Volume || catalog.Find(volume) is { IsHidden: false } ? Open(volume) : null;
+
+    /// <summary>Deletes the histories of deleted branches. That of an unknown volume expires.</summary>
+    public void RemoveGone()
+    {
+        foreach (string volume in Volumes.Where(v => v != options.Volume && (catalog.IsGone(v) || catalog.Find(v) is { IsHidden: true })))
+        {
+            Open(volume).Remove();
+            _folders.TryRemove(volume, out _);
+        }
+    }
+
+    /// <inheritdoc cref="LoadFolder.Tidy"/>
+    public void Tidy(bool scrubs)
+    {
+        foreach (var folder in Volumes.Select(Open))
+        {
+            if (scrubs)
+            {
+                folder.Scrub();
+            }
+
+            folder.Tidy();
+        }
+    }
+
+    private LoadFolder Open(string volume) => _folders.GetOrAdd(volume, v => new LoadFolder(Path.Combine(_parent, v), options.Time));
+}

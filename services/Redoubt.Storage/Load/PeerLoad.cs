@@ -1,0 +1,49 @@
+using Grpc.Core;
+using Redoubt.Load.Files;
+using Redoubt.Load.Reports;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Peers;
+
+namespace Redoubt.Storage.Load;
+
+/// <summary>Another process's load history of a volume.</summary>
+internal sealed class PeerLoad(Peer peer, string volume) : ILoadCopy
+{
+    public static DateTime Deadline => DateTime.UtcNow.AddSeconds(5);
+
+    public async Task<IReadOnlyList<LoadHeader>> ListAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            using var call = peer.Load.ListLoadAsync(new ListLoadRequest { Volume = volume }, null, Deadline, cancellation);
+            return [.. (await call.ConfigureAwait(false)).Headers.Select(header => LoadHeader.Read(header.Span))];
+        }
+        catch (Exception e) when (e is RpcException or InvalidDataException)
+        {
+            throw Failure(e);
+        }
+    }
+
+    public async Task<IReadOnlyList<ReadOnlyMemory<byte>>> GetAsync(IReadOnlyList<string> names, CancellationToken cancellation)
+    {
+        try
+        {
+            using var call = peer.Load.GetLoadAsync(new GetLoadRequest { Volume = volume, Names = { names } }, null, Deadline, cancellation);
+            return [.. (await call.ConfigureAwait(false)).Files.Select(file => file.Memory)];
+        }
+        catch (RpcException e)
+        {
+            throw Failure(e);
+        }
+    }
+
+    private IOException Failure(Exception e) => new(
+        (e as RpcException)?.StatusCode switch
+        {
+            StatusCode.Unimplemented => "Storage runs a release without the load history; finish the upgrade.",
+            StatusCode.NotFound => $"Storage has no volume {volume}; if it was a branch, it has been deleted or reset.",
+            StatusCode.Unavailable or StatusCode.DeadlineExceeded => "No storage copy answers; look at the cluster's status.",
+            _ => $"Storage cannot read the load history: {((e as RpcException)?.Status.Detail ?? e.Message).TrimEnd('.')}.",
+        },
+        e);
+}
