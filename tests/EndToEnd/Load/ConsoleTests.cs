@@ -34,7 +34,7 @@ public sealed class ConsoleTests(InstalledFixture installed)
         Assert.DoesNotContain("secret", drawn);
 
         string plugin = Path.Combine(AppContext.BaseDirectory, "kubectl-redoubt.dll");
-        await using var console = await ConsoleProcess.StartAsync(
+        await using var console = await PluginConsole.StartAsync(
             "env", [$"KUBECTL={await Tool.KubectlAsync()}", "dotnet", plugin, "--kubeconfig", Target.Kubeconfig, "-n", shop.Namespace]);
         await using var browser = await ConsoleBrowser.OpenAsync(console.Url);
         await browser.SaysAsync("main", "All is well");

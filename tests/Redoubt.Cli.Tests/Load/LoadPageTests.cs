@@ -23,8 +23,9 @@ public sealed partial class LoadPageTests
     [Fact]
     public void A_time_without_samples_is_not_shown_as_no_load()
     {
-        var idle = Afternoon() with { Average = 0, Total = [0, 0], Series = [], Queries = [], Blockers = [], Gaps = [] };
+        var idle = Afternoon() with { StepSeconds = 1800, Total = [0, 0], Series = [], Queries = [], Blockers = [], Gaps = [] };
         Assert.Contains("No session was active", LoadPage.Draw(idle, "shop", new Screen(null, HasColor: false)));
+        Assert.Contains("30min  not sent yet", LoadPage.Draw(idle with { Total = [0, null] }, "shop", new(80, false)));
         var asleep = idle with { Total = [null, null], Gaps = [new LoadGap(Start, Start.AddHours(1), LoadGapReason.Asleep)] };
         Assert.Equal(
             """
@@ -69,7 +70,7 @@ public sealed partial class LoadPageTests
             var report = Afternoon() with { StepSeconds = step, Total = values, Series = [new LoadSeries("CPU", 1, values)] };
             string[] chart = Colors().Replace(LoadPage.Draw(report, "shop", screen), "").Split("\n\n")[1].Split('\n');
             Assert.All(chart, line => Assert.True(line.Length <= width, line));
-            Assert.Matches($"^ +│[^ ]{{{screen.Points / values.Length * values.Length}}}$", chart[^3]);
+            Assert.Matches($"^ +│[^ ]{{{screen.Points}}}$", chart[^3]);
         });
 
     /// <summary>An hour with a sleep, a failover and a lock that is held for eight minutes.</summary>

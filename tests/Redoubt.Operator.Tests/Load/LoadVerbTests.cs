@@ -83,7 +83,7 @@ public sealed class LoadVerbTests : IAsyncLifetime
     public async Task The_console_believes_pods_before_a_stale_status_and_keeps_one_pod_for_the_history_until_it_ends()
     {
         await _harness.StopOperatorAsync();
-        await using var console = await ConsoleProcess.StartAsync("env", _plugin.Command);
+        await using var console = await PluginConsole.StartAsync("env", _plugin.Command);
         Assert.StartsWith("All is well", await VerdictAsync());
         var members = (await console.GetAsync("cluster"))["cluster"]!["members"]!.AsArray();
         Assert.Equal(["primary", "replica", "storage", "storage", "storage"], members.Select(member => (string)member!["role"]!));

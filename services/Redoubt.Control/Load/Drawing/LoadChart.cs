@@ -17,7 +17,7 @@ internal sealed class LoadChart
 
     private readonly LoadReport _report;
     private readonly Screen _screen;
-    private readonly int _columnsPerPoint, _columns;
+    private readonly int _columns;
 
     /// <summary>Active sessions that one row stands for.</summary>
     private readonly double _perRow;
@@ -25,20 +25,19 @@ internal sealed class LoadChart
     public LoadChart(LoadReport report, Screen screen)
     {
         (_report, _screen) = (report, screen);
-        _columnsPerPoint = Math.Max(1, screen.Points / report.Total.Count);
-        _columns = _columnsPerPoint * report.Total.Count;
+        _columns = Math.Max(screen.Points, report.Total.Count);
         double least = Math.Max(report.Total.Max() ?? 0, 0.2) * RowsPerTick / Rows;
         double magnitude = Math.Pow(10, Math.Floor(Math.Log10(least)));
         _perRow = RoundNumbers.First(number => number * magnitude >= least * 0.9999) * magnitude / RowsPerTick;
     }
 
-    private double SecondsPerColumn => (double)_report.StepSeconds / _columnsPerPoint;
+    private double SecondsPerColumn => (double)_report.StepSeconds * _report.Total.Count / _columns;
 
     public IEnumerable<string> Lines()
     {
         for (int row = Rows - 1; row >= 0; row--)
         {
-            var cells = Enumerable.Range(0, _columns).Select(column => Cell(column / _columnsPerPoint, row)).ToArray();
+            var cells = Enumerable.Range(0, _columns).Select(column => Cell(PointAt(column), row)).ToArray();
             if (row == 1)
             {
                 NameGaps(cells);
@@ -109,10 +108,13 @@ internal sealed class LoadChart
     /// <summary>A failover of a few seconds has a mark too, and is not hidden by a longer gap beside it.</summary>
     private LoadGapReason? GapAt(int column) => _report.Gaps
         .Where(gap => ColumnOf(gap.From) < column + 1 && ColumnOf(gap.To) > column)
-        .Where(gap => gap.Reason != LoadGapReason.NotRecorded || _report.Total[column / _columnsPerPoint] is null)
+        .Where(gap => gap.Reason != LoadGapReason.NotRecorded || _report.Total[PointAt(column)] is null)
         .OrderBy(gap => gap.Reason switch { LoadGapReason.Failover => 0, LoadGapReason.NotRecorded => 2, _ => 1 })
         .Select(gap => (LoadGapReason?)gap.Reason)
-        .FirstOrDefault(_report.Total[column / _columnsPerPoint] is null ? LoadGapReason.NotRecorded : null);
+        .FirstOrDefault(_report.Total[PointAt(column)] is null ? LoadGapReason.NotRecorded : null);
+
+    /// <summary>Steps are round times, so there may be fewer points than columns.</summary>
+    private int PointAt(int column) => (int)((column + 0.5) * _report.Total.Count / _columns);
 
     private double ColumnOf(DateTimeOffset time) => (time - _report.From).TotalSeconds / SecondsPerColumn;
 

@@ -82,10 +82,17 @@ public sealed class LoadPage
     }));
 
     private IEnumerable<string> Gaps() => Section("Without samples", _report.Gaps.TakeLast(MostGaps).Select(gap =>
+        Gap(Marks.Of(gap.Reason).Glyph, Marks.Of(gap.Reason).Name, gap.From, gap.To)).Concat(Unsent()), _report.Gaps.Count - MostGaps);
+
+    /// <summary>Agents send every few seconds, so the chart's end may lack samples without being a gap.</summary>
+    private IEnumerable<string> Unsent()
     {
-        var (glyph, name) = Marks.Of(gap.Reason);
-        return $"  {glyph}{glyph}{Figures.Length((gap.To - gap.From).TotalSeconds),12}  {name}, {Range(gap.From, gap.To)}";
-    }), _report.Gaps.Count - MostGaps);
+        var since = _report.From.AddSeconds((double)_report.StepSeconds * (_report.Total.ToList().FindLastIndex(t => t is not null) + 1));
+        if (since < _report.To && _report.Gaps.All(gap => gap.To < _report.To))
+        {
+            yield return Gap(Marks.Of(LoadGapReason.NotRecorded).Glyph, "not sent yet", since, _report.To);
+        }
+    }
 
     private IEnumerable<string> Queries() => Section("Top queries", _report.Queries.Take(MostQueries).SelectMany(query =>
     {
@@ -118,13 +125,17 @@ public sealed class LoadPage
     private IEnumerable<string> Notes()
     {
         var uncut = _screen with { Width = null };
-        string[] sum = _report.Instances.Count > 1 ? [$"Sampled on {string.Join(", ", _report.Instances)}; --instance selects one."] : [];
+        string[] sum = _report.Instances.Count > 1
+            ? [$"These instances have samples: {string.Join(", ", _report.Instances)}."] : [];
         return sum.Concat(_report.Warnings).Select(sentence => uncut.Fit(sentence, 0));
     }
 
     private IEnumerable<string> Section(string title, IEnumerable<string> lines, int more = 0) => lines.ToList() is [_, ..] all
         ? [_screen.Bold(title), .. all, .. more > 0 ? (string[])[_screen.Dim($"{Indent}and {more} more, which -o json lists")] : []]
         : [];
+
+    private string Gap(char glyph, string name, DateTimeOffset from, DateTimeOffset to) =>
+        $"  {glyph}{glyph}{Figures.Length((to - from).TotalSeconds),12}  {name}, {Range(from, to)}";
 
     private string Amount(double sessions) => $"{Figures.Sessions(sessions),7}{Figures.Share(sessions, _report.Average),5}  ";
 

@@ -5,13 +5,13 @@ using System.Text.Json.Nodes;
 namespace Redoubt.Shared;
 
 /// <summary><c>kubectl redoubt console</c> as a process, and a client of what its page asks for.</summary>
-internal sealed class ConsoleProcess : IAsyncDisposable
+internal sealed class PluginConsole : IAsyncDisposable
 {
     private readonly Process _process;
     private readonly Task<string> _errors;
     private readonly HttpClient _client = new(new SocketsHttpHandler { UseProxy = false });
 
-    private ConsoleProcess(Process process) => (_process, _errors) = (process, process.StandardError.ReadToEndAsync());
+    private PluginConsole(Process process) => (_process, _errors) = (process, process.StandardError.ReadToEndAsync());
 
     /// <summary>Its first line.</summary>
     public string Url { get; private set; } = "";
@@ -19,11 +19,11 @@ internal sealed class ConsoleProcess : IAsyncDisposable
     /// <summary>Returns once it has printed its URL.</summary>
     /// <param name="program">Starts the plugin.</param>
     /// <param name="arguments">All that comes before the verb.</param>
-    public static async Task<ConsoleProcess> StartAsync(string program, IEnumerable<string> arguments)
+    public static async Task<PluginConsole> StartAsync(string program, IEnumerable<string> arguments)
     {
         var start = new ProcessStartInfo(program, [.. arguments, "console"]);
         start.RedirectStandardOutput = start.RedirectStandardError = true;
-        var console = new ConsoleProcess(Process.Start(start)!);
+        var console = new PluginConsole(Process.Start(start)!);
         try
         {
             console.Url = await Wait.ForAsync("the console's URL", console._process.StandardOutput.ReadLineAsync())
