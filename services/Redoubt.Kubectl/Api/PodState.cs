@@ -14,6 +14,9 @@ internal static class PodState
 
     public static bool IsReady(this V1Pod pod) => pod.Condition("Ready")?.Status == "True";
 
+    public static bool IsRunning(this V1Pod pod) =>
+        pod.Status?.Phase == "Running" && pod.MainContainer()?.State is null or { Running: not null };
+
     /// <summary>The state of Redoubt's own container, which comes before any sidecar in the spec.</summary>
     public static V1ContainerStatus? MainContainer(this V1Pod pod) =>
         pod.Status?.ContainerStatuses?.FirstOrDefault(c => c.Name == pod.Spec.Containers[0].Name);

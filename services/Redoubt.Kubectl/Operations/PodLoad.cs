@@ -50,7 +50,7 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl)
     private static IEnumerable<string> Candidates(DatabaseCluster cluster, IList<V1Pod> pods)
     {
         var segments = (cluster.Status?.Segments ?? []).ToLookup(segment => segment.Name);
-        return pods.Where(pod => segments.Contains(pod.Name()) && pod.MainContainer()?.State?.Running is not null)
+        return pods.Where(pod => segments.Contains(pod.Name()) && pod.IsRunning())
             .OrderByDescending(pod => pod.IsReady() && pod.Metadata.DeletionTimestamp is null)
             .ThenByDescending(pod => segments[pod.Name()].All(segment => segment.State == SegmentStates.Complete))
             .ThenByDescending(pod => pod.CreationTimestamp())

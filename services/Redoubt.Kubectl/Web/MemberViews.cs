@@ -43,10 +43,10 @@ internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IR
                 (pod.Spec.RestartPolicy == "Always" ? ProcessStates.Restarting : ProcessStates.Stopped, Ending(end)),
             _ when state?.Waiting is { Reason: "CrashLoopBackOff" } =>
                 (ProcessStates.Failed, Ending(pod.MainContainer()!.LastState?.Terminated)),
-            _ when state?.Running is null => (ProcessStates.Starting, state?.Waiting?.Message ?? pod.Condition("PodScheduled")?.Message),
+            _ when !pod.IsRunning() => (ProcessStates.Starting, state?.Waiting?.Message ?? pod.Condition("PodScheduled")?.Message),
             _ when pod.GetLabel("redoubt.dev/reachable") == "no" => (ProcessStates.Unreachable, "It does not answer."),
             _ when pod.IsReady() => null,
-            _ when pod.Condition("Ready")?.LastTransitionTime > state.Running.StartedAt =>
+            _ when pod.Condition("Ready")?.LastTransitionTime > state?.Running?.StartedAt =>
                 (ProcessStates.Unreachable, "Its pod is not ready any more."),
             _ => (ProcessStates.Starting, null),
         };
