@@ -92,7 +92,8 @@ internal static class LoadBody
 
         long Large() => reader.Read7BitEncodedInt64() is >= 0 and < (1L << 37) and var seconds ? seconds : throw new FormatException();
 
-        int Below(long limit) => reader.Read7BitEncodedInt() is >= 0 and var number && number < limit ? number : throw new FormatException();
+        int Below(long limit) =>
+            reader.Read7BitEncodedInt() is >= 0 and var number && number < limit ? number : throw new FormatException();
 
         T[] Many<T>(Func<T> read)
         {

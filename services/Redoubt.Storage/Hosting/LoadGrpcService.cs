@@ -40,9 +40,10 @@ internal sealed class LoadGrpcService(SegmentHost host) : LoadService.LoadServic
     public override Task<LoadListing> ListLoad(ListLoadRequest request, ServerCallContext context) =>
         Task.FromResult(new LoadListing { Headers = { Folder(request.Volume).List().Select(header => Wrap(header.ToBytes())) } });
 
-    public override Task<LoadContents> GetLoad(GetLoadRequest request, ServerCallContext context) => request.Names.Count <= ILoadCopy.MaxNames
-        ? Task.FromResult(new LoadContents { Files = { request.Names.Select(Folder(request.Volume).Read).Select(Wrap) } })
-        : throw new ArgumentException($"a request may name at most {ILoadCopy.MaxNames} files");
+    public override Task<LoadContents> GetLoad(GetLoadRequest request, ServerCallContext context) =>
+        request.Names.Count <= ILoadCopy.MaxNames
+            ? Task.FromResult(new LoadContents { Files = { request.Names.Select(Folder(request.Volume).Read).Select(Wrap) } })
+            : throw new ArgumentException($"a request may name at most {ILoadCopy.MaxNames} files");
 
     public override Task<LoadVolumes> ListLoadVolumes(ListLoadVolumesRequest request, ServerCallContext context)
     {

@@ -23,7 +23,8 @@ internal static class LoadCommand
                 _ => throw new FormatException("Give the query as one argument, or on standard input."),
             };
             var query = JsonSerializer.Deserialize(json, LoadJson.Default.LoadQuery);
-            string id = Guid.TryParse(query?.Volume, out var guid) ? guid.ToString() : throw new FormatException("The query names no volume.");
+            string id = Guid.TryParse(query?.Volume, out var guid) ? guid.ToString()
+                : throw new FormatException("The query names no volume.");
             var settings = new Settings([], Environment.GetEnvironmentVariable);
             SystemAuthorities.LeaveUnread(settings);
             var volume = VolumeSettings.Read(settings);
@@ -35,7 +36,8 @@ internal static class LoadCommand
         }
         catch (Exception e) when (e is FormatException or IOException or ConfigurationException or JsonException)
         {
-            await Console.Error.WriteLineAsync(e is JsonException ? $"The query is not valid: {e.Message}" : e.Message).ConfigureAwait(false);
+            await Console.Error.WriteLineAsync(e is JsonException ? $"The query is not valid: {e.Message}" : e.Message)
+                .ConfigureAwait(false);
             return 1;
         }
         finally

@@ -28,7 +28,8 @@ internal sealed class PeerLoad(Peer peer, string volume) : ILoadCopy
     {
         try
         {
-            using var call = peer.Load.GetLoadAsync(new GetLoadRequest { Volume = volume, Names = { names } }, null, Deadline, cancellation);
+            var request = new GetLoadRequest { Volume = volume, Names = { names } };
+            using var call = peer.Load.GetLoadAsync(request, null, Deadline, cancellation);
             return [.. (await call.ConfigureAwait(false)).Files.Select(file => file.Memory)];
         }
         catch (RpcException e)

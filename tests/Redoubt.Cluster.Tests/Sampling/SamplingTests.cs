@@ -42,7 +42,8 @@ public sealed class SamplingTests
         // The sampler is in database postgres.
         await cluster.ExecuteAsync("CREATE DATABASE copy TEMPLATE postgres", "template1");
         await cluster.ExecuteAsync("CREATE DATABASE latin TEMPLATE template0 ENCODING LATIN1 LOCALE 'C' LOCALE_PROVIDER libc");
-        await cluster.ExecuteAsync("CREATE TABLE t (i int); INSERT INTO t VALUES (1); CREATE TABLE cold AS SELECT generate_series(1, 9999)");
+        await cluster.ExecuteAsync(
+            "CREATE TABLE t (i int); INSERT INTO t VALUES (1); CREATE TABLE cold AS SELECT generate_series(1, 9999)");
         Assert.Equal(0, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_replication", process: "replica-0"));
         Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_get_wal_senders()", process: "replica-0"));
 
@@ -71,7 +72,8 @@ public sealed class SamplingTests
         var others = WithSecrets.Select(sql => Tool.RunAsync(
             psql, ["-Xq", Uri(sql), "-c", $"{sql}; SELECT pg_sleep({LockSeconds / 3})"])).ToList();
         var waiters = Enumerable.Range(0, 3).Select(_ => cluster.ExecuteAsync("UPDATE t SET i = i + 4242")).ToList();
-        await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>("SELECT count(*) = 3 FROM pg_locks WHERE NOT granted"), "three waiters");
+        await TestCluster.UntilAsync(
+            () => cluster.QueryAsync<bool>("SELECT count(*) = 3 FROM pg_locks WHERE NOT granted"), "three waiters");
         await UntilAsync(cluster, query, "the wait to last", report => report.Blockers.Sum(b => b.WaitedSeconds) >= 3 * LockSeconds);
         double waited = await cluster.QueryAsync<double>(
             "SELECT sum(extract(epoch FROM now() - query_start))::float8 FROM pg_stat_activity WHERE wait_event_type = 'Lock'");
@@ -80,13 +82,15 @@ public sealed class SamplingTests
         Assert.All(await Task.WhenAll(others), result => Assert.True(result.ExitCode == 0, result.Error));
 
         var released = DateTimeOffset.UtcNow;
-        var all = await UntilAsync(cluster, query, "later samples", r => r.Total.Skip((int)(released - r.From).TotalSeconds + 4).Any(t => t == 0));
+        var all = await UntilAsync(
+            cluster, query, "later samples", r => r.Total.Skip((int)(released - r.From).TotalSeconds + 4).Any(t => t == 0));
         var blocker = all.Blockers[0];
         Assert.Equal(
             ("postgres", "holder", "idle in transaction", "UPDATE t SET i = ?", "UPDATE t SET i = i + ?"),
             (blocker.User, blocker.Application, blocker.State, blocker.Query, blocker.BlockedQuery));
         Assert.Equal(waited, blocker.WaitedSeconds, tolerance: waited * 0.05);
-        Assert.Equal(waited, all.Series.Where(s => s.Name.StartsWith("Lock:", StringComparison.Ordinal)).Sum(s => s.Values.Sum() ?? 0), waited * 0.05);
+        var locks = all.Series.Where(series => series.Name.StartsWith("Lock:", StringComparison.Ordinal));
+        Assert.Equal(waited, locks.Sum(series => series.Values.Sum() ?? 0), tolerance: waited * 0.05);
         Assert.NotNull(all.Queries[0].QueryId);
         Assert.All(
             ["quotings", "IN (...) AS lists", "PASSWORD ?", "DO ?", "with_body", "AS cut, ? ...", "gr\u00f6\u00dfe", "nonconforming"],
@@ -102,7 +106,8 @@ public sealed class SamplingTests
         var terms = Directory.GetFiles(cluster.Paths.Folder, "m*-*.1", SearchOption.AllDirectories)
             .SelectMany(file => LoadFile.Read(File.ReadAllBytes(file))).SelectMany(minute => minute.Activities).Select(a => a.Query.Text);
         Assert.Contains(terms, text => text.Contains("quotings", StringComparison.Ordinal));
-        Assert.DoesNotContain(terms, text => text.Contains(Secret, StringComparison.Ordinal) || text.Contains("4242", StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            terms, text => text.Contains(Secret, StringComparison.Ordinal) || text.Contains("4242", StringComparison.Ordinal));
     }
 
     /// <summary>While all of storage stands still, a commit waits for the quorum and a read for its page.</summary>

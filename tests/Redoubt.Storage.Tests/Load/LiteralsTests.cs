@@ -11,7 +11,8 @@ public sealed class LiteralsTests
     private static readonly string[] Secrets =
     [
         "'Z'", "'Z''Z'", "'Z\\'", "'Z\\\\'", "'Z\\'Z'", "E'Z\\'Z'", "e'Z\\\\'", "E'Z'\n'Z\\'Z'", "'Z' -- Z\n'Z'", "U&'Z!0077' UESCAPE '!'",
-        "B'7'", "x'7'", "N'Z'", "date'7'", "$$Z'Z$$", "$a$Z$$Z$b$Z$a$", "$\u00e9$Z$\u00e8$Z$\u00e9$", "'Z\"Z'", "'Z--Z'", "'Z/*Z'", "'Z$$Z'",
+        "B'7'", "x'7'", "N'Z'", "date'7'", "$$Z'Z$$", "$a$Z$$Z$b$Z$a$", "$\u00e9$Z$\u00e8$Z$\u00e9$", "'Z\"Z'", "'Z--Z'", "'Z/*Z'",
+        "'Z$$Z'",
         "7", "7.7", ".7", "7e7", "7.7E-7", "0x7", "7_7", "-7", "/* Z' /* Z */ Z */", "-- Z'\n", "\"a'b\"='Z'", "a$b$='Z'", "$1+$q$Z$q$",
         "a+/*Z*/b", "a+--Z\nb", "'O'Z Z'",
     ];
@@ -33,7 +34,7 @@ public sealed class LiteralsTests
     public void A_statement_keeps_its_shape(string statement, string shown) => Assert.Equal(shown, Literals.Remove(statement));
 
     [Fact]
-    public void Nothing_of_a_literal_is_left_wherever_the_text_is_cut() => Gen.OneOfConst(Secrets).Array[1, 4].Sample(
+    public void Nothing_of_a_literal_is_left_wherever_the_text_is_cut() => Gen.OneOf<string>(Secrets).Array[1, 4].Sample(
         secrets =>
         {
             string statement = $"select {string.Join(" , ", secrets)} from t";

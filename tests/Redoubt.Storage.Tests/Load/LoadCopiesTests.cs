@@ -55,7 +55,8 @@ public sealed class LoadCopiesTests
 
         using var channel = volume.Channel(0, null);
         var junk = new PutLoadRequest { Volume = volume.Volume, Contents = ByteString.CopyFrom(new byte[99]) };
-        var refusal = await Assert.ThrowsAsync<RpcException>(() => new LoadService.LoadServiceClient(channel).PutLoadAsync(junk).ResponseAsync);
+        var refusal = await Assert.ThrowsAsync<RpcException>(
+            () => new LoadService.LoadServiceClient(channel).PutLoadAsync(junk).ResponseAsync);
         Assert.Equal(StatusCode.InvalidArgument, refusal.StatusCode);
 
         ulong Digest(int copy) => LoadStore.DigestOf(volume.Server(copy).Host.Load.Find(volume.Volume)!);
@@ -66,24 +67,34 @@ public sealed class LoadCopiesTests
     {
         await using var volume = await TestVolume.StartAsync(1);
         long start = Minutes.Now - 30;
-        Minute Ran(string name, int minute, int first, int count, RunEnd end) =>
-            Minutes.Of(new Run(name, (ulong)((minute * 60) + first), ((start + minute) * 60) + first, true, Minutes.Week), start + minute, first, count)
+        Minute Ran(string name, int minute, int first, int count, RunEnd end)
+        {
+            long began = ((start + minute) * 60) + first;
+            return Minutes.Of(new Run(name, (ulong)began, began, IsPrimary: true, Minutes.Week), start + minute, first, count)
                 with { End = end, EndSecond = first + count };
+        }
+
         await PutAsync(
-            volume, 0, volume.Volume, Ran("a", 0, 10, 10, RunEnd.None), Ran("b", 0, 25, 10, RunEnd.Stopped), Ran("a", 0, 37, 13, RunEnd.Asleep),
+            volume, 0, volume.Volume, Ran("a", 0, 10, 10, RunEnd.None), Ran("b", 0, 25, 10, RunEnd.Stopped),
+            Ran("a", 0, 37, 13, RunEnd.Asleep),
             Ran("a", 5, 0, 30, RunEnd.Stopped), Ran("a", 7, 0, 0, RunEnd.Off), Ran("a", 9, 0, 5, RunEnd.Asleep));
 
         var query = new LoadQuery { Volume = volume.Volume, From = Minutes.Time(start), To = Minutes.Time(start + 10), Points = 600 };
         var report = await ReadAsync(volume, query);
         Assert.Equal(
-            ["0-10 NotRecorded", "20-25 Failover", "35-37 Failover", "50-300 Asleep", "330-420 Stopped", "420-540 NotRecorded", "545-600 Asleep"],
+            [
+                "0-10 NotRecorded", "20-25 Failover", "35-37 Failover", "50-300 Asleep", "330-420 Stopped", "420-540 NotRecorded",
+                "545-600 Asleep",
+            ],
             report.Gaps.Select(Describe));
-        Assert.Equal((1, 3.0, 68, 532), (report.StepSeconds, report.Average, report.Total.Count(t => t == 3), report.Total.Count(t => t is null)));
+        Assert.Equal(
+            (1, 3.0, 68, 532), (report.StepSeconds, report.Average, report.Total.Count(t => t == 3), report.Total.Count(t => t is null)));
 
         var inSleep = await ReadAsync(volume, query with { From = Minutes.Time(start + 2), To = Minutes.Time(start + 3) });
         Assert.Equal("120-180 Asleep", Describe(Assert.Single(inSleep.Gaps)));
         Assert.Equal(20, Assert.Single((await ReadAsync(volume, query with { Instance = "b" })).Blockers).WaitedSeconds);
-        Assert.Contains("have some: a, b", Assert.Single((await ReadAsync(volume, query with { Instance = "c" })).Warnings), StringComparison.Ordinal);
+        Assert.Contains(
+            "have some: a, b", Assert.Single((await ReadAsync(volume, query with { Instance = "c" })).Warnings), StringComparison.Ordinal);
         await Assert.ThrowsAsync<FormatException>(() => ReadAsync(volume, query with { To = query.From }));
 
         string Describe(LoadGap gap) => $"{(gap.From - query.From).TotalSeconds}-{(gap.To - query.From).TotalSeconds} {gap.Reason}";

@@ -31,7 +31,8 @@ public sealed class LoadFileTests : IDisposable
         Assert.Equal((RunEnd.Asleep, 30, SampleLimits.NoQueryIds), (minute.End, minute.EndSecond, minute.Limits));
         Assert.Equal(expected.Activities[0] with { Second = 0, Count = 0 }, minute.Activities[0] with { Second = 0, Count = 0 });
         Assert.Equal((-5, 60), (minute.Activities[0].Query.QueryId, minute.Activities.Sum(a => a.Count)));
-        Assert.Equal((expected.LockWaits[0].Blocker, 10, 29), (minute.LockWaits[0].Blocker, minute.LockWaits[0].First, minute.LockWaits[^1].Last));
+        Assert.Equal(
+            (expected.LockWaits[0].Blocker, 10, 29), (minute.LockWaits[0].Blocker, minute.LockWaits[0].First, minute.LockWaits[^1].Last));
     }
 
     [Fact]

@@ -34,7 +34,7 @@ internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, 
             throw new CliException($"The part {Capacity} cannot run: {obstacle}.");
         }
 
-        await (own.Has(Load, Rebuild, Update) ? OnNewClustersAsync(options.Settings, BulkAsync) : Task.CompletedTask);
+        await (own.Has(LayoutBenchOptions.Load, Rebuild, Update) ? OnNewClustersAsync(options.Settings, BulkAsync) : Task.CompletedTask);
         await (own.Has(Commit) ? OnNewClustersAsync(CommitBench.SettingsOf(options), CommitsAsync) : Task.CompletedTask);
         await (own.Has(Capacity) && obstacle is null ? CapacityAsync() : Task.CompletedTask);
         if (own.Rounds > 1 && own.Parts is not [Capacity])
@@ -87,7 +87,7 @@ internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, 
             return step;
         });
         AddWrites("COPY", "MB/s", copies, seconds => mib * MiB / 1e6 / seconds);
-        if (own.Has(Load, Rebuild))
+        if (own.Has(LayoutBenchOptions.Load, Rebuild))
         {
             options.Say("waiting for the page stores to flush, for up to a minute");
             await Task.WhenAll(_sides.Select(side => side.Copies.FlushedAsync(cancellation)));

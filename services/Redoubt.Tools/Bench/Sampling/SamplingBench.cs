@@ -59,7 +59,8 @@ internal static class SamplingBench
             var before = Array.ConvertAll(sides, side => UsageSnapshot.Take(side, new HashSet<int>()));
             var clock = Stopwatch.StartNew();
             await Task.Delay(TimeSpan.FromSeconds(options.Seconds), cancellation);
-            var used = sides.Zip(before, (side, then) => UsageSnapshot.Between(then, UsageSnapshot.Take(side, new HashSet<int>()))).ToList();
+            var used = sides.Zip(before, (side, then) => UsageSnapshot.Between(then, UsageSnapshot.Take(side, new HashSet<int>())))
+                .ToList();
             double seconds = clock.Elapsed.TotalSeconds;
             await (sessions.Find(session => session.IsCompleted) ?? Task.CompletedTask);
             foreach (var (name, role) in ((string, string)[])

@@ -20,7 +20,8 @@ internal sealed class SyntheticWeek(string path, TimeProvider time) : ILoadCopy
 
     /// <summary>Writes the week.</summary>
     /// <param name="isHostile">
-    /// Statements are 1 KiB of noise, new every hour, and 15 replicas join for the last 70 minutes. Otherwise 50 statements of 200 bytes stay.
+    /// Statements are 1 KiB of noise, new every hour, and 15 replicas join for the last 70 minutes.
+    /// Otherwise 50 statements of 200 bytes stay.
     /// </param>
     public void Fill(bool isHostile)
     {
@@ -68,5 +69,6 @@ internal sealed class SyntheticWeek(string path, TimeProvider time) : ILoadCopy
 
     private Term Any(Term[] terms) => terms[_random.Next(terms.Length)];
 
-    private Term[] Terms(int count, int length) => [.. Enumerable.Range(0, count).Select(_ => new Term(_random.GetString(Letters, length)))];
+    private Term[] Terms(int count, int length) =>
+        [.. Enumerable.Range(0, count).Select(_ => new Term(_random.GetString(Letters, length)))];
 }
