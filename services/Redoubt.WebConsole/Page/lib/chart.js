@@ -53,7 +53,7 @@ export const swatch = (color) => h("span.swatch", { style: `background: var(${co
 export const nameOf = (series) => series.name || "(none)";
 
 export class LoadChart {
-  element = h("div.chart", { role: "img" });
+  element = h("div.chart", { role: "img", "aria-label": "Active sessions" });
   palette = new Palette();
   #tip = h("div.tip", { hidden: true });
   #band = h("div.band", { hidden: true });
@@ -75,6 +75,7 @@ export class LoadChart {
    */
   constructor(height, signal, onSelect) {
     this.#height = height;
+    this.element.style.height = `${height}px`;
     const observer = new ResizeObserver(() => requestAnimationFrame(() => this.#draw()));
     observer.observe(this.element);
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.#draw(), { signal });

@@ -79,6 +79,9 @@ function update(present, wanted) {
 function setAttribute(element, name, value) {
   if (name === "style") element.style.cssText = value;
   else element.setAttribute(name, value);
+
+  // Once the user has chosen, the attribute alone selects nothing.
+  if (name === "selected" && element instanceof HTMLOptionElement) element.selected = true;
 }
 
 /**

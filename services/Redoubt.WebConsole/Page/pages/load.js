@@ -69,7 +69,8 @@ export function load(view, visit) {
     );
     const report = whole.value;
     const isSampled = report?.total.some((total) => total !== null);
-    chart.element.hidden = !report;
+    chart.element.hidden = whole.error !== undefined;
+    chart.element.inert = !report;
     chart.select(range);
     render(figure, report && [isSampled && `${format.sessions(report.average)} on average · `, `times in ${format.ZONE}`]);
     render(

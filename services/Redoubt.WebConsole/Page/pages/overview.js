@@ -34,7 +34,7 @@ export function overview(view, visit) {
 
   /** @param {Answer<Load>} answer */
   function showLoad(answer) {
-    chart.element.hidden = !answer.value;
+    chart.element.hidden = answer.error !== undefined;
     if (answer.value) chart.show(answer.value);
     render(
       below,
