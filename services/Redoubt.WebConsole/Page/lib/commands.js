@@ -40,7 +40,8 @@ export function command(name, values = {}, label = undefined) {
     else if (words.at(-1)?.startsWith("--")) words.pop();
   }
   const text = words.join(" ");
-  return h("div.action", {}, label && h("span.label", {}, label), h("div.command", {}, h("code", {}, text), copyButton(text, text)));
+  const shown = words.map((word, index) => [index > 0 && " ", h("span.word", {}, word)]);
+  return h("div.action", {}, label && h("span.label", {}, label), h("div.command", {}, h("code", {}, shown), copyButton(text, text)));
 }
 
 /**

@@ -68,12 +68,15 @@ function timeline({ archive, history }, snapshots, target) {
   const lane = (/** @type {string} */ name, /** @type {string} */ text, /** @type {Child} */ marks) =>
     h("div.lane", {}, h("div", {}, h("strong", {}, name), h("p.muted.small", {}, text)), h("div.track", {}, marks));
   const chosen = restorable(archive, target);
+
+  // An idle database's last commit may be long ago, and yet the archive has its present state.
+  const isCurrent = !archive?.problem && archive?.lagSeconds === 0;
   return card(
     "Recovery window",
     undefined,
     archive?.from && archive.to
       ? lane("Archive", format.span(archive.from, archive.to), [
-          bar("good", archive.from, archive.to),
+          bar("good", archive.from, isCurrent ? now : archive.to),
           chosen && h("span.needle", { style: `left: ${percent(at(chosen.value * 1000))}` }),
         ])
       : lane("Archive", archive ? "No commit is archived yet" : "Off", undefined),

@@ -92,7 +92,7 @@ function details(branch, about) {
   const { backup } = branch;
   return card(
     branch.name,
-    h("a", { href: link("load", undefined, { branch: branch.name }) }, "Its load"),
+    h("a", { href: link("load", undefined, { branch: branch.name }) }, "Show its load"),
     branch.message && note(branch.message, "warning"),
     backup?.problem && note(`Its backup is at risk: ${backup.problem}`, "warning"),
     facts([

@@ -15,6 +15,7 @@ export function queryList(load, palette, most) {
   const rows = queries.map((query) => {
     const waits = Object.entries(query.waits).sort(([, a], [, b]) => b - a);
     const shares = waits.slice(0, 3).map(([name, average]) => `${name} ${Math.round((100 * average) / query.average)}%`);
+    const id = query.queryId && [" · ", h("span.word", {}, `query ID ${query.queryId}`)];
     const parts = waits.map(([name, average]) =>
       h("span", { title: name, style: `width: ${percent(average / largest)}; background: var(${palette.of(name)})` }),
     );
@@ -27,7 +28,7 @@ export function queryList(load, palette, most) {
         "div.statement",
         {},
         h("code", {}, query.text),
-        h("p.muted.small", {}, [query.database, ...shares, query.queryId && `query ID ${query.queryId}`].filter(Boolean).join(" · ")),
+        h("p.muted.small", {}, [query.database, ...shares].filter(Boolean).join(" · "), id),
       ),
     );
   });
@@ -47,7 +48,7 @@ export function blockerList(blockers) {
         blocker.state && badge(blocker.state, blocker.state === "active" ? "notice" : "warning"),
       ),
       h("code", {}, blocker.query || "(no statement)"),
-      h("p.muted.small.kept", {}, `kept this waiting for ${format.duration(blocker.waitedSeconds)} in all:`),
+      h("p.muted.small.kept", {}, `blocked this query, for ${format.duration(blocker.waitedSeconds)} in total`),
       h("code", {}, blocker.blockedQuery),
       h("p.muted.small", {}, format.span(blocker.from, blocker.to), blocker.pid > 0 && ` · PID ${blocker.pid}`),
     ),
