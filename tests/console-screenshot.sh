@@ -48,7 +48,7 @@ bench reports --client 2 --time 62 & clients+=($!)
 sleep 30
 from=$(now)
 bench checkout --client 6 --time 16 & clients+=($!)
-PGAPPNAME=migration sql --command BEGIN --command 'ALTER TABLE products ADD COLUMN discount numeric' --command '\! sleep 10' --command COMMIT
+PGAPPNAME=migration sql -c BEGIN -c 'ALTER TABLE products ADD COLUMN discount numeric' -c '\! sleep 10' -c COMMIT
 to=$(now)
 wait "${clients[@]}"
 

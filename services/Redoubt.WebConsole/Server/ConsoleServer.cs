@@ -60,7 +60,7 @@ public sealed class ConsoleServer : IAsyncDisposable
             await application.DisposeAsync();
             await api.DisposeAsync();
             string reason = e.GetBaseException().Message.TrimEnd('.');
-            throw new ConsoleException($"The console cannot listen on port {port} ({reason}); choose another with --port, or leave it out.");
+            throw new ConsoleException($"The console cannot listen on port {port} ({reason}); choose another with --port.");
         }
 
         api.WarmUp();

@@ -17,8 +17,9 @@ internal sealed class QueryValues(IQueryCollection query)
     };
 
     public long? Number(string name, long least, long most) => Text(name) is not { } text ? null
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number >= least && number <= most ? number
-        : throw Wrong(name, $"a whole number from {least} to {most}");
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number >= least && number <= most
+            ? number
+            : throw Wrong(name, $"a whole number from {least} to {most}");
 
     public DateTimeOffset? Time(string name) => Text(name) is not { } text ? null
         : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) && time.Year >= 2000

@@ -33,7 +33,7 @@ public sealed class ConsoleServerTests : IDisposable
 
         var second = await CommandLine.RunAsync(_dir, "console", "--dir", _dir, "--port", $"{port}");
         Assert.Equal((1, ""), (second.ExitCode, second.Output));
-        Assert.Matches($@"^The console cannot listen on port {port} \(.*\); choose another with --port, or leave it out\.\s*$", second.Error);
+        Assert.Matches($@"^The console cannot listen on port {port} \(.*\); choose another with --port\.\s*$", second.Error);
 
         var (status, said) = await console.StopAsync();
         Assert.Equal(0, status);
@@ -52,7 +52,8 @@ public sealed class ConsoleServerTests : IDisposable
         {
             foreach (string? token in (string?[])[null, _token[..^1], _token + "x", new('A', _token.Length)])
             {
-                var (status, body) = await AskAsync(path, request => request.Headers.Authorization = token is null ? null : new("Bearer", token));
+                var (status, body) = await AskAsync(
+                    path, asked => asked.Headers.Authorization = token is null ? null : new("Bearer", token));
                 Assert.Equal(401, status);
                 Assert.DoesNotContain("shop", body, StringComparison.Ordinal);
             }
@@ -97,8 +98,8 @@ public sealed class ConsoleServerTests : IDisposable
     {
         string[] wrong =
         [
-            "load?by=1", "load?since=-1", "load?points=0", "load?from=yesterday", "load?from=2030-01-02&to=2030-01-01", "load?to=0001-01-01",
-            "transactions?table=%1b", "transactions?rows=many", "undo", "undo?xid=7%20--apply",
+            "load?by=1", "load?since=-1", "load?points=0", "load?from=yesterday", "load?from=2030-01-02&to=2030-01-01",
+            "load?to=0001-01-01", "transactions?table=%1b", "transactions?rows=many", "undo", "undo?xid=7%20--apply",
         ];
         foreach (string path in wrong)
         {

@@ -40,7 +40,7 @@ public sealed class ConsoleVerdictTests
             (ready with { Archive = new() { Problem = "access denied" } }, "Backups are at risk: access denied."),
             (ready with { History = new("1d", null, 0, "it is full.") }, "The history window is shorter than asked: it is full."),
             (ready with { Streams = [new() { Name = "o", State = "Stopped", Message = "no key" }] }, "Stream o is stopped: no key."),
-            (ready with { Streams = [new() { Name = "o", State = "Streaming", SlotWarning = "80 %" }] }, "Stream o may lose its slot: 80 %."),
+            (ready with { Streams = [new() { Name = "o", State = "Streaming", SlotWarning = "80" }] }, "Stream o may lose its slot: 80."),
             (ready with { Members = [.. ready.Members, replica with { LagMs = 42_000 }] }, "r is 42 s behind the primary."),
             (ready with { Members = [.. ready.Members, replica with { State = "unreachable" }] }, "r is unreachable."),
             (ready with { Warnings = ["Collations have changed"], Activities = ["An import runs"] }, "Collations have changed."),

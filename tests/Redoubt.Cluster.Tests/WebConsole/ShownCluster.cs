@@ -93,6 +93,6 @@ public sealed class ShownCluster : IAsyncDisposable
         Times = (blocked, released, DateTimeOffset.UtcNow);
 
         Task RecordedAsync(string what, Func<LoadReport, bool> isThere) => Wait.ForAsync(
-            $"the load history to have {what}", () => LocalLoad.ReadAsync(paths, new() { Volume = volume, From = blocked }, default), isThere);
+            $"{what} to be recorded", () => LocalLoad.ReadAsync(paths, new() { Volume = volume, From = blocked }, default), isThere);
     }
 }
