@@ -97,6 +97,9 @@ struct abi_wal_positions { uint64_t logInsertResult, logWriteResult, logFlushRes
 #define ABI_DEFAULT_XLOG_SEG_SIZE 16777216
 #define ABI_SHMEM_ATTACH_UNKNOWN_SIZE ((size_t) -1) /* since 19 */
 
+/* utils/backend_status.h: the start of PgBackendStatus. */
+struct abi_backend_status { int st_changecount, st_procpid; };
+
 /* access/xlogutils.h, storage/bufmgr.h. */
 #define ABI_STANDBY_SNAPSHOT_PENDING 2
 #define ABI_BLK_NEEDS_REDO 0

@@ -52,6 +52,7 @@
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/array.h"
+#include "utils/backend_status.h"
 #include "utils/builtins.h"
 #include "utils/fmgrtab.h"
 #include "utils/guc_tables.h"
@@ -181,6 +182,10 @@ IS(XLOGShmemSize, size_t (void));
 #else
 CHECK((size_t) SHMEM_ATTACH_UNKNOWN_SIZE == ABI_SHMEM_ATTACH_UNKNOWN_SIZE);
 #endif
+
+/* activity.c */
+FIELD(abi_backend_status, PgBackendStatus, st_procpid); IS(MyBEEntry, PgBackendStatus *); IS(my_wait_event_info, uint32 *);
+IS(WaitEventExtensionNew, uint32 (const char *));
 
 /* pgshim.c and checks.c */
 SIZE(abi_buffer, BufferDescPadded); FIELD(abi_buffer, BufferDesc, tag); FIELD(abi_buffer, BufferDesc, buf_id); VALUE(BM_VALID);
