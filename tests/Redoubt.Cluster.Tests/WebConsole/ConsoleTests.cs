@@ -157,9 +157,9 @@ public sealed class ConsoleTests(ShownCluster cluster) : IClassFixture<ShownClus
         // The inputs are in the browser's zone. The link then shows the same after a reload.
         foreach (var (name, time) in ((string, DateTimeOffset)[])[("From", released.AddSeconds(2)), ("To", end.AddSeconds(1))])
         {
+            await page.GetByLabel(name, new() { Exact = true }).FocusAsync();
             await page.GetByLabel(name, new() { Exact = true }).EvaluateAsync(
                 "async (input, time) => input.value = (await import('/lib/format.js')).localInput(Date.parse(time))", Utc(time));
-            await page.GetByLabel(name, new() { Exact = true }).FocusAsync();
         }
 
         await page.Keyboard.PressAsync("Enter");
