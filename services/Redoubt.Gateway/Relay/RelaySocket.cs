@@ -282,11 +282,13 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
             int piece = Math.Min(encrypted.Length, TlsRecords.MaxPlaintext);
             count = records.Feed(encrypted[..piece]) ? 0 : -1;
             encrypted = encrypted[piece..];
-            for (bool hasInput = count == 0; hasInput && !_closed; hasInput = count >= 0 && records.HasInput)
+            for (bool hasInput = count == 0; hasInput && !_closed;)
             {
                 count = records.Decrypt(_loop.Decrypted.AsSpan(filled));
                 filled += Math.Max(count, 0);
-                if (filled == _loop.Decrypted.Length)
+                bool isFull = filled == _loop.Decrypted.Length;
+                hasInput = count >= 0 && (isFull || records.HasInput);
+                if (isFull)
                 {
                     filled = 0;
                     Owner.OnData(this, _loop.Decrypted);

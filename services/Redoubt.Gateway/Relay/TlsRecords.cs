@@ -37,8 +37,8 @@ internal sealed unsafe partial class TlsRecords
         (_input, _output) = (GetReadBio(_ssl), GetWriteBio(_ssl));
     }
 
-    /// <summary>Whether <see cref="Decrypt"/> may give more without another <see cref="Feed"/>.</summary>
-    public bool HasInput => !_owner.IsClosed && (BioPending(_input) > 0 || SslPending(_ssl) > 0);
+    /// <summary>Whether bytes of <see cref="Feed"/> are unread. Without any, more follows only if the last buffer was filled.</summary>
+    public bool HasInput => !_owner.IsClosed && BioPending(_input) > 0;
 
     /// <summary>Null if the runtime is built otherwise than expected, and before TLS 1.3, where a peer could renegotiate.</summary>
     /// <param name="stream">Has delivered all that it has read, and holds no part of a record.</param>
@@ -101,9 +101,6 @@ internal sealed unsafe partial class TlsRecords
     [LibraryImport(Ssl, EntryPoint = "SSL_write")]
     private static partial int SslWrite(nint ssl, byte* buffer, int length);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_pending")]
-    private static partial int SslPending(nint ssl);
-
     [LibraryImport(Ssl, EntryPoint = "SSL_want")]
     private static partial int SslWant(nint ssl);
 
@@ -116,6 +113,8 @@ internal sealed unsafe partial class TlsRecords
     [LibraryImport(Crypto, EntryPoint = "BIO_write")]
     private static partial int BioWrite(nint bio, byte* buffer, int length);
 
+    // It only reads a length.
+    [SuppressGCTransition]
     [LibraryImport(Crypto, EntryPoint = "BIO_ctrl_pending")]
     private static partial nuint BioPending(nint bio);
 
