@@ -139,7 +139,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>For <c>pg_terminate_backend</c>. PostgreSQL itself ends a backend that has a request or a transaction of it.</summary>
+    /// <summary>
+    /// For <c>pg_terminate_backend</c>. A request under way may still commit, so the session ends with its backend or after the answer.
+    /// PostgreSQL's own signal misses a backend that has not read the handover yet.
+    /// </summary>
     public void Terminate()
     {
         _isTerminated = true;
@@ -303,7 +306,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             Dispose();
         }
-        else if (isIdle && _isTerminated)
+        else if (_isTerminated && !_tracker.Ledger.MayBeRunning)
         {
             End(ErrorResponse.Fatal(SqlStates.AdminShutdown, "terminating connection due to administrator command"));
         }

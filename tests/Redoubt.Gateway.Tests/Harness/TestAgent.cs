@@ -77,6 +77,9 @@ internal sealed class TestAgent : IDisposable
     public async Task<DrainAnswer> DrainAsync(bool force = true, int deadlineMs = 60_000) =>
         (DrainAnswer)await AskAsync(id => new DrainRequest(id, deadlineMs, force));
 
+    public async Task<SignalAnswer> TerminateAsync(int processId) =>
+        (SignalAnswer)await AskAsync(id => new SignalRequest(id, processId, SessionSignal.Terminate));
+
     /// <summary>Closes the link, and waits until the gateway does not take this agent for the primary.</summary>
     public Task UnlinkAsync()
     {
@@ -109,6 +112,9 @@ internal sealed class TestAgent : IDisposable
                     break;
                 case ActivityAnswer activity:
                     _answers[activity.Id].SetResult(message);
+                    break;
+                case SignalAnswer signal:
+                    _answers[signal.Id].SetResult(message);
                     break;
                 case DrainAnswer drain:
                     _answers[drain.Id].SetResult(message);

@@ -38,6 +38,16 @@ public abstract class ProcessIdTests(ShimDatabases databases, int major) : Sessi
     }
 
     [Fact]
+    public async Task A_termination_that_misses_the_backend_ends_an_open_transaction()
+    {
+        var (client, other) = (await LogInAsync(), await LogInAsync());
+        await client.ScalarAsync("begin");
+        Assert.Equal("app", (await Agent.TerminateAsync(IdOf(client))).Role);
+        await AssertEndedAsync(client, "administrator command");
+        Assert.Equal("1", await other.ScalarAsync("select 1"));
+    }
+
+    [Fact]
     public async Task An_index_build_names_the_session_that_it_waits_for()
     {
         var (locker, builder, admin) = (await LogInAsync(), await LogInAsync(), await LogInDirectlyAsync());
