@@ -14,22 +14,22 @@ internal sealed class AckThread : IDisposable
 
     private readonly SegmentStream[] _streams;
     private readonly Func<int> _beat;
-    private readonly Func<SegmentStream, bool> _decides;
+    private readonly Func<int, SegmentStream?> _decider;
     private readonly Action<Exception> _failed;
     private readonly ILogger _logger;
     private readonly Thread _thread;
     private volatile bool _stopping;
 
-    /// <param name="streams">All streams of a writer.</param>
+    /// <param name="streams">All streams of a writer, group by group.</param>
     /// <param name="beat">Sends heartbeats that are due; returns in how many milliseconds the next may be.</param>
-    /// <param name="decides">Whether a copy is the one whose acknowledgement its group waits for.</param>
+    /// <param name="decider">The copy whose acknowledgement a group waits for; null: any.</param>
     /// <param name="failed">Told when this ends by an error: nothing is acknowledged any more.</param>
     /// <param name="logger">Told when a turn takes so long that the lease is in danger.</param>
-    public AckThread(SegmentStream[] streams, Func<int> beat, Func<SegmentStream, bool> decides, Action<Exception> failed, ILogger logger)
+    public AckThread(SegmentStream[] streams, Func<int> beat, Func<int, SegmentStream?> decider, Action<Exception> failed, ILogger logger)
     {
         _streams = streams;
         _beat = beat;
-        _decides = decides;
+        _decider = decider;
         _failed = failed;
         _logger = logger;
         _thread = new Thread(Run) { Name = "acks", IsBackground = true };
@@ -82,9 +82,13 @@ internal sealed class AckThread : IDisposable
                 }
             }
 
+            SegmentStream? decider = null;
             for (int i = 0; i < count && some; i++)
             {
-                polled[i].Fd = _decides(which[i]) ? polled[i].Fd : -1; // poll(2) leaves it out
+                // Once for each group: a shipment changes the answer at any time, and two answers could leave every copy out.
+                int group = which[i].Segment.Group;
+                decider = i == 0 || group != which[i - 1].Segment.Group ? _decider(group) : decider;
+                polled[i].Fd = decider is null || decider == which[i] ? polled[i].Fd : -1; // poll(2) leaves it out
             }
 
             // A socket that fills up while this thread waits is noticed at the next turn.

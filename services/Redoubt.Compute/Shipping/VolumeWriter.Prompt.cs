@@ -84,21 +84,23 @@ public sealed partial class VolumeWriter
         return taken;
     }
 
-    /// <summary>Whether nothing is on a write quorum before this copy has answered: of those that get log at once the last one that is furthest behind. True for all
-    /// while nothing is shipped.</summary>
-    private bool Decides(SegmentStream stream)
+    /// <summary>The copy before whose answer nothing is on a write quorum: of those that get log at once the last one that is furthest behind. Null while
+    /// nothing is shipped, or the others stand in for one that has gone.</summary>
+    private SegmentStream? Decider(int g)
     {
-        ulong prompt = _prompt[stream.Segment.Group];
+        ulong prompt = _prompt[g];
+        bool isAny = Volatile.Read(ref _lateAt) == 0 || _awaitsProof;
         SegmentStream? last = null;
-        foreach (var other in _streams[stream.Segment.Group])
+        foreach (var stream in _streams[g])
         {
-            if ((prompt >> other.Segment.Copy & 1) != 0 && (last is null || other.Awaited <= last.Awaited))
+            if ((prompt >> stream.Segment.Copy & 1) != 0)
             {
-                last = other;
+                isAny |= !stream.IsConnected;
+                last = last is null || stream.Awaited <= last.Awaited ? stream : last;
             }
         }
 
-        return last == stream || Volatile.Read(ref _lateAt) == 0 || _awaitsProof;
+        return isAny ? null : last;
     }
 
     /// <summary>Sends the other copies what they lack, when it is time.</summary>

@@ -193,7 +193,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     public void Start()
     {
         _tasks = [.. _streams.SelectMany(s => s).Select(s => Task.Run(() => s.RunAsync(_stop.Token)))];
-        _acks = new AckThread([.. _streams.SelectMany(s => s)], Beat, Decides, e => Broken?.Invoke(e), _logger);
+        _acks = new AckThread([.. _streams.SelectMany(s => s)], Beat, Decider, e => Broken?.Invoke(e), _logger);
     }
 
     /// <summary>Takes the next entry; a record of more than <see cref="LogFrame.MaxBodyLength"/> bytes becomes parts. Nothing need be sent before
