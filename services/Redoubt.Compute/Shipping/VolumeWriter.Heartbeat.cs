@@ -135,7 +135,9 @@ public sealed partial class VolumeWriter
     {
         lock (_gate)
         {
-            if (_quorum.GroupVdl(g) <= _told[g] || _groups[g].NextSequence != _quorumSequence[g])
+            // While commits overlap, some shipment is nearly always on its way, and its answer may be a whole round trip off.
+            bool followsSoon = _rounds.Overlaps ? _groups[g].HasGathered : _groups[g].NextSequence != _quorumSequence[g];
+            if (_quorum.GroupVdl(g) <= _told[g] || followsSoon)
             {
                 return null;
             }
