@@ -100,7 +100,9 @@ uint64_t overlap_release(uint64_t written_end)
 void overlap_resume(uint64_t durable, int (*sync)(void))
 {
     uint64_t written;
+    uint32_t event = **pg.my_wait_event_info;
     pg.LWLockAcquire(write_lock, ABI_LW_EXCLUSIVE);
+    **pg.my_wait_event_info = event; /* a wait for the lock has cleared it, and the sync below may take as long as a quorum is away */
     flushes->waiting--;
     written = read_position(&positions->logWriteResult);
 
