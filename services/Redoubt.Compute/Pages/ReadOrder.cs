@@ -20,16 +20,16 @@ internal static class ReadOrder
     /// </summary>
     private const ulong SoonApplied = 512 << 10;
 
-    private enum Rank { Trial, Near, Other }
+    private enum Rank { Trial, Near, Other, Overloaded, FarBehind }
 
-    /// <summary>Near copies come first; then those that have least to apply, then those that have been quickest.</summary>
+    /// <summary>By rank, near copies first; within one, those that have least to apply, then those that have been quickest.</summary>
     public static void Sort(List<ReadTarget> copies)
     {
         var all = CollectionsMarshal.AsSpan(copies);
         Span<(int Rank, ulong Behind, double Score)> keys = stackalloc (int, ulong, double)[all.Length];
         for (int i = 0; i < all.Length; i++)
         {
-            var rank = RankOf(all[i], all);
+            var rank = RankOf(all[i], all, mayBeTried: !HasTrialFor(all[i], all[..i]));
             keys[i] = ((int)rank, all[i].Behind, all[i].Latency.Score);
             all[i] = all[i] with { IsTrial = rank == Rank.Trial };
         }
@@ -37,28 +37,43 @@ internal static class ReadOrder
         keys.Sort(all);
     }
 
-    private static Rank RankOf(in ReadTarget copy, ReadOnlySpan<ReadTarget> all)
+    private static Rank RankOf(in ReadTarget copy, ReadOnlySpan<ReadTarget> all, bool mayBeTried)
     {
         if (copy.Behind > SoonApplied)
         {
-            return Rank.Other;
+            return Rank.FarBehind;
         }
 
-        bool isNear = !copy.Latency.HasMissed;
+        bool isFar = false, isOverloaded = false;
         foreach (var other in all)
         {
-            isNear &= !(other.Holds.Overlaps(copy.Holds) && IsClearlyBetter(other.Latency, copy.Latency));
+            if (other.Holds.Overlaps(copy.Holds))
+            {
+                isFar |= other.Latency.Fastest + FurtherMs < copy.Latency.Fastest;
+                isOverloaded |= copy.Latency.Milliseconds > Math.Max(SlowMs, SlowTimes * other.Latency.Milliseconds);
+            }
         }
 
-        if (!isNear)
+        if (isFar || isOverloaded || copy.Latency.HasMissed)
         {
-            return copy.Latency.PassOver() ? Rank.Trial : Rank.Other;
+            return copy.Latency.PassOver() && mayBeTried ? Rank.Trial : isOverloaded ? Rank.Overloaded : Rank.Other;
         }
 
         copy.Latency.Prefer();
         return Rank.Near;
     }
 
-    private static bool IsClearlyBetter(SegmentLatency one, SegmentLatency than) =>
-        one.Fastest + FurtherMs < than.Fastest || than.Milliseconds > Math.Max(SlowMs, SlowTimes * one.Milliseconds);
+    /// <summary>A read makes one trial. After two silent copies, such as those of a zone, it would wait a second for a third.</summary>
+    private static bool HasTrialFor(in ReadTarget copy, ReadOnlySpan<ReadTarget> ranked)
+    {
+        foreach (var other in ranked)
+        {
+            if (other.IsTrial && other.Holds.Covers(copy.Holds))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 }

@@ -70,6 +70,27 @@ public sealed class ReadOrderTests
         Assert.InRange(Hedging.Patience(_copies[0] with { IsTrial = true }, _copies[Own], asked: 1).TotalMilliseconds, 1, 10);
     }
 
+    [Fact]
+    public void No_read_has_to_wait_for_two_trials()
+    {
+        for (int read = 0; read < 10; read++)
+        {
+            List<ReadTarget> order = [.. _copies];
+            ReadOrder.Sort(order);
+            Assert.Equal(read < 4 ? 0 : 1, order.Count(copy => copy.IsTrial));
+            _copies[Own].Latency.Begin();
+            _copies[Own].Latency.EndAfter(0.2, ReadOutcome.Answered);
+        }
+    }
+
+    [Fact]
+    public void Reads_leave_a_slow_near_copy_even_if_it_has_least_to_apply()
+    {
+        OwnShare(2_000);
+        _copies = [.. _copies.Select((copy, number) => copy with { Behind = number == Own ? 0UL : 1_000 })];
+        Assert.InRange(OwnShare(500, own: (300, ReadOutcome.Answered)), 0, 0.03);
+    }
+
     private static ReadTarget[] Copies(int count, int shards) =>
     [
         .. Enumerable.Range(0, count).Select(copy => new ReadTarget(null!, new SegmentLatency(), Behind: 0)
