@@ -1,6 +1,8 @@
+using System.Net;
 using System.Text;
 using Redoubt.Control.History;
 using Redoubt.Control.Load;
+using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.History;
@@ -22,10 +24,12 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
     {
         using var deadline = invocation.Deadline.Anew(cancellation);
         var limited = api.Until(deadline);
-        var (cluster, pods, streams) = (limited.ClusterAsync(name), limited.PodsAsync(name), limited.VisibleStreamsAsync(name));
+        var (cluster, pods, streams) = (limited.ClusterAsync(name), limited.PodsAsync(name), StreamsAsync(limited));
         await Task.WhenAll(cluster, pods, streams);
         var zones = await _zones.OfAsync(await cluster, await pods);
-        return ResourceViews.Of(await cluster, new MemberViews(await cluster, await pods, zones).All(), await streams);
+        var members = new MemberViews(await cluster, await pods, zones).All();
+        var (listed, refusal) = await streams;
+        return ResourceViews.Of(await cluster, members, listed) with { StreamsProblem = refusal };
     }
 
     public async Task<IReadOnlyList<BranchView>> ReadBranchesAsync(CancellationToken cancellation)
@@ -54,4 +58,21 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
     }
 
     private static string[] Place(string ns, string? context) => context is null ? ["-n", ns] : ["-n", ns, "--context", context];
+
+    private async Task<(List<ChangeStream> Listed, string? Refusal)> StreamsAsync(ClusterApi limited)
+    {
+        try
+        {
+            return ((await limited.StreamsAsync()).Where(stream => stream.Spec.Cluster == name).ToList(), null);
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
+        {
+            return (new List<ChangeStream>(), e.Message);
+        }
+        catch (PluginException e) when (e is not ApiException)
+        {
+            // The kind is not installed, so there are none.
+            return (new List<ChangeStream>(), null);
+        }
+    }
 }

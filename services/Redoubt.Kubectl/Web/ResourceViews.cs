@@ -15,6 +15,12 @@ internal static class ResourceViews
 {
     private const string NotReported = "The operator has not reported on it yet.";
 
+    /// <summary>The operator renews its name and the time in this annotation every 5 minutes.</summary>
+    private const string OperatorAnnotation = "redoubt.dev/operator";
+
+    /// <summary>Two renewals, and some difference between the clocks.</summary>
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(12);
+
     /// <summary>They are there only while they have something to say.</summary>
     private static readonly string[] WarningConditions =
     [
@@ -39,6 +45,7 @@ internal static class ResourceViews
         ];
         int quorum = VolumeShape.ForCopies(cluster.Spec.Storage.Copies).WriteQuorum;
         var (phase, message) = PhaseOf(status, members, quorum);
+        var attended = Time(cluster.GetAnnotation(OperatorAnnotation)?.Split(' ')[^1]);
         return new ClusterView
         {
             Phase = phase,
@@ -49,6 +56,8 @@ internal static class ResourceViews
             Copies = cluster.Spec.Storage.Copies,
             WriteQuorum = quorum,
             Members = members,
+            UnattendedSince = DateTimeOffset.UtcNow - attended > LongestSilence ? attended : null,
+            IsOutdated = status.ObservedGeneration < cluster.Metadata.Generation,
             Streams = [.. streams.Select(stream => Of(stream, cluster))],
             Archive = cluster.Spec.ObjectStore is not { } store ? null : new ArchiveView
             {
@@ -110,8 +119,8 @@ internal static class ResourceViews
         return status.Phase?.Split(':')[0] switch
         {
             null => (ClusterPhases.Waiting, NotReported),
-            not (ClusterPhases.Ready or ClusterPhases.Degraded or ClusterPhases.Sleeping or ClusterPhases.Following) =>
-                (status.Phase, status.Message),
+            not (ClusterPhases.Ready or ClusterPhases.Degraded or ClusterPhases.Sleeping or ClusterPhases.Following
+                or ClusterPhases.Importing) => (status.Phase, status.Message),
             _ when copies < quorum => (ClusterPhases.Unavailable, "Too few storage pods run"),
             _ when primary.State is not (ProcessStates.Ready or ProcessStates.Sleeping) =>
                 (ClusterPhases.Unavailable, $"The primary {primary.Name} does not serve ({primary.State})"),

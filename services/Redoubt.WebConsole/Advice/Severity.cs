@@ -6,7 +6,7 @@ internal enum Severity
     /// <summary>All is well.</summary>
     Good,
 
-    /// <summary>Something is under way or switched off, and nothing is wrong.</summary>
+    /// <summary>Something is under way, switched off or not known, and nothing is known to be wrong.</summary>
     Notice,
 
     /// <summary>The cluster serves, and something needs a look.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
 using Redoubt.WebConsole.Model;
@@ -50,7 +51,14 @@ internal sealed class Verdict
             found.Add(new(Severity.Warning, Sentence($"{_name} serves, but is degraded", _cluster.Message), "See its status:", "status"));
         }
 
+        if (_cluster.UnattendedSince is { } since)
+        {
+            found.Insert(serves ? 0 : 1, Unattended(since));
+        }
+
         found.AddRange([.. Backups(), .. Streams()]);
+        found.AddRange(Unknowns().Where(_ => serves).Select(reason =>
+            new Finding(Severity.Notice, Sentence($"{_name} serves, but not everything about it is known", reason))));
         found.AddRange(_cluster.Warnings.Select(text => new Finding(Severity.Warning, Sentence(text), "The status has more:", "status")));
 
         // That a cluster does not serve comes first, whatever else is wrong.
@@ -75,6 +83,34 @@ internal sealed class Verdict
         };
         string copies = _cluster.Copies == 1 ? "its only copy of storage is" : $"all {_cluster.Copies} copies of storage are";
         return new(Severity.Good, $"All is well: {_name} {doing}, and {copies} complete.");
+    }
+
+    private Finding Unattended(DateTimeOffset since)
+    {
+        string time = since.UtcDateTime.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
+        return new(
+            Severity.Warning,
+            $"No operator has looked after {_name} since {time} UTC, so its status may be old and nothing fails over.",
+            "Check that the operator runs and watches this namespace, and read its log.");
+    }
+
+    /// <summary>What may hide a problem.</summary>
+    private IEnumerable<string> Unknowns()
+    {
+        if (_cluster.IsOutdated)
+        {
+            yield return "the operator has not reported on the last change of its spec";
+        }
+
+        if (_storage.Count < _cluster.Copies)
+        {
+            yield return $"the status has only {_storage.Count} of its {_cluster.Copies} copies of storage";
+        }
+
+        if (_cluster.StreamsProblem is not null)
+        {
+            yield return "you may not list its change streams";
+        }
     }
 
     private Finding NotServing() => _phase switch

@@ -32,6 +32,15 @@ public sealed record ClusterView
     /// <summary>The change streams.</summary>
     public IReadOnlyList<StreamView> Streams { get; init; } = [];
 
+    /// <summary>The refusal to list <see cref="Streams"/>; null: they are listed.</summary>
+    public string? StreamsProblem { get; init; }
+
+    /// <summary>An operator last looked after the cluster then, which is too long ago. So its status may be that old.</summary>
+    public DateTimeOffset? UnattendedSince { get; init; }
+
+    /// <summary>The status is of an earlier spec.</summary>
+    public bool IsOutdated { get; init; }
+
     /// <summary>Null: the cluster has no archive.</summary>
     public ArchiveView? Archive { get; init; }
 

@@ -32,6 +32,7 @@ interface Cluster {
   writeQuorum: number;
   members: Member[];
   streams: Stream[];
+  streamsProblem?: string;
   archive?: Archive;
   history?: { window?: string; from?: string; bytes?: number; message?: string };
 }

@@ -54,6 +54,25 @@ public sealed class ConsoleVerdictTests
     }
 
     [Fact]
+    public void The_verdict_is_not_that_all_is_well_while_something_is_not_known()
+    {
+        var ready = Cluster("Ready", "");
+        (ClusterView Cluster, Severity Severity, string Words)[] cases =
+        [
+            (ready with { StreamsProblem = "forbidden" }, Severity.Notice, "is known: you may not list its change streams."),
+            (ready with { IsOutdated = true }, Severity.Notice, "is known: the operator has not reported on the last change"),
+            (ready with { Members = [.. ready.Members.SkipLast(1)] }, Severity.Notice, "only 5 of its 6 copies"),
+            (ready with { UnattendedSince = DateTimeOffset.UnixEpoch }, Severity.Warning, "after shop since 1970-01-01 00:00 UTC"),
+        ];
+        foreach (var (cluster, severity, words) in cases)
+        {
+            var verdict = Assert.Single(Verdict.Of(cluster, Kubernetes));
+            Assert.Equal(severity, verdict.Severity);
+            Assert.Contains(words, verdict.Sentence, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public void The_worst_finding_comes_first()
     {
         var cluster = Cluster("Degraded", "stopped");

@@ -110,12 +110,14 @@ function tiles(cluster) {
       window ? format.duration(Math.max(window, 1)) : archive?.fromLsn ? "By LSN" : "None",
       archive?.to ? `Up to ${format.moment(archive.to)}` : archive ? "No commit is archived yet" : "No archive is set up",
     ),
-    tile(
-      "streams",
-      "Change streams",
-      streams.length > 0 ? ready(streams) : "None",
-      streams.length > 0 ? "Streaming" : "No change is published",
-    ),
+    cluster.streamsProblem
+      ? tile("streams", "Change streams", "Not known", "You may not list them")
+      : tile(
+          "streams",
+          "Change streams",
+          streams.length > 0 ? ready(streams) : "None",
+          streams.length > 0 ? "Streaming" : "No change is published",
+        ),
   );
 }
 

@@ -1,7 +1,7 @@
 import { command } from "../lib/commands.js";
 import { h, render } from "../lib/dom.js";
 import * as format from "../lib/format.js";
-import { badge, card, empty, facts, heading, note, toneOf, when } from "../lib/parts.js";
+import { badge, card, empty, facts, heading, note, problem, toneOf, when } from "../lib/parts.js";
 
 const MOST_TABLES = 30;
 
@@ -15,9 +15,11 @@ export function streams(view, visit) {
     render(
       view,
       heading("Streams", "A change stream publishes each committed change to Kafka or to a folder."),
-      when(value ? { value } : { error }, "Asking the cluster…", ({ cluster }) =>
-        cluster.streams.length > 0 ? cluster.streams.map(show) : h("section.card", {}, empty("No streams", how, command("createStream"))),
-      ),
+      when(value ? { value } : { error }, "Asking the cluster…", ({ cluster }) => {
+        if (cluster.streamsProblem) return problem(cluster.streamsProblem);
+        if (cluster.streams.length > 0) return cluster.streams.map(show);
+        return h("section.card", {}, empty("No streams", how, command("createStream")));
+      }),
     ),
   );
 }
