@@ -7,6 +7,7 @@ using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.History;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 using Redoubt.WebConsole.Model;
 
 namespace Redoubt.Kubectl.Web;
@@ -18,7 +19,7 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
     private readonly PodLoad _load = new(api, invocation.Kubectl);
 
     public CommandStyle Style { get; } =
-        new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl.Context), IsKubernetes: true);
+        new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl), IsKubernetes: true);
 
     public async Task<ClusterView> ReadClusterAsync(CancellationToken cancellation)
     {
@@ -57,7 +58,22 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
         return new HistoryOutcome(status, Encoding.UTF8.GetString(notes.ToArray()));
     }
 
-    private static string[] Place(string ns, string? context) => context is null ? ["-n", ns] : ["-n", ns, "--context", context];
+    /// <summary>A shown command must reach this very cluster, also from another folder.</summary>
+    private static List<string> Place(string ns, KubectlProgram kubectl)
+    {
+        List<string> words = ["-n", ns];
+        if (kubectl.Context is { } context)
+        {
+            words.AddRange(["--context", context]);
+        }
+
+        if (kubectl.Kubeconfig is { Length: > 0 } file)
+        {
+            words.AddRange(["--kubeconfig", Path.GetFullPath(file)]);
+        }
+
+        return words;
+    }
 
     private async Task<(List<ChangeStream> Listed, string? Refusal)> StreamsAsync(ClusterApi limited)
     {
