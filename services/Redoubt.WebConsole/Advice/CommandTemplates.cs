@@ -53,6 +53,7 @@ internal static class CommandTemplates
         Add("snapshot", "snapshot create", "snapshot NAME");
         Add("restoreSnapshot", "snapshot restore {subject} --as trial --detach", "restore NAME --snapshot {subject} --as trial");
         Add("history", "history --table {table} --min-rows {rows}", "history NAME --table {table} --min-rows {rows}");
+        Add("diff", "diff --from {from} --to {to} --database {database}", "diff NAME --from {from} --to {to} --database {database}");
         Add("showUndo", "undo {xid}", "undo NAME {xid}");
         Add("showUndoRest", "undo {xid} --skip-conflicts", "undo NAME {xid} --skip-conflicts");
         Add("undo", "undo {xid} --apply", "undo NAME {xid} --apply");

@@ -25,7 +25,7 @@ public interface IConsoleSource
     /// <param name="cancellation">The page no longer waits.</param>
     Task<LoadReport> ReadLoadAsync(string? branch, LoadQuery query, CancellationToken cancellation);
 
-    /// <summary>Runs <c>history -o json</c>, or <c>undo -o json</c> without <c>--apply</c>. One call runs at a time.</summary>
+    /// <summary>Runs <c>history</c>, <c>diff</c>, or <c>undo</c> without <c>--apply</c>. One call runs at a time.</summary>
     /// <param name="request">The source adds <see cref="HistoryRequest.Command"/> and the cluster's arguments.</param>
     /// <param name="output">Gets the command's standard output. It cancels the call when it has had enough.</param>
     /// <param name="cancellation">Ends the command, which cleans up before the call returns or throws.</param>

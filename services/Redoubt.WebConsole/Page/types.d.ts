@@ -140,6 +140,7 @@ interface Transactions {
 interface Transaction {
   xid: number;
   time: string;
+  lsn: string;
   database: string;
   rows: number;
   tables: { name: string; inserted: number; updated: number; deleted: number }[];
@@ -160,6 +161,14 @@ interface Undo {
   conflicts: UndoRow[];
   conflictCount: number;
   sql?: string;
+  isWhole: boolean;
+}
+
+/** What `diff` prints for the states around a commit. */
+interface Diff {
+  from: string;
+  to: string;
+  text: string;
   isWhole: boolean;
 }
 

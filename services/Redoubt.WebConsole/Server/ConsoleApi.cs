@@ -37,6 +37,7 @@ internal sealed class ConsoleApi(IConsoleSource source) : IAsyncDisposable
                 "/api/load" => Reply.Json(await source.ReadLoadAsync(query.Text("branch"), LoadQueryOf(query), token)),
                 "/api/transactions" => await _transactions.ListAsync(query, token),
                 "/api/undo" => await _transactions.UndoAsync(query, token),
+                "/api/diff" => await _transactions.DiffAsync(query, token),
                 _ => Reply.Error(StatusCodes.Status404NotFound, "The console has no such page; open the address that console printed."),
             };
         }

@@ -1,13 +1,15 @@
+using System.Text;
 using System.Text.Json;
 using Redoubt.Control.History;
+using Redoubt.Wal;
 using Redoubt.WebConsole.Model;
 
 namespace Redoubt.WebConsole.Server;
 
-/// <summary>Runs <c>history</c> and <c>undo</c> for the page, one at a time. No request of it applies anything.</summary>
+/// <summary>Runs <c>history</c>, <c>undo</c> and <c>diff</c> for the page, one at a time. No request of it applies anything.</summary>
 internal sealed class TransactionReader(IConsoleSource source) : IDisposable
 {
-    private const int PageSize = 50;
+    private const int PageSize = 50, MostDiffRows = 100, LongestDiff = 200_000;
 
     /// <summary>Of a command's output. A transaction may have changed gigabytes.</summary>
     private const int MostBytes = 8 << 20;
@@ -22,6 +24,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
             MinRows = query.Number("rows", 0, long.MaxValue),
             Until = query.Time("until"),
             Limit = PageSize + 1,
+            Output = HistoryOutput.Json,
         };
         var (output, outcome) = await RunAsync(request, cancellation);
         if (outcome is not { ExitStatus: 0 })
@@ -43,12 +46,43 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
         {
             Xid = (ulong)(query.Number("xid", 1, long.MaxValue) ?? throw query.Wrong("xid", "a transaction ID")),
             SkipConflicts = query.Number("skip", 0, 1) == 1,
+            Output = HistoryOutput.Json,
         };
         var (output, outcome) = await RunAsync(request, cancellation);
 
         // Conflicts end the command with status 1 after a whole document.
         var excerpt = UndoExcerpt.Of(output);
         return outcome is null || excerpt.IsWhole ? Reply.Json(excerpt) : throw new ConsoleException(LastNote(outcome));
+    }
+
+    /// <summary>
+    /// The rows of a transaction that <c>undo</c> refuses: only its commit lies between the two states. It asks for the table, because
+    /// the JSON has every row, also of a dropped table, and waits in a file first.
+    /// </summary>
+    public async Task<Reply> DiffAsync(QueryValues query, CancellationToken cancellation)
+    {
+        if (!Lsn.TryParse(query.Text("lsn"), out var end) || end.Value < 2)
+        {
+            throw query.Wrong("lsn", "the LSN of a commit");
+        }
+
+        var before = new Lsn(end.Value - 1);
+        var request = new HistoryRequest(HistoryVerb.Diff)
+        {
+            From = new HistoryPoint { Lsn = before.Value },
+            To = new HistoryPoint { Lsn = end.Value },
+            Database = query.Text("database"),
+            Limit = MostDiffRows,
+            Output = HistoryOutput.Table,
+        };
+        var (output, outcome) = await RunAsync(request, cancellation);
+        if (outcome is { ExitStatus: not 0 })
+        {
+            throw new ConsoleException(LastNote(outcome));
+        }
+
+        string text = Encoding.UTF8.GetString(output, 0, Math.Min(output.Length, LongestDiff));
+        return Reply.Json(new { From = before.ToString(), To = end.ToString(), Text = text, IsWhole = output.Length <= LongestDiff });
     }
 
     /// <summary>Returns when no command runs; none can start afterwards.</summary>
@@ -68,7 +102,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
         using var output = new BoundedBuffer(MostBytes, enough.Cancel);
         try
         {
-            var outcome = await source.RunHistoryAsync(request with { Output = HistoryOutput.Json }, output, enough.Token);
+            var outcome = await source.RunHistoryAsync(request, output, enough.Token);
             return (output.ToArray(), output.IsCut ? null : outcome);
         }
         catch (Exception) when (output.IsCut)

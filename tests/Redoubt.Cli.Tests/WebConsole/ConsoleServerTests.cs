@@ -8,7 +8,8 @@ namespace Redoubt.Cli.Tests.WebConsole;
 /// <summary>The command on a stopped cluster, which costs no other process.</summary>
 public sealed class ConsoleServerTests : IDisposable
 {
-    private static readonly string[] Documents = ["about", "cluster", "branches", "snapshots", "load", "transactions", "undo?xid=7"];
+    private static readonly string[] Documents =
+        ["about", "cluster", "branches", "snapshots", "load", "transactions", "undo?xid=7", "diff?lsn=0/7"];
 
     private readonly string _dir = Directory.CreateTempSubdirectory("redoubt-console-").FullName;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
@@ -100,6 +101,7 @@ public sealed class ConsoleServerTests : IDisposable
         [
             "load?by=1", "load?since=-1", "load?points=0", "load?from=yesterday", "load?from=2030-01-02&to=2030-01-01",
             "load?to=0001-01-01", "transactions?table=%1b", "transactions?rows=many", "undo", "undo?xid=7%20--apply",
+            "diff", "diff?lsn=0/0", "diff?lsn=now",
         ];
         foreach (string path in wrong)
         {

@@ -17,8 +17,10 @@ export function history(view, visit) {
   let list = {};
   /** @type {Answer<Undo>} */
   let undo = {};
+  /** Undefined: undo has not refused the transaction. @type {Answer<Diff> | undefined} */
+  let diff;
   let refreshes = 0;
-  const [nextList, nextUndo] = [latest(visit.signal), latest(visit.signal)];
+  const [nextList, nextUndo, nextDiff] = [latest(visit.signal), latest(visit.signal), latest(visit.signal)];
   const table = /** @type {HTMLInputElement} */ (h("input", { type: "search", placeholder: "Table", "aria-label": "Table" }));
   const rows = /** @type {HTMLInputElement} */ (
     h("input", { type: "number", min: 0, placeholder: "Min. rows", "aria-label": "Minimum rows" })
@@ -44,7 +46,22 @@ export function history(view, visit) {
     );
     const hint = "Its rows and the SQL that undoes it are worked out on temporary branches. Nothing is changed.";
     const listed = list.value?.transactions.find((one) => String(one.xid) === xid);
-    render(right, xid ? transaction(xid, listed, undo, query) : h("section.card", {}, empty("Choose a transaction", hint)));
+    readDiff(undo.error ? listed : undefined);
+    render(right, xid ? transaction(xid, listed, undo, diff, query) : h("section.card", {}, empty("Choose a transaction", hint)));
+  }
+
+  /** @param {Transaction | undefined} refused */
+  function readDiff(refused) {
+    const wanted = { lsn: refused?.lsn, database: refused?.database };
+    const signal = nextDiff(wanted);
+    if (!signal) return;
+    diff = refused && {};
+    if (!refused) return;
+    ask("diff", wanted, signal).then((answer) => {
+      if (signal.aborted) return;
+      diff = /** @type {Answer<Diff>} */ (answer);
+      draw();
+    });
   }
 
   function read() {

@@ -14,9 +14,10 @@ const DEEDS = { insert: ["deleted", "critical"], update: ["updated", "notice"], 
  * @param {string} xid
  * @param {Transaction | undefined} listed Undefined: it is not on this page of the list.
  * @param {Answer<Undo>} undo
+ * @param {Answer<Diff> | undefined} diff Of a transaction that undo refuses.
  * @param {URLSearchParams} query
  */
-export function transaction(xid, listed, undo, query) {
+export function transaction(xid, listed, undo, diff, query) {
   const time = listed?.time ?? undo.value?.time;
   return card(
     `Transaction ${xid}`,
@@ -30,6 +31,13 @@ export function transaction(xid, listed, undo, query) {
       ],
       script(xid, value, query),
     ]),
+    diff &&
+      diff.error !== undo.error &&
+      when(diff, "Comparing the states before and after it…", ({ from, to, text, isWhole }) => [
+        h("h3", {}, "What it changed"),
+        scroller("What it changed", h("pre", {}, text)),
+        command("diff", { from, to, database: listed?.database }, isWhole ? "The same in a terminal" : "This is only a part; print more"),
+      ]),
     listed?.dropped.slice(0, 5).map((table) => command("recover", { table, xid }, `Bring ${table} back`)),
     listed?.truncated.slice(0, 5).map((table) => command("recover", { table, xid, copy: "recovered" }, `Get the rows of ${table} back`)),
   );
