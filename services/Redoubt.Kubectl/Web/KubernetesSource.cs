@@ -1,10 +1,13 @@
+using System.Net;
 using System.Text;
 using Redoubt.Control.History;
 using Redoubt.Control.Load;
+using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.History;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 using Redoubt.WebConsole.Model;
 
 namespace Redoubt.Kubectl.Web;
@@ -16,16 +19,18 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
     private readonly PodLoad _load = new(api, invocation.Kubectl);
 
     public CommandStyle Style { get; } =
-        new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl.Context), IsKubernetes: true);
+        new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl), IsKubernetes: true);
 
     public async Task<ClusterView> ReadClusterAsync(CancellationToken cancellation)
     {
         using var deadline = invocation.Deadline.Anew(cancellation);
         var limited = api.Until(deadline);
-        var (cluster, pods, streams) = (limited.ClusterAsync(name), limited.PodsAsync(name), limited.VisibleStreamsAsync(name));
+        var (cluster, pods, streams) = (limited.ClusterAsync(name), limited.PodsAsync(name), StreamsAsync(limited));
         await Task.WhenAll(cluster, pods, streams);
         var zones = await _zones.OfAsync(await cluster, await pods);
-        return ResourceViews.Of(await cluster, new MemberViews(await cluster, await pods, zones).All(), await streams);
+        var members = new MemberViews(await cluster, await pods, zones).All();
+        var (listed, refusal) = await streams;
+        return ResourceViews.Of(await cluster, members, listed) with { StreamsProblem = refusal };
     }
 
     public async Task<IReadOnlyList<BranchView>> ReadBranchesAsync(CancellationToken cancellation)
@@ -53,5 +58,37 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
         return new HistoryOutcome(status, Encoding.UTF8.GetString(notes.ToArray()));
     }
 
-    private static string[] Place(string ns, string? context) => context is null ? ["-n", ns] : ["-n", ns, "--context", context];
+    /// <summary>A shown command must reach this very cluster, also from another folder.</summary>
+    private static List<string> Place(string ns, KubectlProgram kubectl)
+    {
+        List<string> words = ["-n", ns];
+        if (kubectl.Context is { } context)
+        {
+            words.AddRange(["--context", context]);
+        }
+
+        if (kubectl.Kubeconfig is { Length: > 0 } file)
+        {
+            words.AddRange(["--kubeconfig", Path.GetFullPath(file)]);
+        }
+
+        return words;
+    }
+
+    private async Task<(List<ChangeStream> Listed, string? Refusal)> StreamsAsync(ClusterApi limited)
+    {
+        try
+        {
+            return ((await limited.StreamsAsync()).Where(stream => stream.Spec.Cluster == name).ToList(), null);
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
+        {
+            return (new List<ChangeStream>(), e.Message);
+        }
+        catch (PluginException e) when (e is not ApiException)
+        {
+            // The kind is not installed, so there are none.
+            return (new List<ChangeStream>(), null);
+        }
+    }
 }
