@@ -754,7 +754,8 @@ internal sealed class PrimaryLife(
             sleeper.Started(clock);
             _sampler = new LoadSampler(
                 options, _files, new AgentLogin(_files, options.Port, _names!), settings.InForce,
-                [.. segments.Select(s => s.Process).Distinct()], isPrimary: true, logger);
+                [.. segments.Select(s => s.Process).Distinct()], isPrimary: true, logger, sleeper.SleptMinute);
+            sleeper.SleptMinute = null;
             _idle = new IdleWatch(sleeper, _gateways, _files, login, _server.Pid, Obstacle, WriteCheckpointAsync).RunAsync(_watchingIdle.Token);
 
             string? Obstacle() => !_writer.HasWriteQuorum ? "storage has no write quorum"
@@ -940,6 +941,7 @@ internal sealed class PrimaryLife(
         sleeper.IsWarm = _warming?.IsWarm == true;
         var end = await ShutDownAsync(_warming?.StopAsync() ?? Task.CompletedTask, Stopwatch.GetTimestamp(), LifeEnd.Slept).ConfigureAwait(false);
         status.Sleep.Vdl = _writer!.Vdl;
+        sleeper.SleptMinute = end == LifeEnd.Slept ? _sampler?.LastMinute : null;
         if (end == LifeEnd.Stopped)
         {
             status.LastWords = "postgres did not stop cleanly for a sleep";

@@ -17,6 +17,7 @@ internal sealed class LoadSampler : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
+    private readonly bool _hasWoken;
 
     /// <summary>The kinds of session that may be opened, in the order of their turns: true for a WAL sender.</summary>
     private readonly Queue<bool> _kinds = [];
@@ -30,18 +31,25 @@ internal sealed class LoadSampler : IAsyncDisposable
     private bool _hasNews = true;
 
     /// <summary>Begins to sample, or to tell storage that sampling is off.</summary>
+    /// <remarks>A wake passes the <see cref="LastMinute"/> before its sleep, so that many wakes in a minute make one file.</remarks>
     public LoadSampler(
         ComputeOptions options, ServerFiles files, AgentLogin login, IReadOnlyDictionary<string, string> parameters,
-        IReadOnlyList<StorageProcess> storage, bool isPrimary, ILogger logger)
+        IReadOnlyList<StorageProcess> storage, bool isPrimary, ILogger logger, MinuteBuilder? slept = null)
     {
         (_files, _login, _logger, _sender) = (files, login, logger, new LoadSender(storage, options.Volume, logger));
         _second = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 1;
         _run = new Run(options.Name, NewId(), _second + 1, isPrimary, (int)options.LoadHistory.TotalMinutes);
-        _minute = new MinuteBuilder(_run, _run.Began / 60);
+        (_minute, _hasWoken) = (new MinuteBuilder(_run, _run.Began / 60), slept is not null);
+        if (slept is { HasSamples: true } && slept.Number == _minute.Number)
+        {
+            (_run, _minute, _second) = (slept.Run, slept, Math.Max(_second, (slept.Number * 60) + slept.EndSecond - 1));
+            slept.Limits |= SampleLimits.Woke;
+        }
+
         if (options.LoadHistory == TimeSpan.Zero)
         {
             _running = Task.CompletedTask;
-            _sent = isPrimary ? Task.Run(() => End(RunEnd.Off)) : Task.CompletedTask;
+            _sent = isPrimary ? End(RunEnd.Off) : Task.CompletedTask;
             return;
         }
 
@@ -64,12 +72,17 @@ internal sealed class LoadSampler : IAsyncDisposable
     /// <summary>Completes when the copies have been offered the last minute; see <see cref="StopAsync"/>.</summary>
     public Task Sent => _sent ?? Task.CompletedTask;
 
+    /// <summary>The minute in which sampling has stopped.</summary>
+    public MinuteBuilder LastMinute => _minute;
+
     /// <summary>Closes the session and begins to send the last minute. Only the first call counts.</summary>
     public async Task StopAsync(RunEnd end)
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _sent ??= Task.Run(() => End(end));
+
+        // A wake that was over before its first sample counts as part of the sleep.
+        _sent ??= _hasWoken && _sentAt == 0 && end == RunEnd.Asleep ? Task.CompletedTask : End(end);
     }
 
     public async ValueTask DisposeAsync()
@@ -80,8 +93,16 @@ internal sealed class LoadSampler : IAsyncDisposable
 
     private static ulong NewId() => (ulong)Random.Shared.NextInt64();
 
-    private Task End(RunEnd end) =>
-        _sender.SendAsync(_minute.Build() with { End = end, EndSecond = (int)Math.Clamp(_second + 1 - (_minute.Number * 60), 0, 60) });
+    private Task End(RunEnd end)
+    {
+        if (end != RunEnd.None)
+        {
+            _minute.EndSecond = (int)Math.Clamp(_second + 1 - (_minute.Number * 60), 0, 60);
+        }
+
+        var last = _minute.Build() with { End = end };
+        return Task.Run(() => _sender.SendAsync(last));
+    }
 
     private async Task RunAsync(CancellationToken stop)
     {

@@ -20,7 +20,14 @@ internal sealed class MinuteBuilder(Run run, long number)
     private Dictionary<string, (string Name, bool IsLatin1)> _databases = [];
     private ulong _sampled;
 
+    public Run Run => run;
+
     public long Number => number;
+
+    public bool HasSamples => _sampled != 0;
+
+    /// <inheritdoc cref="Minute.EndSecond"/>
+    public int EndSecond { get; set; }
 
     public SampleLimits Limits { get; set; }
 
@@ -64,7 +71,8 @@ internal sealed class MinuteBuilder(Run run, long number)
     }
 
     /// <summary>The minute so far. It shares its lists with this builder.</summary>
-    public Minute Build() => new(run, number) { Sampled = _sampled, Limits = Limits, Activities = _activities, LockWaits = _lockWaits };
+    public Minute Build() =>
+        new(run, number) { Sampled = _sampled, Limits = Limits, EndSecond = EndSecond, Activities = _activities, LockWaits = _lockWaits };
 
     private async Task NameDatabasesAsync(List<SessionRow> rows, SamplingSession session, CancellationToken stop)
     {

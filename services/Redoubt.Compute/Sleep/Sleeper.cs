@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Life;
+using Redoubt.Compute.Sampling;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
@@ -30,6 +31,9 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
 
     /// <summary>Cache warming had nothing left to fetch when PostgreSQL stopped.</summary>
     public bool IsWarm { get; set; }
+
+    /// <summary>The load history's minute in which the database fell asleep, until the next run takes it.</summary>
+    public MinuteBuilder? SleptMinute { get; set; }
 
     /// <summary>A start begins.</summary>
     public void Starting()

@@ -25,7 +25,8 @@ internal sealed class Timeline
         for (ulong left = minute.Sampled; left != 0;)
         {
             int first = BitOperations.TrailingZeroCount(left), end = first + BitOperations.TrailingZeroCount(~(left >> first));
-            _events.Add((start + first, start + end, minute.Run, RunEnd.None));
+            bool slept = minute.Limits.HasFlag(SampleLimits.Woke) && end <= minute.EndSecond;
+            _events.Add((start + first, start + end, minute.Run, slept ? RunEnd.Asleep : RunEnd.None));
             left &= ulong.MaxValue << end;
         }
 
@@ -49,9 +50,9 @@ internal sealed class Timeline
                 Note(last.At, began, Between(last.Run, last.End, next.Run, began - last.At));
                 Note(Math.Max(last.At, began), next.From, LoadGapReason.NotRecorded);
             }
-            else if (next.From - last.At >= ShortestGap)
+            else if (last.End == RunEnd.Asleep || next.From - last.At >= ShortestGap)
             {
-                Note(last.At, next.From, LoadGapReason.NotRecorded);
+                Note(last.At, next.From, After(last.End));
             }
 
             // A fenced primary's last samples may overlap its successor's.

@@ -19,7 +19,7 @@ public sealed record Minute(Run Run, long Number)
     /// <summary>Whether the run ends in this minute.</summary>
     public RunEnd End { get; init; }
 
-    /// <summary>The second at which it does.</summary>
+    /// <summary>The second at which it does; otherwise that at which it last fell asleep.</summary>
     public int EndSecond { get; init; }
 
     /// <summary>The active sessions.</summary>
@@ -29,7 +29,9 @@ public sealed record Minute(Run Run, long Number)
     public IReadOnlyList<LockWait> LockWaits { get; init; } = [];
 
     /// <summary>Of two versions, the one with the larger number has all that the other has.</summary>
-    public int Progress => BitOperations.PopCount(Sampled) + BitOperations.PopCount((uint)Limits) + (End == RunEnd.None ? 0 : 1);
+    /// <remarks>After a wake a sample counts twice, so that it outweighs the end that it takes back.</remarks>
+    public int Progress => (BitOperations.PopCount(Sampled) * (Limits.HasFlag(SampleLimits.Woke) ? 2 : 1))
+        + BitOperations.PopCount((uint)Limits) + (End == RunEnd.None ? 0 : 1);
 
     /// <summary>The fullest version of each minute, by time. Of equal versions, one with seconds is preferred.</summary>
     public static List<Minute> Merge(IEnumerable<Minute> versions) =>

@@ -15,4 +15,7 @@ public enum SampleLimits
 
     /// <summary>The sampler left its connection slot to clients.</summary>
     NoSlot = 4,
+
+    /// <summary>The run woke from a sleep. The gaps that begin up to <see cref="Minute.EndSecond"/> are sleeps.</summary>
+    Woke = 8,
 }

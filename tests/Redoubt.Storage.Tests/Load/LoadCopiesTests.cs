@@ -100,6 +100,27 @@ public sealed class LoadCopiesTests
         string Describe(LoadGap gap) => $"{(gap.From - query.From).TotalSeconds}-{(gap.To - query.From).TotalSeconds} {gap.Reason}";
     }
 
+    [Fact]
+    public async Task Wakes_within_a_minute_share_a_file_and_each_sleep_is_a_gap()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        long start = Minutes.Now - 30;
+        var run = new Run("compute", 1, start * 60, IsPrimary: true, Minutes.Week);
+        var first = Minutes.Of(run, start, count: 10) with { End = RunEnd.Asleep, EndSecond = 10 };
+        var second = first with { Sampled = first.Sampled | (1UL << 12), Limits = SampleLimits.Woke, End = RunEnd.None };
+        var asleep = second with { End = RunEnd.Asleep, EndSecond = 13 };
+        var third = asleep with { Sampled = asleep.Sampled | (1UL << 40), End = RunEnd.None };
+        var query = new LoadQuery { Volume = volume.Volume, From = Minutes.Time(start), To = Minutes.Time(start + 1) };
+
+        await PutAsync(volume, 0, volume.Volume, first, second, asleep, first);
+        Assert.Equal(["10-12 Asleep", "13-60 Asleep"], (await ReadAsync(volume, query)).Gaps.Select(Describe));
+        await PutAsync(volume, 0, volume.Volume, third);
+        Assert.Equal(["10-12 Asleep", "13-40 Asleep", "41-60 NotRecorded"], (await ReadAsync(volume, query)).Gaps.Select(Describe));
+        Assert.Single(Directory.GetFiles(Path.Combine(volume.DataDir(0), "load", volume.Volume)));
+
+        string Describe(LoadGap gap) => $"{(gap.From - query.From).TotalSeconds}-{(gap.To - query.From).TotalSeconds} {gap.Reason}";
+    }
+
     private static async Task AssertWholeAsync(TestVolume volume, LoadQuery query)
     {
         var report = await ReadAsync(volume, query);
