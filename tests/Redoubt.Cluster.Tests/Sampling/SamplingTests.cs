@@ -35,7 +35,11 @@ public sealed class SamplingTests
         var began = DateTimeOffset.UtcNow;
         await using var cluster = await TestCluster.StartAsync(
             replicas: 1, parameters: new Dictionary<string, string> { ["log_statement"] = "all" },
-            change: spec => TestCluster.WithLongLease(spec) with { Gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]) });
+            change: spec => TestCluster.WithLongLease(spec) with
+            {
+                Gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]),
+                Settings = new Dictionary<string, int> { ["REDOUBT_CACHE_WARMING"] = 0 },
+            });
         var query = new LoadQuery { Volume = cluster.Volume.ToString(), From = began, Points = 1000 };
         await UntilAsync(cluster, query, "both computes to sample", report => report.Instances.Count == 2);
 
@@ -115,7 +119,6 @@ public sealed class SamplingTests
     /// <summary>While all of storage stands still, a commit waits for the quorum and a read for its page.</summary>
     private static async Task WaitForStorageAsync(TestCluster cluster, LoadQuery query)
     {
-        cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0");
         await cluster.DrillAsync("wipe", "compute");
         await using var writer = await cluster.ConnectAsync();
         await using var reader = await cluster.ConnectAsync();

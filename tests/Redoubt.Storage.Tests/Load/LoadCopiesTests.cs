@@ -70,8 +70,8 @@ public sealed class LoadCopiesTests
         Minute Ran(string name, int minute, int first, int count, RunEnd end)
         {
             long began = ((start + minute) * 60) + first;
-            return Minutes.Of(new Run(name, (ulong)began, began, IsPrimary: true, Minutes.Week), start + minute, first, count)
-                with { End = end, EndSecond = first + count };
+            var run = new Run(name, (ulong)began, began, IsPrimary: true, Minutes.Week);
+            return Minutes.Of(run, start + minute, first, count) with { End = end, EndSecond = first + count };
         }
 
         await PutAsync(

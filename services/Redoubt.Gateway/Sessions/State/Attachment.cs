@@ -15,7 +15,7 @@ internal sealed class Attachment(IMovingSession session, MessageTracker tracker,
     // Restoring may be what crashes the backend.
     private const int MaxFailedRestores = 3;
 
-    private CancellationTokenSource? _waiting;
+    private Action? _stopWaiting;
 
     /// <summary>What the new backend has reported; null before the first is open. The client is told when the state is restored.</summary>
     public ReportedParameters? Parameters { get; private set; }
@@ -34,11 +34,12 @@ internal sealed class Attachment(IMovingSession session, MessageTracker tracker,
     }
 
     /// <summary>Gives up the wait for a backend.</summary>
-    public void StopWaiting() => _waiting?.Cancel();
+    public void StopWaiting() => _stopWaiting?.Invoke();
 
     private async Task<Backend?> OpenAsync()
     {
-        using var waiting = _waiting = new CancellationTokenSource();
+        using var waiting = new CancellationTokenSource();
+        _stopWaiting = waiting.Cancel;
         try
         {
             // The login's cryptography must not hold up the loop.
@@ -55,7 +56,7 @@ internal sealed class Attachment(IMovingSession session, MessageTracker tracker,
         }
         finally
         {
-            _waiting = null;
+            _stopWaiting = null;
         }
     }
 
