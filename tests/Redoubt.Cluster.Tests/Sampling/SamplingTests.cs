@@ -119,7 +119,7 @@ public sealed class SamplingTests
     /// <summary>While all of storage stands still, a commit waits for the quorum and a read for its page.</summary>
     private static async Task WaitForStorageAsync(TestCluster cluster, LoadQuery query)
     {
-        await cluster.DrillAsync("wipe", "compute");
+        await cluster.DrillAsync("wipe", "primary");
         await using var writer = await cluster.ConnectAsync();
         await using var reader = await cluster.ConnectAsync();
         await using NpgsqlCommand write = new("INSERT INTO t VALUES (1)", writer), read = new("SELECT count(*) FROM cold", reader);
