@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using k8s;
 using k8s.Models;
@@ -55,9 +54,9 @@ public sealed class ConsoleTests(InstalledFixture installed)
         await browser.SaysAsync("main", "paused");
         var copy = (await shop.PodsAsync("storage"))[^1];
         await Target.Client.DeleteNamespacedPodAsync(copy.Name(), shop.Namespace);
-        var clock = Stopwatch.StartNew();
+        var began = FairClock.Now;
         await browser.SaysAsync("main", "on 2 of 3 copies");
-        Assert.InRange(clock.Elapsed.TotalSeconds, 0, 3);
+        Assert.InRange((FairClock.Now - began).TotalSeconds, 0, 3);
         await browser.ShowAsync("load");
         await browser.SaysAsync("main", "idle in transaction");
         await browser.SaysAsync("main", Markup);
@@ -69,7 +68,7 @@ public sealed class ConsoleTests(InstalledFixture installed)
         await shop.DeleteNamespaceAsync();
     }
 
-    /// <summary>The best of three, because other tests share the CPU.</summary>
+    /// <summary>The best of three on the fair clock, because other tests share the CPU.</summary>
     private static async Task ShowEachWithinASecondAsync(ConsoleBrowser browser)
     {
         var best = ConsoleBrowser.Pages.ToDictionary(page => page, _ => double.MaxValue);
@@ -77,9 +76,9 @@ public sealed class ConsoleTests(InstalledFixture installed)
         {
             foreach (string page in ConsoleBrowser.Pages)
             {
-                var clock = Stopwatch.StartNew();
+                var began = FairClock.Now;
                 await browser.ShowAsync(page);
-                best[page] = Math.Min(best[page], clock.Elapsed.TotalSeconds);
+                best[page] = Math.Min(best[page], (FairClock.Now - began).TotalSeconds);
             }
         }
 
