@@ -51,13 +51,13 @@ public sealed class SamplingTests
         Assert.Equal(0, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_replication", process: "replica-0"));
         Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_get_wal_senders()", process: "replica-0"));
 
-        await PlantLockWaitAsync(cluster, query);
+        double waited = await PlantLockWaitAsync(cluster, query);
         AssertNoLiterals(cluster);
         Assert.DoesNotContain("pg_stat_get_activity", cluster.LogOf("compute"), StringComparison.Ordinal);
 
         await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
         var after = await UntilAsync(cluster, query, "the failover", report => report.Gaps.Any(g => g.Reason == LoadGapReason.Failover));
-        Assert.Equal(LockSeconds * 3, after.Blockers[0].WaitedSeconds, tolerance: LockSeconds);
+        Assert.Equal(waited, after.Blockers[0].WaitedSeconds, tolerance: waited * 0.05);
         await cluster.WaitForAsync("the cluster to be ready", status => status.Phase == "Ready");
         await WaitForStorageAsync(cluster, query);
 
@@ -67,7 +67,8 @@ public sealed class SamplingTests
         Assert.Contains((await cluster.StatusAsync()).Processes, process => process.SleepingMs is not null);
     }
 
-    private static async Task PlantLockWaitAsync(TestCluster cluster, LoadQuery query)
+    /// <returns>The seconds that the sessions waited together, by PostgreSQL's clock.</returns>
+    private static async Task<double> PlantLockWaitAsync(TestCluster cluster, LoadQuery query)
     {
         await using var holder = await cluster.ConnectAsync();
         await using var hold = new NpgsqlCommand("BEGIN; SET application_name = holder; UPDATE t SET i = 4242", holder);
@@ -101,6 +102,7 @@ public sealed class SamplingTests
         Assert.All(
             ["quotings", "IN (...) AS lists", "PASSWORD ?", "DO ?", "with_body", "AS cut, ? ...", "gr\u00f6\u00dfe", "nonconforming"],
             (string part) => Assert.Contains(all.Queries, q => q.Text.Contains(part, StringComparison.Ordinal)));
+        return waited;
 
         string Uri(string sql) => $"postgresql://postgres@127.0.0.1:{cluster.Supervisor.PortOf(null)}/latin?client_encoding=UTF8"
             + (sql.Contains("nonconforming", StringComparison.Ordinal) && TestMajor.Default < 19
