@@ -58,7 +58,7 @@ public sealed class ConsoleTests(InstalledFixture installed)
         await browser.SaysAsync("main", "on 2 of 3 copies");
         Assert.InRange((FairClock.Now - began).TotalSeconds, 0, 3);
         await browser.ShowAsync("load");
-        await browser.SaysAsync("main", "idle in transaction");
+        await browser.SaysAsync("main .blockers", "Idle in transaction");
         await browser.SaysAsync("main", Markup);
         browser.AssertWellBehaved();
 
