@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 ---
 # Source: redoubt/templates/rbac.yaml
 # What the operator may do to clusters and the objects that it makes for them.
@@ -21,9 +21,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
@@ -85,9 +85,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -109,9 +109,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -128,9 +128,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -148,9 +148,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters, databasebranches]
@@ -176,9 +176,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -196,9 +196,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -218,9 +218,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -239,9 +239,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -260,9 +260,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 spec:
   replicas: 2
   selector:
@@ -274,9 +274,9 @@ spec:
       labels:
         app.kubernetes.io/name: redoubt-operator
         app.kubernetes.io/instance: redoubt
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: redoubt-0.2.0
+        helm.sh/chart: redoubt-0.3.0
     spec:
       serviceAccountName: redoubt
       securityContext:
@@ -294,7 +294,7 @@ spec:
               app.kubernetes.io/instance: redoubt
       containers:
         - name: operator
-          image: redoubt:0.2.0
+          image: redoubt:0.3.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator]
           env:
@@ -305,13 +305,13 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: REDOUBT_STORAGE_IMAGE
-              value: redoubt:0.2.0
+              value: redoubt:0.3.0
             - name: REDOUBT_COMPUTE_IMAGE_PG17
-              value: redoubt-compute:0.2.0-pg17
+              value: redoubt-compute:0.3.0-pg17
             - name: REDOUBT_COMPUTE_IMAGE_PG18
-              value: redoubt-compute:0.2.0-pg18
+              value: redoubt-compute:0.3.0-pg18
             - name: REDOUBT_COMPUTE_IMAGE_PG19
-              value: redoubt-compute:0.2.0-pg19
+              value: redoubt-compute:0.3.0-pg19
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):8080
             - name: REDOUBT_LOG_FORMAT
@@ -368,9 +368,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-uninstall
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
   annotations:
     helm.sh/hook: pre-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -393,7 +393,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: uninstall
-          image: redoubt:0.2.0
+          image: redoubt:0.3.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator, uninstall]
           env:

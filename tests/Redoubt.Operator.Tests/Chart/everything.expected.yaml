@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -33,9 +33,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
   annotations:
     a: b
 ---
@@ -48,9 +48,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     grafana_dashboard: "1"
 data:
   redoubt-cluster.json: |-
@@ -106,9 +106,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     grafana_dashboard: "1"
 data:
   redoubt-commits.json: |-
@@ -142,9 +142,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     grafana_dashboard: "1"
 data:
   redoubt-fleet.json: |-
@@ -179,9 +179,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     grafana_dashboard: "1"
 data:
   redoubt-storage.json: |-
@@ -216,9 +216,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -240,9 +240,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -259,9 +259,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -279,9 +279,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters, databasebranches]
@@ -307,9 +307,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -329,9 +329,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
@@ -394,9 +394,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -415,9 +415,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -436,9 +436,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -457,9 +457,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 spec:
   clusterIP: None
   selector:
@@ -480,9 +480,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 spec:
   replicas: 3
   selector:
@@ -494,9 +494,9 @@ spec:
       labels:
         app.kubernetes.io/name: redoubt-operator
         app.kubernetes.io/instance: redoubt
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: redoubt-0.2.0
+        helm.sh/chart: redoubt-0.3.0
       annotations:
         c: d
     spec:
@@ -609,9 +609,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 spec:
   selector:
     matchLabels:
@@ -632,9 +632,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     release: prometheus
 spec:
   groups:
@@ -913,9 +913,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     release: prometheus
 spec:
   selector:
@@ -939,9 +939,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-uninstall
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
   annotations:
     helm.sh/hook: pre-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

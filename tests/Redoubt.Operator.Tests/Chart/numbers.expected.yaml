@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
   annotations:
     example.com/account: "123456789012"
 ---
@@ -23,9 +23,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -47,9 +47,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -66,9 +66,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -86,9 +86,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters, databasebranches]
@@ -114,9 +114,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -136,9 +136,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
@@ -201,9 +201,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -222,9 +222,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -243,9 +243,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -264,9 +264,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
 spec:
   replicas: 2
   selector:
@@ -278,9 +278,9 @@ spec:
       labels:
         app.kubernetes.io/name: redoubt-operator
         app.kubernetes.io/instance: redoubt
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: redoubt-0.2.0
+        helm.sh/chart: redoubt-0.3.0
       annotations:
         example.com/share: "0.5"
         prometheus.io/port: "8080"
@@ -303,7 +303,7 @@ spec:
               app.kubernetes.io/instance: redoubt
       containers:
         - name: operator
-          image: redoubt:0.2.0
+          image: redoubt:0.3.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator]
           env:
@@ -314,13 +314,13 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: REDOUBT_STORAGE_IMAGE
-              value: redoubt:0.2.0
+              value: redoubt:0.3.0
             - name: REDOUBT_COMPUTE_IMAGE_PG17
-              value: redoubt-compute:0.2.0-pg17
+              value: redoubt-compute:0.3.0-pg17
             - name: REDOUBT_COMPUTE_IMAGE_PG18
-              value: redoubt-compute:0.2.0-pg18
+              value: redoubt-compute:0.3.0-pg18
             - name: REDOUBT_COMPUTE_IMAGE_PG19
-              value: redoubt-compute:0.2.0-pg19
+              value: redoubt-compute:0.3.0-pg19
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):8080
             - name: REDOUBT_LOG_FORMAT
@@ -388,9 +388,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
     shard: "1"
 spec:
   selector:
@@ -414,9 +414,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-uninstall
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.2.0
+    helm.sh/chart: redoubt-0.3.0
   annotations:
     helm.sh/hook: pre-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -439,7 +439,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: uninstall
-          image: redoubt:0.2.0
+          image: redoubt:0.3.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator, uninstall]
           env:
