@@ -50,6 +50,19 @@ keep() {
   done &
 }
 
+# image_archive SCRATCH FOLDER NAME...: writes FOLDER/rootfs as an image of one layer, as docker save does.
+# FOLDER/config.json is its configuration.
+image_archive() {
+  local names
+  printf -v names '"%s",' "${@:3}"
+  tar -C "$2/rootfs" -cf "$1/layer.tar" .
+  printf '{"architecture":"%s","os":"linux","config":%s,"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
+    "$(dpkg --print-architecture)" "$(cat "$2/config.json")" \
+    "$(openssl dgst -sha256 -r "$1/layer.tar" | cut -d' ' -f1)" >"$1/config.json"
+  printf '[{"Config":"config.json","RepoTags":[%s],"Layers":["layer.tar"]}]' "${names%,}" >"$1/manifest.json"
+  tar -C "$1" -c manifest.json config.json layer.tar
+}
+
 api_server_is_ready() { kubectl get --raw /readyz --request-timeout 5s >/dev/null 2>&1; }
 
 # proxy NODE ADDRESS: kube-proxy, which is told to leave the machine's conntrack settings alone.

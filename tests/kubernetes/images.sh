@@ -26,17 +26,7 @@ setpriv --pdeathsig KILL unshare --mount --net sh -c 'mount -t tmpfs tmpfs /run 
   "$work/containerd.toml" >"$work/log" 2>&1 &
 containerd=$!
 
-# import FOLDER NAME...: FOLDER/rootfs as an image of one layer. FOLDER/config.json is its configuration.
-import() {
-  local names
-  printf -v names '"%s",' "${@:2}"
-  tar -C "$1/rootfs" -cf "$work/layer.tar" .
-  printf '{"architecture":"%s","os":"linux","config":%s,"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
-    "$(dpkg --print-architecture)" "$(cat "$1/config.json")" \
-    "$(openssl dgst -sha256 -r "$work/layer.tar" | cut -d' ' -f1)" >"$work/config.json"
-  printf '[{"Config":"config.json","RepoTags":[%s],"Layers":["layer.tar"]}]' "${names%,}" >"$work/manifest.json"
-  tar -C "$work" -c manifest.json config.json layer.tar | ctr -a "$work/containerd.sock" -n k8s.io images import - >/dev/null
-}
+import() { image_archive "$work" "$@" | ctr -a "$work/containerd.sock" -n k8s.io images import - >/dev/null; }
 
 # The image that holds a pod's namespaces: a busybox that sleeps.
 mkdir -p "$work/pause/rootfs/bin"

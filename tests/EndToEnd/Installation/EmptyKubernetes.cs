@@ -21,9 +21,10 @@ internal sealed class EmptyKubernetes : IAsyncDisposable
 
     /// <summary>Runs shell commands at the top of the repository, up to the first that fails.</summary>
     /// <returns>Their output.</returns>
-    /// <exception cref="InvalidOperationException">One failed, or they took more than eight minutes.</exception>
-    public Task<string> RunAsync(string commands, string input = "") => KubeAsync(
-        input, "run", "timeout", "8m", "bash", "-eo", "pipefail", "-c", $"trap 'jobs -p | xargs -r kill || :' EXIT\n{commands}");
+    /// <exception cref="InvalidOperationException">One failed, or they took longer than the minutes allowed.</exception>
+    public Task<string> RunAsync(string commands, string input = "", int minutes = 8) => KubeAsync(
+        input, "run", "timeout", $"{minutes}m", "bash", "-eo", "pipefail", "-c",
+        $"trap 'jobs -p | xargs -r kill || :' EXIT\n{commands}");
 
     public async ValueTask DisposeAsync() => await KubeAsync(null, "down");
 
