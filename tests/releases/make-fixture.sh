@@ -1,14 +1,16 @@
 #!/usr/bin/env bash
-# make-fixture.sh COMMIT: lets that release write clusters, and packs them into COMMIT.tar.zst beside this script. ReleaseTests opens them.
+# make-fixture.sh COMMIT [NAME]: lets that release write clusters, and packs them into NAME.tar.zst beside this script, for
+# StoredClusterTests. NAME is the commit, or the version of a release that is being made.
 # Each cluster is there twice: COPIES-down after ./redoubt down, COPIES-killed after SIGKILL of all its processes.
-# A case's folder holds cluster/, digest (what digest.sql said) and, where the release had them, archive/ and snapshot-digest.
+# A case's folder holds cluster/, digest (what digest.sql said) and, where the release had them, archive/, snapshot-digest and
+# branch-digest. From 0.3.0 on the cluster has two shards, a history window and a load history, and its branch has a backup.
 # Run it as root: host name and paths, which end up in the files, are neutral in namespaces of its own. It needs psql, jq and zstd.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 fail() { echo "$1" >&2; exit "${2:-1}"; }
 
-[ $# = 1 ] || fail "Usage: make-fixture.sh COMMIT" 2
-commit=$1 work=/tmp/fixture
+[ $# = 1 ] || [ $# = 2 ] || fail "Usage: make-fixture.sh COMMIT [NAME]" 2
+commit=$1 name=${2:-$1} work=/tmp/fixture
 if [ "$(hostname)" != fixture ]; then
   exec unshare --uts bash -c 'hostname fixture && exec "$@"' bash "$0" "$@"
 fi
@@ -22,6 +24,8 @@ trap '[ $? = 0 ] || tail $work/cluster/logs/*; redoubt down; rm -rf $work' EXIT
 export AWS_EC2_METADATA_DISABLED=true LC_ALL=C TZ=UTC
 sql() { psql -XqAt "$(redoubt status -o json | jq -r .endpoints.primary)" "$@"; }
 has_archive() { [ "$commit" != 0a67590 ]; }
+has_branches() { has_archive && [ "$commit" != 33c64ee ]; }
+has_shards() { has_branches && [ "$commit" != de5f6007 ]; }
 
 await() {
   local deadline=$((SECONDS + 180))
@@ -33,7 +37,8 @@ await() {
 
 has_removed_log() { ! grep -qE '"(Horizon|BaseEnd)": 0,' $work/cluster/storage-*/group-*/segment; }
 is_collected() { sql -c 'UPDATE items SET made = made WHERE id % 100 = 1' && has_removed_log; }
-has_base() { redoubt archive check >/dev/null 2>&1; }
+has_base() { redoubt archive check "$@" >/dev/null 2>&1; }
+is_divided() { redoubt status -o json | jq -e '.pageLayout | .pageShards == 2 and .currentHolders == 3 and .change == null' >/dev/null; }
 is_open() { [ "$(sql -c "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")" = 1 ]; }
 is_gone() { ! ps -o stat= -p "$1" | grep -qv Z; }
 
@@ -43,11 +48,12 @@ family() {
   for child in $(pgrep -P "$1"); do family "$child"; done
 }
 
-# keep CASE: without logs, certificates and secrets, which no release needs to start.
+# keep CASE: without logs, certificates and keys, which no release needs to start. A branch needs its generated passwords.
 keep() {
   mkdir "$work/cases/$1"
   cp -a $work/cluster $work/digest "$work/cases/$1/"
   ! has_archive || cp -a $work/archive $work/snapshot-digest "$work/cases/$1/"
+  ! has_branches || cp -a $work/branch-digest "$work/cases/$1/"
   rm -rf "$work/cases/$1"/cluster/{logs,tls,control.sock}
   find "$work/cases/$1" -name '*.key' -delete
   [ ! -e $work/cluster/secret ] || printf '%064d' 0 >"$work/cases/$1/cluster/secret"
@@ -55,7 +61,7 @@ keep() {
 
 # load COPIES GROUPS: starts a new cluster and fills it.
 load() {
-  local archive=()
+  local options=() backup=()
   rm -rf $work/cluster $work/archive
   cat >$work/manifest.yaml <<MANIFEST
 apiVersion: redoubt.dev/v1alpha1
@@ -66,8 +72,10 @@ spec:
   postgres:
     parameters: {max_prepared_transactions: "5", wal_level: logical}
 MANIFEST
-  ! has_archive || archive=(--archive "file://$work/archive")
-  redoubt up -f $work/manifest.yaml --port 25432 "${archive[@]}" --detach
+  ! has_archive || options=(--archive "file://$work/archive")
+  ! has_shards || options+=(--page-copies 3 --page-shards 2 --history 1h) backup=(--backup)
+  redoubt up -f $work/manifest.yaml --port 25432 "${options[@]}" --detach
+  ! has_shards || await is_divided
   if has_archive; then
     sql -c 'CREATE PUBLICATION everything FOR ALL TABLES' -c "SELECT pg_create_logical_replication_slot('follower', 'pgoutput')" >/dev/null
   fi
@@ -76,6 +84,12 @@ MANIFEST
     sql -f "$here/digest.sql" >$work/snapshot-digest
     redoubt snapshot create before
     await has_base
+  fi
+  if has_branches; then
+    redoubt branch create dev --start "${backup[@]}"
+    psql -XqAt -v ON_ERROR_STOP=1 "$(redoubt uri --branch dev | sed 's|/app?|/postgres?|')" \
+      -c "INSERT INTO items (name) VALUES ('late, in the branch')" -f "$here/digest.sql" >$work/branch-digest
+    ! has_shards || await has_base --branch dev
   fi
 }
 
@@ -115,7 +129,9 @@ make_cases() {
   keep "$copies-killed"
 }
 
-if has_archive; then
+if has_shards; then
+  make_cases 6 1
+elif has_archive; then
   make_cases 3 2
 else
   make_cases 1 1
@@ -127,4 +143,4 @@ fi
 cd $work/cases
 { find . -mindepth 1 -type d | sort; find . ! -type d ! -type s -printf '%f %p\n' | sort | cut -d' ' -f2; } |
   tar --create --sparse --no-recursion --owner=0 --group=0 --numeric-owner --files-from=- |
-  zstd -15 --long=27 >"$here/$commit.tar.zst"
+  zstd -15 --long=27 >"$here/$name.tar.zst"

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Local.Branches;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Releases;
@@ -26,12 +27,20 @@ public sealed class StoredClusterTests : IAsyncLifetime
     [Fact]
     public Task Three_copies_of_0a67590_open_after_a_kill_and_pass_verify_cluster() => OpensAsync("0a67590", "3-killed", verify: true);
 
+    [Fact]
+    public Task Three_copies_of_de5f6007_and_their_branch_open_after_a_kill() => OpensAsync("de5f6007", "3-killed");
+
+    [Fact]
+    public Task Two_shards_of_0_3_0_and_their_branch_open_after_a_kill() => OpensAsync("0.3.0", "6-killed");
+
     [Theory, Soak]
     [InlineData("0a67590", "1-down")]
     [InlineData("0a67590", "3-down")]
     [InlineData("0a67590", "6-down")]
     [InlineData("0a67590", "6-killed")]
     [InlineData("33c64ee", "3-down")]
+    [InlineData("de5f6007", "3-down")]
+    [InlineData("0.3.0", "6-down")]
     public Task The_other_fixtures_open_and_pass_verify_cluster(string release, string name) => OpensAsync(release, name, verify: true);
 
     [Fact]
@@ -52,13 +61,17 @@ public sealed class StoredClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_archive_of_33c64ee_restores_without_its_cluster()
-    {
-        await UnpackAsync("33c64ee", "3-down");
-        string restored = PathOf("restored");
-        string uri = await StartAsync(restored, "restore", "--from", Archive(), "--as", "restored", "--as-dir", restored);
-        await HasEverythingAsync(uri, "digest");
-    }
+    public Task The_archive_of_33c64ee_restores_without_its_cluster() => RestoresAsync("33c64ee", "3-down", "", "digest");
+
+    [Fact]
+    public Task The_backup_of_a_branch_of_0_3_0_restores_without_its_cluster() =>
+        RestoresAsync("0.3.0", "6-down", "/branches/dev", "branch-digest");
+
+    [Theory, Soak]
+    [InlineData("de5f6007", "3-down")]
+    [InlineData("0.3.0", "6-down")]
+    public Task The_other_archives_restore_without_their_clusters(string release, string name) =>
+        RestoresAsync(release, name, "", "digest");
 
     [Fact]
     public async Task Storage_of_a_newer_release_is_refused_by_up_and_status()
@@ -84,6 +97,11 @@ public sealed class StoredClusterTests : IAsyncLifetime
         string archive = Directory.Exists(PathOf("archive")) ? Archive() : "none";
         string uri = await StartAsync(Cluster, "up", "--dir", Cluster, "--archive", archive);
         await HasEverythingAsync(uri, "digest");
+        if (File.Exists(PathOf("branch-digest")))
+        {
+            await HasEverythingAsync((await SucceedAsync("uri", "--branch", "dev", "--dir", Cluster)).Trim(), "branch-digest");
+        }
+
         await ExecuteAsync(uri, "COMMIT PREPARED 'promise'");
         Assert.Equal(42, await ExecuteAsync(uri, "SELECT n FROM promised"));
         if (verify)
@@ -104,6 +122,14 @@ public sealed class StoredClusterTests : IAsyncLifetime
         Assert.False(Directory.Exists(Cluster), "files of the release were left behind");
     }
 
+    private async Task RestoresAsync(string release, string name, string below, string digest)
+    {
+        await UnpackAsync(release, name);
+        string restored = PathOf("restored");
+        string uri = await StartAsync(restored, "restore", "--from", Archive() + below, "--as", "restored", "--as-dir", restored);
+        await HasEverythingAsync(uri, digest);
+    }
+
     private async Task UnpackAsync(string release, string name) => _fixture = await ReleaseFixture.UnpackAsync(release, name);
 
     private string PathOf(string name) => Path.Combine(_fixture!.Folder, name);
@@ -122,9 +148,13 @@ public sealed class StoredClusterTests : IAsyncLifetime
     private async Task HasEverythingAsync(string uri, string digest)
     {
         string query = await File.ReadAllTextAsync(Path.Combine(ReleaseFixture.Releases, "digest.sql"));
-        Assert.Equal((await File.ReadAllTextAsync(PathOf(digest))).Trim(), await ExecuteAsync(uri, query));
+        string server = BranchUri.OptionsOf(new Uri(uri)) is null ? ConnectionString(uri) : BranchUri.ConnectionString(uri);
+        await using var first = new NpgsqlConnection($"{server};Database=postgres");
+        await first.OpenAsync();
+        await using var everything = new NpgsqlCommand(query, first) { CommandTimeout = 600 };
+        Assert.Equal((await File.ReadAllTextAsync(PathOf(digest))).Trim(), await everything.ExecuteScalarAsync());
 
-        await using var second = new NpgsqlConnection($"{ConnectionString(uri)};Database=second");
+        await using var second = new NpgsqlConnection($"{server};Database=second");
         await second.OpenAsync();
         await using var notes = new NpgsqlCommand("SELECT count(DISTINCT note) FROM notes", second);
         Assert.Equal(100L, await notes.ExecuteScalarAsync());
