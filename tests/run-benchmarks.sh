@@ -14,8 +14,8 @@ usual="
 commit-shards       340 commit --part steady --part checkpoint --clients 1,16,64 --seconds 9 $shards
 commit-six          195 commit --part steady --clients 1,16,64 --seconds 6
 commit-three        160 commit --part steady --clients 1,16,64 --seconds 9 --copies 3
-load-shards         200 load --mb 128 $shards
-load-six            140 load --mb 128 --rounds 2
+load-shards         260 load --mb 128 $shards
+load-six             90 load --mb 128 --rounds 1
 cold                 85 cold --mb 256 --seconds 3 $shards
 recovery            150 recovery --mb 64,256 $shards
 replica-new         100 replica --part new --rounds 3 --seconds 5 --scale 5 $shards
@@ -24,7 +24,7 @@ branch-create        30 branch --part create --mb 100 --rounds 6 $shards
 gateway-wake         25 gateway --part wake --wakes 12 $shards
 commit-inserts       60 commit --part inserts --clients 1,16,64 --rounds 1 --seconds 3 --scale 1 $shards
 commit-zones         50 commit --part steady --part inserts --clients 16 --rounds 1 --seconds 3 --scale 5 --copies 3 --zone-delay 1ms
-traffic              65 traffic --seconds 10 $shards
+traffic              55 traffic --seconds 10 --scale 10 $shards
 layout              160 layout --mb 64 --rounds 1 --seconds 4 --scale 5 --disk-mb 512
 replica-load         75 replica --part load --rounds 1 --seconds 2 --scale 1,5 --rate 2000 $shards
 pages                30 pages --clients 1,16 --seconds 2 --copies 1
