@@ -39,7 +39,7 @@ public sealed class PoolCommandTests
         await clusters.OnAsync(Name, "up", "--replicas", "1");
         await Wait.UntilAsync("a read on the replica", async () =>
         {
-            await first.ScalarAsync("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
+            await first.ScalarAsync("BEGIN READ ONLY");
             Assert.Equal("a", await first.ScalarAsync("SELECT current_setting('app.tenant')"));
             await first.ScalarAsync("COMMIT");
             return (await clusters.StatusAsync(Name)).Reads is { Mode: "Auto", Replicas: [_], OnReplicas: > 0 };
