@@ -78,6 +78,12 @@ internal static class ReplicaPlan
     public static bool GoFirst(PlanDraft draft)
     {
         var living = Living(draft);
+        if (living.Exists(p => draft.Resized.Contains(p.Metadata.Name)))
+        {
+            // Its resize may fail too, and as the primary it would then cost a second switchover.
+            return true;
+        }
+
         var current = living.Where(p => !IsOutdated(draft, p)).ToList();
         if (living.Count == 0 || (current.Count == living.Count && current.Any(draft.IsUp)))
         {

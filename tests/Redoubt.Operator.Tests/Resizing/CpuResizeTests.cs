@@ -46,9 +46,7 @@ public sealed class CpuResizeTests
         Apply(harness, resources);
         foreach (string pod in pending is null ? [] : (string[])[Primary, Replica])
         {
-            await harness.UntilAsync(() => Resources(harness, pod).Contains("300m"), () => $"{pod} is asked");
-            harness.Node.Report(pod, status => status["conditions"]!.AsArray().Add(
-                new JsonObject { ["type"] = "PodResizePending", ["status"] = "True", ["reason"] = pending, ["message"] = "no room" }));
+            await FindNoRoomAsync(harness, pod, pending!);
         }
 
         if (pending == "Deferred")
@@ -63,6 +61,28 @@ public sealed class CpuResizeTests
         await harness.UntilAsync(
             () => harness.Events("ResizeNotPossible").Count(e => e.Text("message")!.Contains(told ?? "")) == (told is null ? 0 : 1),
             () => $"the reasons, now {string.Join("; ", harness.Events("ResizeNotPossible").Select(e => e.Text("message")))}");
+    }
+
+    [Fact]
+    public async Task A_replica_does_not_take_over_until_its_own_resize_is_decided()
+    {
+        await using var harness = await StartAsync(Guaranteed);
+        Apply(harness, "{requests: {cpu: 300m, memory: 1Gi}, limits: {cpu: 300m, memory: 1Gi}}");
+        await FindNoRoomAsync(harness, Primary, "Infeasible");
+        await harness.UntilAsync(() => harness.Events("ResizeNotPossible").Count > 0, () => "the primary's resize is given up");
+        await harness.ObserveAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal([Primary], harness.Pods(Names.Compute).Select(p => p.Name()));
+
+        await FindNoRoomAsync(harness, Replica, "Infeasible");
+        await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-3", () => "a new replica has taken over");
+        await SettledAsync(harness);
+    }
+
+    private static async Task FindNoRoomAsync(OperatorHarness harness, string pod, string reason)
+    {
+        await harness.UntilAsync(() => Resources(harness, pod).Contains("300m"), () => $"{pod} is asked");
+        harness.Node.Report(pod, status => status["conditions"]!.AsArray().Add(
+            new JsonObject { ["type"] = "PodResizePending", ["status"] = "True", ["reason"] = reason, ["message"] = "no room" }));
     }
 
     private static async Task<OperatorHarness> StartAsync(string resources)
