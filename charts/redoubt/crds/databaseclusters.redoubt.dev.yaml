@@ -74,7 +74,7 @@ spec:
             - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || !has(self.spec.sleepAfter)'
               message: a standby cluster (spec.bootstrap.restore.follow) replays its archive all the time and cannot sleep; remove spec.sleepAfter until spec.promote is set
             - rule: (self.spec.bootstrap.initdb == oldSelf.spec.bootstrap.initdb && has(self.spec.bootstrap.restore) == has(oldSelf.spec.bootstrap.restore) && (!has(self.spec.bootstrap.restore) || self.spec.bootstrap.restore == oldSelf.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot) == has(oldSelf.spec.bootstrap.snapshot) && (!has(self.spec.bootstrap.snapshot) || self.spec.bootstrap.snapshot == oldSelf.spec.bootstrap.snapshot) && has(self.spec.bootstrap.branch) == has(oldSelf.spec.bootstrap.branch) && (!has(self.spec.bootstrap.branch) || self.spec.bootstrap.branch == oldSelf.spec.bootstrap.branch)) || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
-              message: spec.bootstrap cannot change once the database was created; make a new cluster and move the data with pg_dump
+              message: spec.bootstrap cannot change once the database was created; make a new cluster and move the data with spec.bootstrap.import or pg_dump
             # import is a reserved word of CEL, so rules write __import__.
             - rule: '!has(self.spec.bootstrap.__import__) || !(has(self.spec.bootstrap.restore) || has(self.spec.bootstrap.snapshot) || has(self.spec.bootstrap.branch))'
               message: spec.bootstrap.import needs an empty cluster; remove restore, snapshot and branch, or import
@@ -657,7 +657,7 @@ spec:
                         minLength: 1
                         maxLength: 253
                       lsn:
-                        description: LSN such as 0/1A2B3C4, within the page versions that storage keeps (REDOUBT_HORIZON_AGE_MS in spec.settings).
+                        description: LSN such as 0/1A2B3C4, within the history window (spec.history.window).
                         type: string
                         maxLength: 17
                         pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$

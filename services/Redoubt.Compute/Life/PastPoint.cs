@@ -40,7 +40,7 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
 
         if (at.Value < volume.Horizon)
         {
-            throw new NoSuchMomentException($"storage keeps page versions from {new Lsn(volume.Horizon)} on, which does not reach back to {at}; before that, name the LSN of a snapshot");
+            throw new NoSuchMomentException($"storage keeps page versions from {new Lsn(volume.Horizon)} on, which does not reach back to {at}; before that, name the LSN of a snapshot, and set spec.history.window to keep more from now on");
         }
 
         var points = await volume.LocateAsync(at.Value, cancellationToken).ConfigureAwait(false);

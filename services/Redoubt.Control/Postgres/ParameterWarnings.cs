@@ -24,7 +24,7 @@ public static class ParameterWarnings
         new("wal_receiver_create_temp_slot", ParameterValue.IsOn, "it has no effect, because replicas read WAL from storage"),
         new("recovery_min_apply_delay", IsNotZero,
             "it delays every replica, so that storage keeps more page versions, the read-only endpoint leaves out replicas "
-            + "more than 10 s behind, and a failover starts with an empty cache; to undo mistakes, use snapshots or PITR"),
+            + "more than 10 s behind, and a failover starts with an empty cache; to undo mistakes, set spec.history.window"),
         new("max_wal_senders", v => !IsNotZero(v), "replicas work, but hot_standby_feedback and pg_basebackup need a WAL sender"),
         new("max_standby_archive_delay", Always, "it has no effect, because replicas only stream; set max_standby_streaming_delay"),
         new("ignore_invalid_pages", ParameterValue.IsOn, "it has no effect; a replica that meets an invalid page restarts from storage"),

@@ -13,7 +13,7 @@ internal static class PluginReference
     public static void Write(MarkdownWriter page)
     {
         page.Heading(2, "Common options");
-        page.Table(Header, Options.Common.Select(Row));
+        page.Table(Header, Options.Common.Select(option => Row(option, option.Description)));
         page.Heading(2, "Commands");
         foreach (var verb in AllVerbs.Create())
         {
@@ -21,11 +21,11 @@ internal static class PluginReference
             page.Paragraph(page.Describe(verb.Name, verb.Summary));
             page.CodeBlock([Help.Usage(verb), .. verb.Examples.Select(example => $"kubectl redoubt {example}")]);
             page.Paragraph(string.Join('\n', verb.Details.Split('\n').Select(line => page.Describe(verb.Name, line))));
-            page.Table(Header, verb.OwnOptions.Select(Row));
+            page.Table(Header, verb.OwnOptions.Select(option => Row(option, verb.Describe(option))));
             page.Paragraph($"Default `--timeout`: {(int)verb.DefaultTimeout.TotalMinutes}m.");
         }
 
-        string[] Row(Option option) =>
-            [CodeList([$"{option.Name} {option.HelpName}".TrimEnd(), .. option.Aliases]), page.Describe(option.Name, option.Description)];
+        string[] Row(Option option, string? description) =>
+            [CodeList([$"{option.Name} {option.HelpName}".TrimEnd(), .. option.Aliases]), page.Describe(option.Name, description)];
     }
 }
