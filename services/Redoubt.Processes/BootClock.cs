@@ -8,12 +8,15 @@ public static partial class BootClock
     private const int ClockBootTime = 7;
 
     /// <summary>Milliseconds since the machine started.</summary>
-    public static ulong NowMs
+    public static ulong NowMs => NowUs / 1000;
+
+    /// <summary>Microseconds since the machine started.</summary>
+    public static ulong NowUs
     {
         get
         {
             _ = GetTime(ClockBootTime, out var now);
-            return ((ulong)now.Seconds * 1000) + ((ulong)now.Nanoseconds / 1_000_000);
+            return ((ulong)now.Seconds * 1_000_000) + ((ulong)now.Nanoseconds / 1000);
         }
     }
 

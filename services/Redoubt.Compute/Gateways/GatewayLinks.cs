@@ -288,11 +288,13 @@ internal sealed class GatewayLinks : IAsyncDisposable
             }
             else if (message is FloorQuery asked)
             {
-                _ = Task.Run(async () => connection.Post(
-                    new FloorAnswer(asked.Id, Floor is { } floor ? await floor.FindAsync().ConfigureAwait(false) : 0)), cancellation);
+                _ = AnswerAsync(connection, asked);
             }
         }
     }
+
+    private async Task AnswerAsync(GatewayConnection connection, FloorQuery query) =>
+        connection.Post(new FloorAnswer(query.Id, Floor is { } floor ? await floor.FindAsync().ConfigureAwait(false) : 0));
 
     private async Task AnswerAsync(GatewayConnection connection, LoginQuery query, CancellationToken cancellation)
     {

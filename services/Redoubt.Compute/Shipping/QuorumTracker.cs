@@ -118,7 +118,7 @@ public sealed class QuorumTracker
     /// <summary>True when the copies of a group that are marked with 1 are a write quorum.</summary>
     public bool IsWriteQuorum(int group, ReadOnlySpan<ulong> marks) => _quorums[group].Reached(QuorumKind.Write, _seats[group], marks) > 0;
 
-    /// <summary>When a blocking set of every group last confirmed the epoch, ms; 0: not yet under this configuration.</summary>
+    /// <summary>When a blocking set of every group last confirmed the epoch, by the writer's clock; 0: not yet under this configuration.</summary>
     /// <param name="weakest">The group that did so longest ago.</param>
     public ulong Confirmed(out int weakest)
     {
@@ -134,26 +134,26 @@ public sealed class QuorumTracker
     }
 
     /// <summary>The disk that has acknowledged last for its copy still obeyed the epoch at that time; any other seat changes nothing.</summary>
-    public void Confirm(int group, Seat seat, ulong confirmedMs)
+    public void Confirm(int group, Seat seat, ulong confirmedAt)
     {
         if (IsCurrent(seat) && _seats[group][seat.Copy] == seat)
         {
-            _confirmed[group][seat.Copy] = Math.Max(_confirmed[group][seat.Copy], confirmedMs);
+            _confirmed[group][seat.Copy] = Math.Max(_confirmed[group][seat.Copy], confirmedAt);
         }
     }
 
-    /// <summary>When a copy last confirmed the epoch, ms; 0: never.</summary>
+    /// <summary>When a copy last confirmed the epoch; 0: never.</summary>
     public ulong Confirmed(int group, int copy) => _confirmed[group][copy];
 
-    /// <summary>The clock of the last batch that a copy has acknowledged, ms. Unlike a confirmation, it says what the copy has heard.</summary>
+    /// <summary>The clock of the last batch that a copy has acknowledged. Unlike a confirmation, it says what the copy has heard.</summary>
     public ulong Returned(int group, int copy) => _returned[group][copy];
 
     /// <summary>A copy's SCL is <paramref name="scl"/>; may be lower than before (a copy whose log is damaged). True when the VDL moved.</summary>
     /// <param name="group">Its group.</param>
     /// <param name="seat">From its greeting. One that is not current changes nothing.</param>
     /// <param name="scl">Its gap-free log.</param>
-    /// <param name="confirmedMs">The writer's clock at a time when the copy still obeyed the epoch.</param>
-    public bool Acknowledge(int group, Seat seat, ulong scl, ulong confirmedMs = 0)
+    /// <param name="confirmedAt">The writer's clock at a time when the copy still obeyed the epoch.</param>
+    public bool Acknowledge(int group, Seat seat, ulong scl, ulong confirmedAt = 0)
     {
         if (!IsCurrent(seat))
         {
@@ -161,8 +161,8 @@ public sealed class QuorumTracker
         }
 
         int copy = seat.Copy;
-        _confirmed[group][copy] = _seats[group][copy] == seat ? Math.Max(_confirmed[group][copy], confirmedMs) : confirmedMs;
-        _returned[group][copy] = _seats[group][copy] == seat ? Math.Max(_returned[group][copy], confirmedMs) : confirmedMs;
+        _confirmed[group][copy] = _seats[group][copy] == seat ? Math.Max(_confirmed[group][copy], confirmedAt) : confirmedAt;
+        _returned[group][copy] = _seats[group][copy] == seat ? Math.Max(_returned[group][copy], confirmedAt) : confirmedAt;
         _seats[group][copy] = seat;
         _positions[group][copy] = scl;
         ulong durable = _quorums[group].Reached(QuorumKind.Write, _seats[group], _positions[group]);

@@ -413,7 +413,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(CallTimeout);
-        ulong asked = BootClock.NowMs;
+        ulong asked = BootClock.NowUs;
         var (state, run) = await Greeting.GreetAsync(segment, writer, log, timeout.Token).ConfigureAwait(false);
         segment.Run = run;
         _delay = state.State == SegmentStates.Repairing || state.Unchecked ? RebuildDelay : _delay;

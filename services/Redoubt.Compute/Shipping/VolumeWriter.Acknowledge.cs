@@ -98,7 +98,7 @@ public sealed partial class VolumeWriter : IVolumeOwner
         }
     }
 
-    internal void Acknowledge(SegmentStream stream, Seat seat, Lsn scl, ulong confirmedMs)
+    internal void Acknowledge(SegmentStream stream, Seat seat, Lsn scl, ulong confirmedUs)
     {
         int g = stream.Segment.Group;
         ulong moved = 0;
@@ -111,7 +111,7 @@ public sealed partial class VolumeWriter : IVolumeOwner
             }
 
             // A connecting copy moves the quorum without reporting it; so compare with what was reported, not with what was.
-            _quorum.Acknowledge(g, seat, scl.Value, confirmedMs);
+            _quorum.Acknowledge(g, seat, scl.Value, confirmedUs);
             CompleteProofsLocked();
             TrimLocked(g);
             if (_groups[g].HasGathered && MayShip(g))

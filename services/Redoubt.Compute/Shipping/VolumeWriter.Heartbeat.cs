@@ -40,7 +40,7 @@ public sealed partial class VolumeWriter
     /// <param name="timeout">After it, copies that are slow learn it from their peers or the next writer.</param>
     public async Task AnnounceVdlAsync(TimeSpan timeout)
     {
-        for (ulong since = BootClock.NowMs; BootClock.NowMs - since < timeout.TotalMilliseconds; await Task.Delay(5).ConfigureAwait(false))
+        for (ulong since = BootClock.NowUs; BootClock.NowUs - since < timeout.TotalMicroseconds; await Task.Delay(5).ConfigureAwait(false))
         {
             lock (_gate)
             {
@@ -95,7 +95,7 @@ public sealed partial class VolumeWriter
             beats = new Shipment[_groups.Length];
             for (int g = 0; g < _groups.Length; g++)
             {
-                beats[g] = MakeBeatLocked(g, BootClock.NowMs);
+                beats[g] = MakeBeatLocked(g, BootClock.NowUs);
             }
         }
 

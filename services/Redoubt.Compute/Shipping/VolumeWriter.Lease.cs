@@ -12,11 +12,15 @@ public sealed partial class VolumeWriter
     /// <summary>A confirmation that is older is stuck behind WAL: an idle stream brings one with every beat.</summary>
     private const int StaleAfterMs = 2 * IdleBeatMs;
 
+    /// <summary>After a proof that the first copies were too slow for, all copies are asked at once for this long.</summary>
+    private const int AskAllMs = 1_000;
+
     private static readonly TimeSpan ConfirmTimeout = TimeSpan.FromSeconds(5);
     private readonly Lease _lease = new();
     private readonly List<(ulong After, TaskCompletionSource Done)> _proofs = [];
     private volatile bool _awaitsProof;
     private ulong _askedAt;
+    private long _asksAllUntil;
 
     /// <summary>How long after a confirmation this writer may be believed, ms.</summary>
     public required int LeaseMs { get; init; }
@@ -33,7 +37,7 @@ public sealed partial class VolumeWriter
     /// <summary>Completes when copies have confirmed the epoch after the call, so that no other writer had the volume before it.</summary>
     internal async Task ProveEpochAsync(CancellationToken cancellation)
     {
-        var proof = (After: BootClock.NowMs, Done: new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var proof = (After: BootClock.NowUs, Done: new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         lock (_gate)
         {
             _proofs.Add(proof);
@@ -42,24 +46,21 @@ public sealed partial class VolumeWriter
 
         try
         {
-            // A batch's clock counts milliseconds, and a timer would take several.
-            while (BootClock.NowMs <= proof.After)
+            SpinWait.SpinUntil(() => BootClock.NowUs > proof.After);
+            if (Environment.TickCount64 >= Volatile.Read(ref _asksAllUntil))
             {
-                Thread.Sleep(1);
-            }
-
-            for (int g = 0; g < _groups.Length && !proof.Done.Task.IsCompleted; g++)
-            {
-                Shipment beat;
-                lock (_gate)
+                AskForEpoch(all: false);
+                await proof.Done.Task.WaitAsync(TimeSpan.FromMilliseconds(LateMs), cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (proof.Done.Task.IsCompleted)
                 {
-                    beat = MakeBeatLocked(g, BootClock.NowMs);
+                    return;
                 }
 
-                Array.ForEach(_streams[g], stream => stream.Heartbeat(beat));
-                beat.Release();
+                Volatile.Write(ref _asksAllUntil, Environment.TickCount64 + AskAllMs);
             }
 
+            AskForEpoch(all: true);
             await proof.Done.Task.WaitAsync(cancellation).ConfigureAwait(false);
         }
         finally
@@ -69,6 +70,35 @@ public sealed partial class VolumeWriter
                 _proofs.Remove(proof);
                 _awaitsProof = _proofs.Count > 0;
             }
+        }
+    }
+
+    /// <summary>
+    /// Sends a heartbeat to the copies that get WAL at once, which include a blocking set. Any other copy would first have to sync the
+    /// WAL that has gathered for it, so it is asked only with <paramref name="all"/>, or if one of the first is not connected.
+    /// </summary>
+    private void AskForEpoch(bool all)
+    {
+        for (int g = 0; g < _groups.Length; g++)
+        {
+            ulong prompt = Volatile.Read(ref _prompt[g]);
+            bool IsPrompt(SegmentStream stream) => (prompt >> stream.Segment.Copy & 1) != 0;
+            bool asksAll = all || Array.Exists(_streams[g], stream => IsPrompt(stream) && !stream.IsConnected);
+            Shipment beat;
+            lock (_gate)
+            {
+                beat = MakeBeatLocked(g, BootClock.NowUs);
+            }
+
+            foreach (var stream in _streams[g])
+            {
+                if (asksAll || IsPrompt(stream) || stream.IsFollowed)
+                {
+                    stream.Heartbeat(beat);
+                }
+            }
+
+            beat.Release();
         }
     }
 
@@ -87,7 +117,7 @@ public sealed partial class VolumeWriter
         ulong confirmed, now = BootClock.NowMs;
         lock (_gate)
         {
-            confirmed = _quorum.Confirmed(out weakest);
+            confirmed = _quorum.Confirmed(out weakest) / TimeSpan.MicrosecondsPerMillisecond;
         }
 
         if (confirmed != 0 && confirmed + StaleAfterMs < now && _askedAt + IdleBeatMs < now && !_lease.IsLost)
@@ -115,7 +145,8 @@ public sealed partial class VolumeWriter
 
         lock (_gate)
         {
-            answer = _streams[weakest].Count(s => _quorum.Confirmed(weakest, s.Segment.Copy) + (ulong)LeaseMs > now);
+            answer = _streams[weakest].Count(s =>
+                (_quorum.Confirmed(weakest, s.Segment.Copy) / TimeSpan.MicrosecondsPerMillisecond) + (ulong)LeaseMs > now);
         }
 
         LeaseLost?.Invoke(
@@ -129,7 +160,7 @@ public sealed partial class VolumeWriter
         {
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
             timeout.CancelAfter(ConfirmTimeout);
-            ulong asked = BootClock.NowMs;
+            ulong asked = BootClock.NowUs;
             var vote = await segment.ConfirmEpochAsync(Volume.Epoch, timeout.Token).ConfigureAwait(false);
             lock (_gate)
             {

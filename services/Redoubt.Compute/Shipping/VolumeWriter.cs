@@ -463,7 +463,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     private void ShipLocked(int g)
     {
         _told[g] = _quorum.Vdl;
-        _timings.Framed(_groups[g].Ship(_quorum.Vdl, _quorum.GroupVdl(g), _gcHorizon, BootClock.NowMs));
+        _timings.Framed(_groups[g].Ship(_quorum.Vdl, _quorum.GroupVdl(g), _gcHorizon, BootClock.NowUs));
         if (_groups.Length == 1)
         {
             // The shipment says what a heartbeat would.
