@@ -25,7 +25,6 @@ internal static class TailStreamHandler
         channel.ReceiveExactly(from);
         byte[] message = GC.AllocateUninitializedArray<byte>(TailStream.HeaderLength + TailStream.MaxPayload);
         var payload = message.AsSpan(TailStream.HeaderLength);
-        var pacing = new TailPacing();
         try
         {
             using var log = segment.FollowLog(BinaryPrimitives.ReadUInt64LittleEndian(from));
@@ -34,10 +33,6 @@ internal static class TailStreamHandler
                 if (log.Read(payload) is > 0 and int length)
                 {
                     Send(TailStream.Log, length);
-                    if (length < TailStream.FullPayload / 4 && pacing.PausesAfter(Environment.TickCount64))
-                    {
-                        Thread.Sleep(TailPacing.PauseMs);
-                    }
                 }
                 else if (!log.AwaitMore(segment.IsIdle ? IdleLookEveryMs : LookEveryMs) && channel.Socket.Poll(0, SelectMode.SelectRead))
                 {

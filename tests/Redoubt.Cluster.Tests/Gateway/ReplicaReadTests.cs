@@ -93,6 +93,23 @@ public sealed class ReplicaReadTests
         Assert.Equal("1 off I", await a.AskAsync(Read));
     }
 
+    [Fact]
+    public async Task Reads_stay_on_the_replica_whichever_copy_is_slow()
+    {
+        await using var reads = await ReadsCluster.StartAsync(GatewayReads.Auto, pool: null, copies: 3);
+        using var client = await ConnectAsync(reads.Ports[1]);
+        for (int copy = 0; copy < 3; copy++)
+        {
+            await reads.Cluster.DrillAsync("slow", $"storage-{copy}", amount: 1_000);
+
+            // A single floor could be proved by a periodic heartbeat.
+            int inARow = 0;
+            await Wait.UntilAsync("ten reads in a row on the replica", async () =>
+                (inARow = await client.AskAsync($"select {Where}") == "on I" ? inARow + 1 : 0) == 10);
+            await reads.Cluster.DrillAsync("heal", $"storage-{copy}");
+        }
+    }
+
     private static async Task AParallelWorkerAndAConflictAreHandledTooAsync(ReadsCluster reads)
     {
         using var client = await ConnectAsync(reads.Ports[0], "-c debug_parallel_query=on");
