@@ -118,7 +118,7 @@ public sealed class QuorumTracker
     /// <summary>True when the copies of a group that are marked with 1 are a write quorum.</summary>
     public bool IsWriteQuorum(int group, ReadOnlySpan<ulong> marks) => _quorums[group].Reached(QuorumKind.Write, _seats[group], marks) > 0;
 
-    /// <summary>When a blocking set of every group last confirmed the epoch, by the writer's clock; 0: not yet under this configuration.</summary>
+    /// <summary>When a blocking set of every group last confirmed the epoch; 0: not yet under this configuration.</summary>
     /// <param name="weakest">The group that did so longest ago.</param>
     public ulong Confirmed(out int weakest)
     {
