@@ -137,6 +137,24 @@ internal static partial class BufPage
         return offset;
     }
 
+    /// <summary>The usual case of <see cref="TryAddItem"/> on a heap page: a tuple gets a new line pointer after the last one.</summary>
+    /// <returns>Where the caller must put the tuple. Empty in any other case, and the page is then unchanged.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static Span<byte> TryAppendTuple(Span<byte> page, int offset, int length)
+    {
+        int lower = GetLower(page), upper = GetUpper(page), special = GetSpecial(page), newUpper = upper - MaxAlign(length);
+        if (offset is < 1 or > MaxHeapTuples || lower != HeaderSize + ((offset - 1) * ItemIdSize)
+            || lower + ItemIdSize > newUpper || upper > special || special > Size)
+        {
+            return default;
+        }
+
+        SetItemId(page, offset, ItemId.Make(newUpper, ItemId.Normal, length));
+        SetLower(page, lower + ItemIdSize);
+        SetUpper(page, newUpper);
+        return page.Slice(newUpper, length);
+    }
+
     /// <summary><c>PageIndexTupleDelete</c>: removes the item and its line pointer.</summary>
     public static void IndexTupleDelete(in BlockChange change, Span<byte> page, int offset)
     {

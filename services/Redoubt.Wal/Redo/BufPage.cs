@@ -69,16 +69,21 @@ internal static partial class BufPage
         BinaryPrimitives.WriteUInt16LittleEndian(page[10..], (ushort)(GetFlags(page) & ~bits));
 
     /// <summary><c>pd_lower</c>: end of the line pointers, bytes from the page's start. Not checked.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int GetLower(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt16LittleEndian(page[12..]);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void SetLower(Span<byte> page, int lower) => BinaryPrimitives.WriteUInt16LittleEndian(page[12..], (ushort)lower);
 
     /// <summary><c>pd_upper</c>: start of the tuples. Not checked.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int GetUpper(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt16LittleEndian(page[14..]);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void SetUpper(Span<byte> page, int upper) => BinaryPrimitives.WriteUInt16LittleEndian(page[14..], (ushort)upper);
 
     /// <summary><c>pd_special</c>: start of the special space. Not checked.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int GetSpecial(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt16LittleEndian(page[16..]);
 
     /// <summary><c>pd_prune_xid</c>.</summary>

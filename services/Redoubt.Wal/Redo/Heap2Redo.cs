@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 
 namespace Redoubt.Wal.Redo;
 
@@ -7,6 +6,7 @@ namespace Redoubt.Wal.Redo;
 internal static class Heap2Redo
 {
     private const int FreezePlanLength = 12;
+    private const int MultiInsertTupleLength = 7;
     private const byte FreezeXvac = 0x02;
     private const byte InvalidXvac = 0x04;
 
@@ -71,7 +71,6 @@ internal static class Heap2Redo
     }
 
     /// <summary><c>heap_xlog_multi_insert</c>.</summary>
-    [SkipLocalsInit]
     private static void MultiInsert(PgVersion version, in BlockChange change, Span<byte> page)
     {
         // xl_heap_multi_insert: flags, a byte of padding, ntuples, offset numbers unless the page starts anew.
@@ -86,27 +85,19 @@ internal static class Heap2Redo
         }
 
         var data = new RedoCursor(change.BlockData);
-        Span<byte> buffer = stackalloc byte[BufPage.Size];
         ushort firstInfomask = 0;
         for (int i = 0; i < count; i++)
         {
             int offset = init ? i + 1 : args.UInt16(change);
 
-            // Every xl_multi_insert_tuple is aligned to 2 bytes.
-            if (((change.BlockData.Length - data.Rest.Length) & 1) != 0)
-            {
-                data.Byte(change);
-            }
-
-            int length = data.UInt16(change);
-            ushort infomask2 = data.UInt16(change);
-            ushort infomask = data.UInt16(change);
+            // xl_multi_insert_tuple, aligned to 2 bytes: datalen, t_infomask2, t_infomask, t_hoff.
+            data.Take(change, (change.BlockData.Length - data.Rest.Length) & 1);
+            var header = data.Take(change, MultiInsertTupleLength);
+            int length = BinaryPrimitives.ReadUInt16LittleEndian(header);
+            ushort infomask2 = BinaryPrimitives.ReadUInt16LittleEndian(header[2..]);
+            ushort infomask = BinaryPrimitives.ReadUInt16LittleEndian(header[4..]);
             firstInfomask = i == 0 ? infomask : firstInfomask;
-            byte dataOffset = data.Byte(change);
-            length = HeapTuple.Build(
-                change, buffer, infomask2, infomask, dataOffset, HeapRedo.Limited(change, data.Take(change, length)));
-            new HeapTuple(buffer).SetCtid(change.Key.Block, offset);
-            HeapRedo.Add(change, page, buffer[..length], offset);
+            HeapRedo.AddInserted(change, page, offset, infomask2, infomask, header[6], data.Take(change, length));
         }
 
         if (!data.IsEmpty)

@@ -93,7 +93,6 @@ internal static partial class HeapRedo
     }
 
     /// <summary><c>heap_xlog_insert</c>.</summary>
-    [SkipLocalsInit]
     private static void Insert(PgVersion version, in BlockChange change, Span<byte> page)
     {
         var args = new RedoCursor(change.MainData);
@@ -108,10 +107,7 @@ internal static partial class HeapRedo
         ushort infomask2 = data.UInt16(change);
         ushort infomask = data.UInt16(change);
         byte dataOffset = data.Byte(change);
-        Span<byte> buffer = stackalloc byte[BufPage.Size];
-        int length = HeapTuple.Build(change, buffer, infomask2, infomask, dataOffset, Limited(change, data.Rest));
-        new HeapTuple(buffer).SetCtid(change.Key.Block, offset);
-        Add(change, page, buffer[..length], offset);
+        AddInserted(change, page, offset, infomask2, infomask, dataOffset, data.Rest);
         SetPrunableByInsert(version, page, change.Xid, infomask);
         BufPage.SetLsn(page, change.Lsn);
         if ((flags & HeapRecord.InsertAllVisibleCleared) != 0)
@@ -184,7 +180,7 @@ internal static partial class HeapRedo
     }
 
     /// <summary>Adds a tuple at an offset number that must be free or next.</summary>
-    internal static void Add(in BlockChange change, Span<byte> page, ReadOnlySpan<byte> tuple, int offset)
+    private static void Add(in BlockChange change, Span<byte> page, ReadOnlySpan<byte> tuple, int offset)
     {
         if (offset == 0 || BufPage.MaxOffset(change, page) + 1 < offset)
         {
@@ -194,8 +190,33 @@ internal static partial class HeapRedo
         BufPage.AddItem(change, page, tuple, offset, overwrite: true, isHeap: true);
     }
 
+    /// <summary>Adds the tuple of an insert. Nearly all of them come after the page's last one, and are built in place.</summary>
+    internal static void AddInserted(
+        in BlockChange change, Span<byte> page, int offset, ushort infomask2, ushort infomask, byte dataOffset, ReadOnlySpan<byte> data)
+    {
+        var place = BufPage.TryAppendTuple(page, offset, HeapTuple.HeaderLength + data.Length);
+        if (place.IsEmpty)
+        {
+            AddThroughBuffer(change, page, offset, infomask2, infomask, dataOffset, data);
+            return;
+        }
+
+        HeapTuple.Build(change, place, infomask2, infomask, dataOffset, data);
+        new HeapTuple(place).SetCtid(change.Key.Block, offset);
+    }
+
+    [SkipLocalsInit]
+    private static void AddThroughBuffer(
+        in BlockChange change, Span<byte> page, int offset, ushort infomask2, ushort infomask, byte dataOffset, ReadOnlySpan<byte> data)
+    {
+        Span<byte> buffer = stackalloc byte[BufPage.Size];
+        int length = HeapTuple.Build(change, buffer, infomask2, infomask, dataOffset, Limited(change, data));
+        new HeapTuple(buffer).SetCtid(change.Key.Block, offset);
+        Add(change, page, buffer[..length], offset);
+    }
+
     /// <summary>Tuple data that fits the buffer it is put together in.</summary>
-    internal static ReadOnlySpan<byte> Limited(in BlockChange change, ReadOnlySpan<byte> data)
+    private static ReadOnlySpan<byte> Limited(in BlockChange change, ReadOnlySpan<byte> data)
     {
         if (data.Length > HeapTuple.MaxLength - HeapTuple.HeaderLength)
         {

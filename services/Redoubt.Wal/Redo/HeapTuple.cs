@@ -60,11 +60,7 @@ internal readonly ref struct HeapTuple(Span<byte> bytes)
     }
 
     /// <summary><c>t_hoff</c>: where the tuple's data begins.</summary>
-    public byte DataOffset
-    {
-        get => _bytes[22];
-        set => _bytes[22] = value;
-    }
+    public byte DataOffset => _bytes[22];
 
     /// <summary>True when xmax only locks (<c>HEAP_XMAX_IS_LOCKED_ONLY</c>).</summary>
     public bool IsLockedOnly => (Infomask & XmaxLockOnly) != 0
@@ -130,6 +126,7 @@ internal readonly ref struct HeapTuple(Span<byte> bytes)
     /// Makes a tuple in <paramref name="buffer"/> from what a record holds of it: fixed header fields zero but for those given, then data
     /// from the null bitmap on. Returns the tuple's length.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Build(
         in BlockChange change, Span<byte> buffer, ushort infomask2, ushort infomask, byte dataOffset, scoped ReadOnlySpan<byte> data)
     {
@@ -139,16 +136,14 @@ internal readonly ref struct HeapTuple(Span<byte> bytes)
             BufPage.Fail(change, "a tuple of {0} bytes with its data at {1} is impossible", length, dataOffset);
         }
 
-        buffer[..HeaderLength].Clear();
+        // t_xmin and no t_xmax; FirstCommandId, because redo does not know the command, and no t_ctid; the two masks; t_hoff.
+        var header = buffer[..HeaderLength];
+        BinaryPrimitives.WriteUInt64LittleEndian(header, change.Xid);
+        BinaryPrimitives.WriteUInt64LittleEndian(header[8..], 0);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[16..], (uint)infomask2 << 16);
+        BinaryPrimitives.WriteUInt16LittleEndian(header[20..], (ushort)(infomask & ~ComboCid));
+        header[22] = dataOffset;
         data.CopyTo(buffer[HeaderLength..]);
-        var tuple = new HeapTuple(buffer[..length])
-        {
-            Infomask2 = infomask2,
-            Infomask = infomask,
-            DataOffset = dataOffset,
-            Xmin = change.Xid,
-        };
-        tuple.SetFirstCommand();
         return length;
     }
 }

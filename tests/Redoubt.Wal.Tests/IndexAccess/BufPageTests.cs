@@ -33,6 +33,34 @@ public sealed class BufPageTests
         });
     }
 
+    [Fact]
+    public void Appending_a_tuple_leaves_what_adding_it_leaves_or_changes_nothing()
+    {
+        int appended = 0;
+        var lines = Gen.OneOf(Gen.Int[0, 2], Gen.Int[BufPage.MaxHeapTuples - 2, BufPage.MaxHeapTuples + 1]);
+        var room = Gen.OneOf(Gen.Int[-8, 80], Gen.Int[6990, 7030], Gen.Int[8150, 8180]);
+        Gen.Select(lines, room, Gen.Int[-1, 2], Gen.Int[23, 64]).Sample(
+            (count, free, step, length) =>
+            {
+                var page = new byte[BufPage.Size];
+                BufPage.Init(page, 0);
+                BufPage.SetLower(page, BufPage.HeaderSize + (count * BufPage.ItemIdSize));
+                BufPage.SetUpper(page, BufPage.GetLower(page) + free);
+                byte[] expected = [.. page], tuple = [.. Enumerable.Range(1, length).Select(i => (byte)i)];
+                var place = BufPage.TryAppendTuple(page, count + step, length);
+                if (!place.IsEmpty)
+                {
+                    tuple.CopyTo(place);
+                    Interlocked.Increment(ref appended);
+                    Assert.Equal(count + step, BufPage.TryAddItem(Change, expected, tuple, count + step, overwrite: true, isHeap: true));
+                }
+
+                Assert.True(page.AsSpan().SequenceEqual(expected));
+            },
+            iter: 5_000);
+        Assert.True(appended > 100, $"only {appended} tuples were appended");
+    }
+
     private static void Step(byte[] page, List<byte[]> model, int operation, int place, int length, byte fill)
     {
         byte[] item = Enumerable.Range(0, length + 8).Select(i => (byte)(fill + i)).ToArray();
