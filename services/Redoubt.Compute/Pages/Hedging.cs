@@ -13,6 +13,9 @@ public static class Hedging
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>A segment reads a request's pages one after the other, so each further page lengthens the shortest wait.</summary>
+    private static readonly TimeSpan PerPage = TimeSpan.FromMicroseconds(500);
+
     /// <summary>As many as are waited for at a time have been silent for so long: they may have died together, as the copies of a zone do.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1);
 
@@ -20,7 +23,8 @@ public static class Hedging
     /// <param name="last">The one that was asked last.</param>
     /// <param name="next">The one that would be: it is no help before it has applied what it is behind.</param>
     /// <param name="asked">How many are waited for.</param>
-    public static TimeSpan Patience(in ReadTarget last, in ReadTarget next, int asked)
+    /// <param name="pages">Of the request.</param>
+    public static TimeSpan Patience(in ReadTarget last, in ReadTarget next, int asked, int pages = 1)
     {
         if (asked >= MostAtOnce)
         {
@@ -28,6 +32,7 @@ public static class Hedging
         }
 
         var patience = TimeSpan.FromMilliseconds(((last.IsTrial ? next : last).Latency.Milliseconds * 4) + (next.Behind / AppliedPerMs));
-        return patience < Shortest ? Shortest : patience > Longest ? Longest : patience;
+        var shortest = Shortest + (PerPage * (pages - 1));
+        return patience < shortest ? shortest : patience > Longest ? Longest : patience;
     }
 }

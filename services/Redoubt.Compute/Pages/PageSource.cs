@@ -102,7 +102,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
     {
         long giveUp = Environment.TickCount64 + AttemptTimeoutMs;
         var asked = new List<Question>(Hedging.MostAtOnce);
-        int next = 0;
+        int next = 0, count = keys.Length / PageKey.EncodedLength;
         while (true)
         {
             if (asked.Count == 0)
@@ -118,7 +118,9 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
 
             long now = Environment.TickCount64;
             bool mayHedge = next < candidates.Count;
-            long hedgeAt = mayHedge ? asked[^1].AskedAt + (long)Hedging.Patience(asked[^1].Target, candidates[next], asked.Count).TotalMilliseconds : long.MaxValue;
+            long hedgeAt = mayHedge
+                ? asked[^1].AskedAt + (long)Hedging.Patience(asked[^1].Target, candidates[next], asked.Count, count).TotalMilliseconds
+                : long.MaxValue;
             long until = Math.Min(giveUp, asked.Min(q => q.ConnectBy));
             until = Math.Min(until, hedgeAt);
             if (Wait(asked, (int)Math.Max(0, until - now)) is { } ready)
