@@ -27,5 +27,12 @@ public sealed class HedgingTests
         Assert.InRange(Hedging.Patience(Target(), Target(behind: ulong.MaxValue), asked: 1).TotalMilliseconds, 200, 500);
     }
 
+    [Fact]
+    public void A_request_of_many_pages_is_not_hedged_as_early_as_a_single_page()
+    {
+        Assert.InRange(Hedging.Patience(Target(), Target(), asked: 1, pages: 1).TotalMilliseconds, 1, 10);
+        Assert.InRange(Hedging.Patience(Target(), Target(), asked: 1, pages: 64).TotalMilliseconds, 30, 50);
+    }
+
     private static ReadTarget Target(ulong behind = 0) => new(null!, new SegmentLatency(), behind);
 }

@@ -25,6 +25,7 @@ internal sealed class LocalCache : IDisposable
         Locks = new FileLocks(files.Locks);
         _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, evicted);
         _prefetchBytes = (long)options.CacheSizeMb << 20;
+        IsStorageRemote = !options.Segments.All(segment => segment.Address.IsLoopback);
         _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled) { IgnoresSlots = files.IsDecoded };
         var local = new LocalFiles(options.PgData) { MovesDecodedChanges = files.IsDecoded };
         _evictor = new Evictor(Page, Locks, local, _budget, facts, evicted, options.Shape.Groups, readPoint, logger)
@@ -92,6 +93,9 @@ internal sealed class LocalCache : IDisposable
 
     /// <summary>False where prefetching is turned off.</summary>
     public bool Prefetches => _prefetchBytes != 0;
+
+    /// <summary>False if all of storage runs on this machine's cores, as in a local cluster.</summary>
+    public bool IsStorageRemote { get; }
 
     /// <summary>Pages that scans may be read ahead.</summary>
     public int MostAhead => (int)(Math.Min(_prefetchBytes, _budget.Size / AheadShare) / PageRedo.PageSize);

@@ -94,6 +94,23 @@ public sealed class PrefetchTests : IDisposable
     }
 
     [Fact]
+    public void Remote_storage_is_asked_for_twice_as_many_units_at_once_and_no_more()
+    {
+        Assert.Equal(2 * PrefetchQueue.UnitsFor(isStorageRemote: false), PrefetchQueue.UnitsFor(isStorageRemote: true));
+        const int units = 4;
+        using var queue = NewQueue(() => { }, units);
+        Hold(pages: 1, thenServes: true);
+        for (int unit = 1; unit <= units + 1; unit++)
+        {
+            queue.Add(Key(64 * unit), ulong.MaxValue);
+        }
+
+        Wait.Until("the requests", () => _path.Requests.Count == 1 + units);
+        Assert.True(queue.TryAwait(_path.Read(Key(64 * units)).Request));
+        Assert.False(queue.TryAwait(_path.Read(Key(64 * (units + 1))).Request));
+    }
+
+    [Fact]
     public async Task Every_read_that_waits_gets_exactly_one_answer_whatever_else_is_going_on()
     {
         var outcomes = new Random(37);
@@ -160,12 +177,13 @@ public sealed class PrefetchTests : IDisposable
         _path.Dispose();
     }
 
-    private PrefetchQueue NewQueue(Action atThreadStart) => new(
+    private PrefetchQueue NewQueue(Action atThreadStart, int units = 2) => new(
         () =>
         {
             atThreadStart();
             return new HoleFiller(_path.Files, _path.Fetcher);
         },
+        units,
         _path.Metrics,
         NullLogger.Instance);
 

@@ -12,15 +12,19 @@ namespace Redoubt.Compute.Pages.Prefetching;
 /// Puts pages into their files on a few threads of its own, in units of 64 consecutive pages. A read of a page that is on its way waits for
 /// it instead of fetching it again. What does not fit the queue is not prefetched. Thread-safe.
 /// </summary>
-internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metrics, ILogger logger) : IDisposable
+/// <param name="newFiller">Gives a thread its own.</param>
+/// <param name="units">Whole units that may be under way at once.</param>
+/// <param name="metrics">Counts the reads that wait.</param>
+/// <param name="logger">Told of what nobody expects.</param>
+internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageMetrics metrics, ILogger logger) : IDisposable
 {
     private const int MostJobs = 512;
     private const int MostGuesses = 64;
     private const int MostThreads = 8;
     private const int IdleMs = 1_000;
 
-    /// <summary>Pages under way at which no further job begins: more whole units than cores only compete with their reader.</summary>
-    private static readonly int MostRunning = (Math.Max(2, Environment.ProcessorCount) * PageStream.MaxPages) - (PageStream.MaxPages / 4);
+    /// <summary>Pages under way at which no further job begins.</summary>
+    private readonly int _mostRunning = (units * PageStream.MaxPages) - (PageStream.MaxPages / 4);
 
     private readonly object _gate = new();
     private readonly Dictionary<PageKey, Job> _jobs = [];
@@ -32,6 +36,12 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
     private bool _isGuessing;
     private bool _isClosed;
     private bool _hasFailed;
+
+    /// <summary>
+    /// One unit keeps a core busy if storage runs on it too, and more would only compete with their reader. A unit from another machine
+    /// spends most of its time waiting.
+    /// </summary>
+    public static int UnitsFor(bool isStorageRemote) => Math.Max(2, Environment.ProcessorCount) * (isStorageRemote ? 2 : 1);
 
     /// <summary>Asks for pages that will probably be read soon.</summary>
     /// <param name="unit">A page whose block is a multiple of 64.</param>
@@ -49,7 +59,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
             {
                 known.Wanted |= pages & ~known.Running;
             }
-            else if (_jobs.Count < MostJobs && (_running >= MostRunning || TryWakeThread()))
+            else if (_jobs.Count < MostJobs && (_running >= _mostRunning || TryWakeThread()))
             {
                 var job = _jobs[unit] = new Job(unit) { Wanted = pages };
                 _queued.AddLast(job.Node);
@@ -62,7 +72,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
     {
         lock (_gate)
         {
-            if (!_isClosed && pages != 0 && (_isGuessing || _running >= MostRunning || TryWakeThread()))
+            if (!_isClosed && pages != 0 && (_isGuessing || _running >= _mostRunning || TryWakeThread()))
             {
                 _guesses.AddFirst((unit, pages));
                 if (_guesses.Count > MostGuesses)
@@ -91,7 +101,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
                     return false;
                 }
 
-                if (job.Running != 0 || _running >= MostRunning || _queued.First != job.Node || _jobs.Count - _queued.Count >= _threads)
+                if (job.Running != 0 || _running >= _mostRunning || _queued.First != job.Node || _jobs.Count - _queued.Count >= _threads)
                 {
                     // It would have to wait for other pages, which may be slow to come.
                     job.Wanted &= ~((ulong.MaxValue >> (64 - read.Count)) << (int)(read.First.Block % PageStream.MaxPages));
@@ -156,11 +166,11 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
         {
             for (bool isWanted = true; !_isClosed;)
             {
-                if (_running < MostRunning && (TakeQueued() ?? TakeGuess()) is { } job)
+                if (_running < _mostRunning && (TakeQueued() ?? TakeGuess()) is { } job)
                 {
                     (job.Running, job.Wanted) = (job.Wanted, 0);
                     _running += BitOperations.PopCount(job.Running);
-                    if (_running < MostRunning && _queued.Count > 0)
+                    if (_running < _mostRunning && _queued.Count > 0)
                     {
                         TryWakeThread();
                     }

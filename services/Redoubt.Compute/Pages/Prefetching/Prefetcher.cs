@@ -20,7 +20,10 @@ internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<
     /// <summary>Null without a cache, and where prefetching is turned off.</summary>
     public static Prefetcher? For(LocalCache? cache, PageFetcher fetcher, PageMetrics metrics, ILogger logger) =>
         cache is { Prefetches: true }
-            ? new(new PrefetchQueue(() => cache.NewFiller(fetcher), metrics, logger), () => cache.MostAhead, () => cache.HasSpareRoom)
+            ? new(
+                new PrefetchQueue(() => cache.NewFiller(fetcher), PrefetchQueue.UnitsFor(cache.IsStorageRemote), metrics, logger),
+                () => cache.MostAhead,
+                () => cache.HasSpareRoom)
             : null;
 
     /// <summary>Takes note of a request. True if it waits for a prefetch of its first page, which then answers it.</summary>
