@@ -17,10 +17,12 @@ internal static class Sessions
     [
         .. SessionSettings.Values,
         .. NeutralSession.Settings,
-        ("wal_sender_timeout", "0"),
         ("temp_file_limit", "-1"),
         ("jit", "off"),
         ("client_min_messages", "error"),
+
+        // Nearly the maximum. With 0, a walsender looks for replies after each message that it sends (WalSndWriteData).
+        ("wal_sender_timeout", "24d"),
 
         // A statement that waits must not outlive a killed stream.
         ("client_connection_check_interval", "1000"),
