@@ -1,4 +1,3 @@
-using System.Buffers;
 using Redoubt.Streaming.Events.Values;
 using Redoubt.Streaming.Sinks;
 
@@ -13,6 +12,8 @@ internal sealed class EnvelopeWriter(TimeProvider clock)
     private readonly ByteBuffer _sourceMicros = new();
     private readonly ByteBuffer _xid = new();
     private readonly ByteBuffer _now = new();
+    private readonly ByteBuffer _tail = new();
+    private (TableEncoder? Table, char Operation, ulong Lsn) _tailOf;
     private long? _nowMillis;
     private ulong? _positionLsn;
 
@@ -60,26 +61,11 @@ internal sealed class EnvelopeWriter(TimeProvider clock)
         json.Write(before is null ? "null"u8 : before.Json);
         json.Write(",\"after\":"u8);
         json.Write(after is null ? "null"u8 : after.Json);
-        json.Write(table.SourceStart);
-        json.Write(_sourceMillis.Written);
-        json.Write(table.SourceDatabase);
-        json.Write(_sequence.Written);
-        int lsnAt = json.Length;
-        json.WriteNumber(lsn);
-        var lsnText = json.Written[lsnAt..];
-        json.Write(_sourceMicros.Written);
-        json.Write(table.SourceTable);
-        json.Write(_xid.Written);
-        json.Write(lsnText);
-        json.Write(",\"xmin\":null},\"transaction\":null,\"op\":\""u8);
-        json.Write((byte)operation);
-        json.Write(Now());
-        json.Write(table.Schemas is null ? "}"u8 : "}}"u8);
-        Add(table, keyLength, index, batch);
+        Add(table, keyLength, Tail(table, operation, lsn), index, batch);
     }
 
     public void WriteTombstone(TableEncoder table, EncodedRow key, long index, EventBatch batch) =>
-        Add(table, WriteKey(table, key), index, batch);
+        Add(table, WriteKey(table, key), [], index, batch);
 
     private static void WriteFineTimes(ByteBuffer json, long unixMicros)
     {
@@ -106,26 +92,60 @@ internal sealed class EnvelopeWriter(TimeProvider clock)
         return _event.Length;
     }
 
-    private void Add(TableEncoder table, int keyLength, long index, EventBatch batch)
+    private void Add(TableEncoder table, int keyLength, ReadOnlySpan<byte> tail, long index, EventBatch batch)
     {
         ulong lsn = _positionLsn ?? throw new InvalidDataException("A change has come before the beginning of a transaction.");
-        batch.Bytes.Write(_event.Written);
+        var room = batch.Bytes.GetSpan(_event.Length + tail.Length);
+        _event.Written.CopyTo(room);
+        tail.CopyTo(room[_event.Length..]);
+        batch.Bytes.Advance(_event.Length + tail.Length);
         batch.Add(table.Topic, new EventPosition(lsn, index), keyLength);
     }
 
-    /// <summary>The times that follow <c>op</c>. They are formatted for each transaction, and then once a millisecond.</summary>
-    private ReadOnlySpan<byte> Now()
+    /// <summary>All that follows <c>after</c>. The rows of a snapshot, or of one WAL record, share it for a millisecond.</summary>
+    private ReadOnlySpan<byte> Tail(TableEncoder table, char operation, ulong lsn)
     {
-        long micros = (clock.GetUtcNow().UtcTicks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
-        if (micros / 1000 != _nowMillis)
+        var json = _tail;
+        if (!HasTicked() && table == _tailOf.Table && operation == _tailOf.Operation && lsn == _tailOf.Lsn)
         {
-            _nowMillis = micros / 1000;
-            _now.Clear();
-            _now.Write("\",\"ts_ms\":"u8);
-            _now.WriteNumber(micros / 1000);
-            WriteFineTimes(_now, micros);
+            return json.Written;
         }
 
-        return _now.Written;
+        _tailOf = (table, operation, lsn);
+        json.Clear();
+        json.Write(table.SourceStart);
+        json.Write(_sourceMillis.Written);
+        json.Write(table.SourceDatabase);
+        json.Write(_sequence.Written);
+        int lsnAt = json.Length;
+        json.WriteNumber(lsn);
+        var lsnText = json.Written[lsnAt..];
+        json.Write(_sourceMicros.Written);
+        json.Write(table.SourceTable);
+        json.Write(_xid.Written);
+        json.Write(lsnText);
+        json.Write(",\"xmin\":null},\"transaction\":null,\"op\":\""u8);
+        json.Write((byte)operation);
+        json.Write(_now.Written);
+        json.Write(table.Schemas is null ? "}"u8 : "}}"u8);
+        return json.Written;
+    }
+
+    /// <summary>Formats the times that follow <c>op</c>: for each transaction, and then once a millisecond.</summary>
+    /// <returns>Whether it has.</returns>
+    private bool HasTicked()
+    {
+        long micros = (clock.GetUtcNow().UtcTicks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+        if (micros / 1000 == _nowMillis)
+        {
+            return false;
+        }
+
+        _nowMillis = micros / 1000;
+        _now.Clear();
+        _now.Write("\",\"ts_ms\":"u8);
+        _now.WriteNumber(micros / 1000);
+        WriteFineTimes(_now, micros);
+        return true;
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 
 namespace Redoubt.Streaming.Sinks;
 
@@ -12,6 +13,9 @@ internal sealed class EventBatch
     public ArrayBufferWriter<byte> Bytes { get; } = new(64 << 10);
 
     public IReadOnlyList<BatchedEvent> Events => _events;
+
+    /// <summary>The same as <see cref="Events"/>, for loops over all of them. Valid until the batch changes.</summary>
+    public ReadOnlySpan<BatchedEvent> Span => CollectionsMarshal.AsSpan(_events);
 
     /// <summary>Makes an event of all that was written since the last one: a key of the given length, and then the value.</summary>
     public void Add(string topic, EventPosition position, int keyLength)

@@ -127,9 +127,10 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
         var lines = new Dictionary<string, List<int>>(StringComparer.Ordinal);
         string? topic = null;
         List<int>? ofTopic = null;
-        for (int i = 0; i < batch.Events.Count; i++)
+        var events = batch.Span;
+        for (int i = 0; i < events.Length; i++)
         {
-            var item = batch.Events[i];
+            ref readonly var item = ref events[i];
             if (item.ValueLength == 0)
             {
                 continue;
@@ -309,9 +310,10 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
     private long Append(SafeFileHandle file, long end, EventBatch batch, List<int> lines)
     {
         int filled = 0;
+        var events = batch.Span;
         foreach (int line in lines)
         {
-            var value = batch.ValueOf(batch.Events[line]).Span;
+            var value = batch.ValueOf(events[line]).Span;
             while (value.Length >= _buffer.Length - filled)
             {
                 int fits = _buffer.Length - filled;

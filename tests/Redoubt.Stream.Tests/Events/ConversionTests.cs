@@ -62,6 +62,18 @@ public sealed class ConversionTests
         },
         iter: Rounds);
 
+    /// <summary>A year of five digits is parsed, and one of four is copied.</summary>
+    [Fact]
+    public void A_zoned_timestamp_has_the_same_digits_in_any_year() => Gen.Select(Moments, Gen.Int[0, 6], Gen.Int[0, 6]).Sample(
+        (moment, digits, precision) =>
+        {
+            string text = Text(moment, digits == 0 ? "yyyy-MM-dd HH:mm:ss" : "yyyy-MM-dd HH:mm:ss." + new string('F', digits)) + "+00";
+            Assert.Equal(
+                Convert("timestamptz_out", precision, "1" + text).GetString(),
+                "+1" + Convert("timestamptz_out", precision, text).GetString());
+        },
+        iter: Rounds);
+
     [Fact]
     public void A_zoned_time_is_in_UTC() => Gen.Select(Moments, Gen.Int[-14 * 60, 14 * 60]).Sample(
         (moment, minutes) =>
@@ -88,6 +100,10 @@ public sealed class ConversionTests
     [InlineData("date_out", -1, "02.01.2020")]
     [InlineData("timestamptz_out", -1, "2020-01-02 03:04:05+05:45")]
     [InlineData("timestamptz_out", -1, "2020-01-02 03:04:05+00:30")]
+    [InlineData("timestamptz_out", -1, "2020-13-02 03:04:05+00")]
+    [InlineData("timestamptz_out", -1, "2020-01-02 25:04:05+00")]
+    [InlineData("timestamptz_out", -1, "2020-01-02 03:04:05.+00")]
+    [InlineData("timestamptz_out", -1, "2020-01-02 03:04:05.1234567+00")]
     [InlineData("timestamp_out", 3, "2020-01-02 03:04:05.0001")]
     [InlineData("time_out", 3, "03:04:05.0001")]
     [InlineData("interval_out", -1, "1-2")]

@@ -72,6 +72,11 @@ internal static class TimeValues
     /// <summary>ISO 8601, where 1 BC is the year 0, and a year that does not fit into four digits has a sign.</summary>
     public static bool TryWriteZonedTimestamp(ByteBuffer json, ReadOnlySpan<byte> text, int precision)
     {
+        if (TryCopyZonedTimestamp(json, text, precision))
+        {
+            return true;
+        }
+
         var cursor = new TextCursor(text);
         if (!TryReadDate(ref cursor, out long year, out long month, out long day)
             || !cursor.Skip(' ') || !TryReadTime(ref cursor, out long time))
@@ -124,6 +129,50 @@ internal static class TimeValues
 
         json.WriteNumber((long)micros);
         return cursor.IsAtEnd && micros > long.MinValue && micros < long.MaxValue;
+    }
+
+    /// <summary>The usual <c>2020-01-02 03:04:05.678+00</c> keeps its digits. For any other text, nothing is written.</summary>
+    private static bool TryCopyZonedTimestamp(ByteBuffer json, ReadOnlySpan<byte> text, int precision)
+    {
+        var least = "0000-00-00 00:00:00.000000"u8;
+        var most = "9999-19-39 29:59:59.999999"u8;
+        const int DateBytes = 10, WholeBytes = 19;
+        if (text is not [.. var stamp, (byte)'+', (byte)'0', (byte)'0']
+            || stamp.Length is < WholeBytes or WholeBytes + 1 || stamp.Length > least.Length)
+        {
+            return false;
+        }
+
+        for (int i = 0; i < stamp.Length; i++)
+        {
+            if (stamp[i] < least[i] || stamp[i] > most[i])
+            {
+                return false;
+            }
+        }
+
+        if (TwoDigits(stamp[5..]) is < 1 or > 12 || TwoDigits(stamp[(DateBytes + 1)..]) > 23)
+        {
+            return false;
+        }
+
+        var room = json.Reserve(least.Length + 3);
+        room[0] = (byte)'"';
+        least.CopyTo(room[1..]);
+        stamp.CopyTo(room[1..]);
+        room[1 + DateBytes] = (byte)'T';
+        int last = least.Length;
+        while (last > WholeBytes + 1 + precision && room[last] == '0')
+        {
+            last--;
+        }
+
+        last -= room[last] == '.' ? 1 : 0;
+        (room[last + 1], room[last + 2]) = ((byte)'Z', (byte)'"');
+        json.Length += last + 3;
+        return true;
+
+        static int TwoDigits(ReadOnlySpan<byte> digits) => ((digits[0] - '0') * 10) + digits[1] - '0';
     }
 
     private static bool TryWriteInfinity(ByteBuffer json, ReadOnlySpan<byte> text, long earliest, long latest)
