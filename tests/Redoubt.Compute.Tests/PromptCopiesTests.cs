@@ -20,4 +20,13 @@ public class PromptCopiesTests
     [Fact]
     public void The_distant_ones_of_the_quorum_get_it_first() =>
         Assert.Equal(0b0110ul, VolumeWriter.ChooseDistant(0b1111, [300, 1400, 1300, 400, 9000, long.MaxValue]));
+
+    [Theory]
+    [InlineData(2, 0b001111, 3, 10UL, 10UL, 10UL, 20UL, 0UL, 0UL)] // the first that was sent the shipment has answered already
+    [InlineData(0, 0b001111, 2, 10UL, 20UL, 20UL, 20UL, 0UL, 0UL)]
+    [InlineData(1, 0b001111, 1, 20UL, 20UL, 20UL, 20UL, 0UL, 0UL)] // it was the last to answer
+    [InlineData(4, 0b011011, 2, 20UL, 20UL, 10UL, 20UL, 20UL, 0UL)] // the former one gets log late now
+    public void The_answer_that_is_awaited_is_of_the_copy_furthest_behind(
+        int awaited, int prompt, int former, params ulong[] acknowledged) =>
+        Assert.Equal(awaited, VolumeWriter.ChooseDecider((ulong)prompt, acknowledged, former));
 }

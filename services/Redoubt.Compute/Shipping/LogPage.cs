@@ -112,7 +112,15 @@ public sealed unsafe class LogPage : IDisposable
     }
 
     /// <summary>Whether a flush lets the next one begin while it waits (docs/decisions/0214). It may change at any time.</summary>
-    internal void SetOverlaps(bool overlaps) => Volatile.Write(ref *(uint*)(_memory + Overlaps), overlaps ? 1u : 0u);
+    internal void SetOverlaps(bool overlaps)
+    {
+        // A store would take the cache line from the flushes that watch it.
+        ref uint word = ref *(uint*)(_memory + Overlaps);
+        if ((word != 0) != overlaps)
+        {
+            Volatile.Write(ref word, overlaps ? 1u : 0u);
+        }
+    }
 
     /// <summary>Wakes the agent's thread that sleeps in <see cref="WaitForWrite"/>; nobody writes the log any more.</summary>
     public void Interrupt()

@@ -61,8 +61,8 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     /// <summary>True when it has not acknowledged all that was sent to it.</summary>
     internal bool OwesAcknowledgement => _acknowledged < Volatile.Read(ref _sentEnd);
 
-    /// <summary>From where on its acknowledgement is awaited; <see cref="ulong.MaxValue"/>: it owes none.</summary>
-    internal ulong Awaited => OwesAcknowledgement ? _acknowledged : ulong.MaxValue;
+    /// <summary>The SCL in its last acknowledgement; for the thread that reads them.</summary>
+    internal ulong Acknowledged => _acknowledged;
 
     /// <summary>What it said last that it has applied.</summary>
     public ulong Applied { get; private set; }

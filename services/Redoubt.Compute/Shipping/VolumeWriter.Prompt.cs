@@ -13,6 +13,7 @@ public sealed partial class VolumeWriter
 
     private readonly ulong[] _prompt;       // per group: copies that get a shipment at once, as bits
     private readonly ulong[] _distant;      // per group: those of them that answer late, and so get it first
+    private readonly int[] _deciders;       // per group: the one of them whose answer was awaited last
     private readonly ulong[] _lateEnds;     // per group: what the others were sent last ends here
     private long _lateAt;                   // when they were
 
@@ -58,6 +59,20 @@ public sealed partial class VolumeWriter
         return distant & prompt;
     }
 
+    /// <summary>Of the copies that get log at once, the one that has acknowledged least. Among equals it is the one that was awaited
+    /// last: it is likely to answer last again, and one wake-up then reads all answers.</summary>
+    /// <remarks>What a copy has been sent must not count. One may have answered before the sender has come to the others.</remarks>
+    internal static int ChooseDecider(ulong prompt, ReadOnlySpan<ulong> acknowledged, int former)
+    {
+        int decider = (prompt >> former & 1) != 0 ? former : BitOperations.Log2(prompt);
+        for (int copy = acknowledged.Length - 1; copy >= 0; copy--)
+        {
+            decider = (prompt >> copy & 1) != 0 && acknowledged[copy] < acknowledged[decider] ? copy : decider;
+        }
+
+        return decider;
+    }
+
     /// <summary>Sends what was shipped to the copies that get it at once; to all when fewer than a write quorum of these take it, or when nobody would soon
     /// come by to send it to the others.</summary>
     private void PumpPrompt(int g)
@@ -84,23 +99,21 @@ public sealed partial class VolumeWriter
         return taken;
     }
 
-    /// <summary>The copy before whose answer nothing is on a write quorum: of those that get log at once the last one that is furthest behind. Null while
-    /// nothing is shipped, or the others stand in for one that has gone.</summary>
+    /// <summary>The copy before whose answer nothing is on a write quorum. Null while nothing is shipped, or the others stand in for one
+    /// that has gone.</summary>
     private SegmentStream? Decider(int g)
     {
         ulong prompt = _prompt[g];
         bool isAny = Volatile.Read(ref _lateAt) == 0 || _awaitsProof;
-        SegmentStream? last = null;
-        foreach (var stream in _streams[g])
+        Span<ulong> acknowledged = stackalloc ulong[_shape.Copies];
+        for (int copy = 0; copy < acknowledged.Length; copy++)
         {
-            if ((prompt >> stream.Segment.Copy & 1) != 0)
-            {
-                isAny |= !stream.IsConnected;
-                last = last is null || stream.Awaited <= last.Awaited ? stream : last;
-            }
+            isAny |= (prompt >> copy & 1) != 0 && !_streams[g][copy].IsConnected;
+            acknowledged[copy] = _streams[g][copy].Acknowledged;
         }
 
-        return isAny ? null : last;
+        _deciders[g] = ChooseDecider(prompt, acknowledged, _deciders[g]);
+        return isAny ? null : _streams[g][_deciders[g]];
     }
 
     /// <summary>Sends the other copies what they lack, when it is time.</summary>

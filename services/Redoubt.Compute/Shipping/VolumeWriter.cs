@@ -71,6 +71,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         _prompt.AsSpan().Fill((1UL << shape.WriteQuorum) - 1);
         _lateEnds = new ulong[shape.Groups];
         _distant = new ulong[shape.Groups];
+        _deciders = new int[shape.Groups];
         _told = new ulong[shape.Groups];
         _groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupLog(volume.Epoch, volume.End.GroupEnds[g]))];
         _streams = [.. Enumerable.Range(0, shape.Groups).Select(g => segments.Where(s => s.Group == g).OrderBy(s => s.Copy)
