@@ -6,6 +6,12 @@ internal interface IDiskFile : IDisposable
     /// <summary>Bytes.</summary>
     long Length { get; }
 
+    /// <summary>Bytes before the first block that is allocated and was never written; the length where that is not known.</summary>
+    long WrittenLength => Length;
+
+    /// <summary>Gives an empty file a length and its space without writing it. It reads as zeros. False: that cannot be done.</summary>
+    bool TryAllocate(long length) => false;
+
     /// <summary>Reads what is there, perhaps less than asked for; 0 at the end.</summary>
     int Read(Span<byte> buffer, long at);
 

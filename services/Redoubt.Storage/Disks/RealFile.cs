@@ -8,6 +8,10 @@ internal sealed class RealFile(SafeFileHandle handle) : IDiskFile
 {
     public long Length => RandomAccess.GetLength(handle);
 
+    public long WrittenLength => NativeFile.SeekHole(handle, 0) is >= 0 and var hole ? hole : Length;
+
+    public bool TryAllocate(long length) => NativeFile.Allocate(handle, 0, length);
+
     public int Read(Span<byte> buffer, long at) => RandomAccess.Read(handle, buffer, at);
 
     public void Write(ReadOnlySpan<byte> bytes, long at) => RandomAccess.Write(handle, bytes, at);

@@ -14,6 +14,12 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
     /// <summary>Places and lengths of direct writes are multiples of it; no device in use has larger sectors.</summary>
     public const int BlockLength = 4096;
 
+    /// <summary>A write of so many bytes gains less from written blocks than writing them first costs.</summary>
+    public const int BulkLength = 64 << 10;
+
+    /// <summary>So many shorter writes in a row show that a bulk load has ended.</summary>
+    private const int ShortWritesAfterBulk = 8;
+
     private const int UsualLength = 256 << 10;
     private const int LongestKept = 4 << 20;
 
@@ -23,6 +29,7 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
     private IDiskFile? _direct;
     private int _begin;      // where the buffer's first byte stands in the file
     private int _kept;       // bytes of the last block that were written before
+    private int _shortWrites;
 
     /// <summary>Room for <paramref name="length"/> bytes that follow the file's end; to be filled in, then written with <see cref="Write"/>.</summary>
     /// <exception cref="IOException">The file cannot be opened or read.</exception>
@@ -47,11 +54,20 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
     public void Write(LogFile file, int length)
     {
         int all = _kept + length;
+        _shortWrites = length < BulkLength ? Math.Min(_shortWrites + 1, ShortWritesAfterBulk) : 0;
+        file.BulkBytes += length < BulkLength ? 0 : length;
         if (_direct is not null)
         {
             int padded = RoundUp(all);
+            if (_begin + padded > file.WrittenTo && _shortWrites == ShortWritesAfterBulk)
+            {
+                // Zeros go ahead, so that the next commits find written blocks.
+                padded = Math.Min(UsualLength, file.Size - _begin);
+            }
+
             new Span<byte>(_buffer + all, padded - all).Clear();
             _direct.Write(new ReadOnlySpan<byte>(_buffer, padded), _begin);
+            file.WrittenTo = Math.Max(file.WrittenTo, _begin + padded);
         }
         else
         {

@@ -26,7 +26,7 @@ internal sealed class LogFile : IDisposable
         Path = path;
         Sequence = sequence;
         Handle = handle;
-        Size = size;
+        Size = WrittenTo = size;
     }
 
     public string Path { get; private set; }
@@ -43,6 +43,12 @@ internal sealed class LogFile : IDisposable
 
     /// <summary>Everything below is fsynced.</summary>
     public int SyncedTo { get; set; } = HeaderLength;
+
+    /// <summary>Blocks from here on are only allocated: the first write to one also changes the file system's metadata.</summary>
+    public int WrittenTo { get; set; }
+
+    /// <summary>Bytes that came in writes of at least <see cref="DirectWriter.BulkLength"/>.</summary>
+    public int BulkBytes { get; set; }
 
     /// <summary>Of its offset 0 in <see cref="RecentLog"/>; null when nothing was written to it since the start.</summary>
     public long? RecentBase { get; set; }
@@ -79,7 +85,12 @@ internal sealed class LogFile : IDisposable
 
     /// <summary>Makes a file of zeros with its header, durable, name included.</summary>
     /// <remarks>Written past the page cache where that can be: at the rate of a load the copies there, and their way to the disk, cost as much as the log.</remarks>
-    public static LogFile Create(IDisk disk, string folder, ulong sequence, int size)
+    /// <param name="disk">Where it is.</param>
+    /// <param name="folder">Of the log.</param>
+    /// <param name="sequence">Its number.</param>
+    /// <param name="size">Its bytes.</param>
+    /// <param name="forBulk">Large writes are expected, so the zeros are only allocated (decision 0217).</param>
+    public static LogFile Create(IDisk disk, string folder, ulong sequence, int size, bool forBulk = false)
     {
         string path = System.IO.Path.Combine(folder, NameOf(sequence));
         string temporary = path + ".new";
@@ -87,16 +98,18 @@ internal sealed class LogFile : IDisposable
         var handle = disk.Open(temporary, create: true);
         try
         {
+            int written;
             using (var direct = size % DirectWriter.BlockLength == 0 ? disk.OpenDirect(temporary) : null)
             {
-                Fill(direct ?? handle, sequence, size);
+                written = forBulk && direct is not null && handle.TryAllocate(size) ? HeaderLength : size;
+                Fill(direct ?? handle, sequence, size, written);
             }
 
             handle.Sync();
             disk.Move(temporary, path);
             disk.SyncFolder(folder);
             handle.DropCache();
-            return new LogFile(disk, path, sequence, handle, size);
+            return new LogFile(disk, path, sequence, handle, size) { WrittenTo = written };
         }
         catch
         {
@@ -122,6 +135,7 @@ internal sealed class LogFile : IDisposable
         _format = FormatVersion;
         End = SyncedTo = HeaderLength;
         MaxEnd = 0;
+        BulkBytes = 0;
         RecentBase = null;
         Frames.Clear();
         IsSuspect = IsGivenUp = false;
@@ -145,6 +159,8 @@ internal sealed class LogFile : IDisposable
         var handle = disk.Open(path, create: false);
         try
         {
+            // Before any read: blocks in the page cache count as written.
+            long written = handle.WrittenLength;
             Span<byte> header = stackalloc byte[32];
             int read = handle.Read(header, 0);
             long size = handle.Length;
@@ -163,7 +179,10 @@ internal sealed class LogFile : IDisposable
                 };
             }
 
-            return new LogFile(disk, path, BinaryPrimitives.ReadUInt64LittleEndian(header[16..]), handle, checked((int)size), format);
+            return new LogFile(disk, path, BinaryPrimitives.ReadUInt64LittleEndian(header[16..]), handle, checked((int)size), format)
+            {
+                WrittenTo = (int)written,
+            };
         }
         catch
         {
@@ -190,17 +209,17 @@ internal sealed class LogFile : IDisposable
 
     public void Dispose() => Handle.Dispose();
 
-    private static unsafe void Fill(IDiskFile handle, ulong sequence, int size)
+    private static unsafe void Fill(IDiskFile handle, ulong sequence, int size, int length)
     {
         void* memory = NativeMemory.AlignedAlloc(FillLength, DirectWriter.BlockLength);
         try
         {
-            var zeros = new Span<byte>(memory, Math.Min(FillLength, size));
+            var zeros = new Span<byte>(memory, Math.Min(FillLength, length));
             zeros.Clear();
             WriteHeader(zeros, sequence, size);
-            for (int at = 0; at < size; at += zeros.Length)
+            for (int at = 0; at < length; at += zeros.Length)
             {
-                handle.Write(zeros[..Math.Min(zeros.Length, size - at)], at);
+                handle.Write(zeros[..Math.Min(zeros.Length, length - at)], at);
                 zeros[..HeaderLength].Clear();
             }
         }

@@ -7,6 +7,7 @@ internal sealed class RecentLog(int capacity)
 {
     private readonly Lock _gate = new();
     private byte[] _ring = [];
+    private long _start;
     private long _end;
 
     /// <summary>Takes the next bytes; returns the position of the first, counted over all that ever came.</summary>
@@ -30,12 +31,12 @@ internal sealed class RecentLog(int capacity)
         }
     }
 
-    /// <summary>Frees its memory: the log is closed, and nothing is added any more.</summary>
+    /// <summary>Forgets all bytes and frees their memory. Positions go on.</summary>
     public void Clear()
     {
         lock (_gate)
         {
-            (_ring, _end) = ([], 0);
+            (_ring, _start) = ([], _end);
         }
     }
 
@@ -44,7 +45,7 @@ internal sealed class RecentLog(int capacity)
     {
         lock (_gate)
         {
-            if (at < 0 || at + destination.Length > _end || at < _end - capacity)
+            if (at < _start || at + destination.Length > _end || at < _end - capacity)
             {
                 return false;
             }

@@ -242,6 +242,9 @@ internal sealed partial class SegmentLog : IDisposable
         }
     }
 
+    /// <summary>Frees the memory of the newest frames, which are read from the disk from now on.</summary>
+    public void ReleaseMemory() => _recent.Clear();
+
     /// <summary>Files at the front, oldest first, without the one being written: sequence, size, highest entry end.</summary>
     public List<(ulong Sequence, int Size, ulong MaxEnd)> Finished()
     {
@@ -435,10 +438,10 @@ internal sealed partial class SegmentLog : IDisposable
             }
         }
 
-        return MakeFile(sequence, _fileSize);
+        return MakeFile(sequence, _fileSize, forBulk: false);
     }
 
-    private LogFile MakeFile(ulong sequence, int size)
+    private LogFile MakeFile(ulong sequence, int size, bool forBulk)
     {
         LogFile? old;
         lock (_filesLock)
@@ -458,7 +461,7 @@ internal sealed partial class SegmentLog : IDisposable
             Remove(old);
         }
 
-        return LogFile.Create(_disk, _folder, sequence, size);
+        return LogFile.Create(_disk, _folder, sequence, size, forBulk);
     }
 
     private void Rotate(int footprint)
@@ -469,6 +472,7 @@ internal sealed partial class SegmentLog : IDisposable
         }
 
         long began = Stopwatch.GetTimestamp();
+        bool isBulk = _current is { } last && last.BulkBytes > last.Size / 2;
         var file = NextFile();
         lock (_filesLock)
         {
@@ -490,7 +494,7 @@ internal sealed partial class SegmentLog : IDisposable
         ulong following = _lastSequence + 1;
         if ((Growth is null ? _fileSize : Growth.SizeAfter(file.Size)) is { } size)
         {
-            _next = _disk.Ahead(() => MakeFile(following, size));
+            _next = _disk.Ahead(() => MakeFile(following, size, isBulk));
         }
 
         // Before any frame, durably: as long as these are not there, what is behind the earlier file's end is a tail that a crash tore.
