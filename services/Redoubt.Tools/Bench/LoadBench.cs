@@ -17,6 +17,9 @@ internal static class LoadBench
     /// <summary>The UPDATE takes the table's first 512 MiB: a row costs several times what it costs COPY.</summary>
     private const int MostUpdatedPages = 65_536;
 
+    /// <summary>Storage returns its memory within about 11 s after its work has ended.</summary>
+    private static readonly TimeSpan IdleFor = TimeSpan.FromSeconds(20);
+
     private sealed record Step(
         double Megabytes, double Seconds, double LogMiB, IReadOnlyDictionary<string, RoleUsage> Roles, LatencyFigures Reads,
         double SettledSeconds)
@@ -38,11 +41,11 @@ internal static class LoadBench
             throw new CliException($"The PostgreSQL in {bin} is built without {compression}; use off or pglz.", CliException.WrongUsage);
         }
 
-        var (((ours, (agent, storage)), other), theirs) = await options.InTurnAsync(
+        var (((ours, (agent, storage, idle)), other), theirs) = await options.InTurnAsync(
             () => options.InTurnAsync(
-                () => MeasureRedoubtAsync(options, cancellation),
+                () => MeasureRedoubtAsync(options, IdleFor, cancellation),
                 async () => compression is null ? null
-                    : (await MeasureRedoubtAsync(options.With(WalCompression.Parameter, compression), cancellation)).Steps),
+                    : (await MeasureRedoubtAsync(options.With(WalCompression.Parameter, compression), TimeSpan.Zero, cancellation)).Steps),
             async () =>
             {
                 // A server that has run for a while reuses WAL files. A new one would write each twice, first with zeros.
@@ -77,8 +80,10 @@ internal static class LoadBench
             label: "concurrent read latency, maximum");
         report.Add("most memory the agent had", "MiB", agent, label: "peak memory of the agent");
         report.Add("most memory a storage process had", "MiB", storage, label: "peak memory of a storage process");
+        report.Add("memory of an idle storage process", "MiB", idle);
         report.Notes.Add("MB/s refer to COPY's input (10^6 bytes), also for CREATE INDEX and for the rows that UPDATE changes. "
-            + "COPY includes its commit. Memory is the peak resident size (VmHWM) since the process started.");
+            + "COPY includes its commit. Peak memory is the largest resident size (VmHWM) since the process started. "
+            + $"Idle memory is the largest resident size (VmRSS) {IdleFor.TotalSeconds:0} s after the last step, with PostgreSQL running.");
         report.Notes.Add($"wal_compression is {WalCompression.OrOff(WalCompression.Default, bin)} on Redoubt, "
             + $"and {WalCompression.OrOff(WalCompression.Lz4, bin)} on stock.");
         return report;
@@ -92,14 +97,17 @@ internal static class LoadBench
         RoleParts.Add(report, of, "processor", "s", roles => our.Cpu(roles), roles => their.Cpu(roles), label: "CPU time");
     }
 
-    private static async Task<(Step[] Steps, (double Agent, double Storage) Memory)> MeasureRedoubtAsync(
-        BenchOptions options, CancellationToken cancellation)
+    private static async Task<(Step[] Steps, (double Agent, double Storage, double Idle) Memory)> MeasureRedoubtAsync(
+        BenchOptions options, TimeSpan idleFor, CancellationToken cancellation)
     {
         options.Say($"starting Redoubt{(options.Settings.TryGetValue(WalCompression.Parameter, out string? own) ? $" (WAL: {own})" : "")}");
         await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
         await ReadProber.PrepareAsync(redoubt.ConnectionString, cancellation);
         await redoubt.RestartComputeAsync(cancellation);
-        return (await MeasureAsync(redoubt, options.MiB[0], options.Say, cancellation), await redoubt.MemoryAsync("VmHWM"));
+        var steps = await MeasureAsync(redoubt, options.MiB[0], options.Say, cancellation);
+        var (agent, storage) = await redoubt.MemoryAsync("VmHWM");
+        await Task.Delay(idleFor, cancellation);
+        return (steps, (agent, storage, (await redoubt.MemoryAsync("VmRSS")).Storage));
     }
 
     private static async Task<Step[]> MeasureAsync(IBenchSide side, int mib, Action<string> say, CancellationToken cancellation)
