@@ -30,7 +30,7 @@ try
     }
 
     SystemAuthorities.LeaveUnread(new Settings(args, Environment.GetEnvironmentVariable));
-    var options = StorageOptions.Read(args, Environment.GetEnvironmentVariable);
+    var options = StorageOptions.Read(args, Environment.GetEnvironmentVariable) with { ReturnsMemory = true };
     PoolThreads.Start(8);
     await using var server = await StorageServer.StartAsync(options);
     await server.WaitForShutdownAsync();

@@ -123,6 +123,9 @@ public sealed record StorageOptions
     /// <summary>From one round of maintenance to the next while the process is idle.</summary>
     public TimeSpan IdleUpkeepEvery { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Memory goes back to the system after a load. Only for a server that has its process to itself.</summary>
+    internal bool ReturnsMemory { get; init; }
+
     /// <summary>So many branches are open at once, their ancestors included.</summary>
     public int MaxOpenBranches { get; init; } = 64;
 

@@ -49,6 +49,22 @@ public sealed partial class PageTests
     }
 
     [Fact]
+    public async Task A_release_of_memory_flushes_the_pages_and_the_apply_goes_on()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var writer = await OpenAsync(volume, [0]);
+        for (byte block = 1; block <= 2; block++)
+        {
+            await AppendAsync(writer, [0], TestRecords.FullPage(Key(block), TestRecords.Page(block)));
+            await DurableAsync(writer, [0]);
+            await writer.UntilApplied([0]);
+            volume.Server(0).Host.Segments[0].ReleaseMemory();
+            Assert.Equal(block, (await ReadAsync(volume, 0, writer, writer.End, Key(block)))![100]);
+            await TestVolume.Until(async () => (await volume.StateAsync(0)).Flushed == writer.End, "the flush", TimeSpan.FromSeconds(30));
+        }
+    }
+
+    [Fact]
     public async Task A_row_of_many_changes_ends_where_its_page_is_cut_off()
     {
         await using var volume = await TestVolume.StartAsync(1);

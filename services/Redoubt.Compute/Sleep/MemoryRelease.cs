@@ -1,9 +1,9 @@
-using System.Runtime.InteropServices;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Sleep;
 
 /// <summary>Returns unused memory to the system during one sleep.</summary>
-internal sealed partial class MemoryRelease
+internal sealed class MemoryRelease
 {
     /// <summary>Status requests make garbage, which the collector would let grow to the size of the processor's cache.</summary>
     private const long MaxGarbageBytes = 2 << 20;
@@ -18,14 +18,7 @@ internal sealed partial class MemoryRelease
             return;
         }
 
-        // Finalizers free native memory: TLS contexts, certificates and mappings.
-        GC.Collect();
-        GC.WaitForPendingFinalizers();
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        _ = TrimHeap(0);
+        ProcessMemory.Release();
         _allocated = GC.GetTotalAllocatedBytes();
     }
-
-    [LibraryImport("libc", EntryPoint = "malloc_trim")]
-    private static partial int TrimHeap(nuint pad);
 }

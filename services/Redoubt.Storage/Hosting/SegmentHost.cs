@@ -36,6 +36,7 @@ internal sealed class SegmentHost : IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<Task> _tasks = [];
     private readonly IObjectStore? _archive;
+    private readonly MemoryReturn? _memory;
     private DiskState _saidState;
 
     /// <exception cref="LogFormatException">The data directory is in use, foreign, damaged or of a newer format.</exception>
@@ -59,6 +60,9 @@ internal sealed class SegmentHost : IDisposable
 
         // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.
         _cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = Math.Clamp(Descriptors.Limit / 8 / options.Shape.Groups, 128, 4096) };
+        _memory = options.ReturnsMemory
+            ? new MemoryReturn(options.Time, static () => Environment.CpuUsage.TotalTime, static () => Environment.WorkingSet)
+            : null;
         _workers = new VolumeWorkers(options, Budget, logger, forBranches: false) { BeforeUpkeep = ReportDisk, AfterUpkeep = EndRound };
         var parts = new VolumeParts
         {
@@ -266,6 +270,10 @@ internal sealed class SegmentHost : IDisposable
             Budget.BeginIdleIfDue();
         }
 
+        _memory?.Round(
+            isBusy: Budget.Slowdown > 1 || Budget.MustFreeSpace,
+            () => root.Segments.ForEach(static s => s.ReleaseMemory()),
+            ProcessMemory.Release);
         _peers.CloseUnused();
         _self.CloseIfUnused();
     }

@@ -26,13 +26,13 @@ internal sealed partial class ApplyBatch : IDisposable
     private readonly GroupRouter _router;
     private readonly int _group;
     private readonly PgVersion _version;
-    private readonly WriteBatch _batch = new();
     private readonly RecordAssembler _records = new();
     private readonly Dictionary<(RelFileLocator Rel, byte Fork), uint?> _sizes = [];
     private readonly Dictionary<HeapStripe, StaleBlocks> _marks = [];
     private readonly Dictionary<PageKey, ChangeRun> _runs = [];
     private readonly List<PageKey> _keys = [];
     private readonly Stack<ChangeRun> _spareRuns = [];
+    private WriteBatch _batch = new();
     private int _spareBytes;
     private Partitions _taken;
     private readonly PageHeat _heat;
@@ -158,6 +158,18 @@ internal sealed partial class ApplyBatch : IDisposable
         Write();
         _recent.Flush();
         Changed.Through = Applied = _added;
+    }
+
+    /// <summary>Frees the buffers that the largest batch has left, unless rows wait for <see cref="Commit"/>.</summary>
+    public void ReleaseMemory()
+    {
+        if (_batchBytes == 0)
+        {
+            _spareRuns.Clear();
+            _spareBytes = 0;
+            _batch.Dispose();
+            _batch = new WriteBatch();
+        }
     }
 
     public void Dispose() => _batch.Dispose();

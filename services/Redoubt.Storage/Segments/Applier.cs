@@ -153,6 +153,18 @@ internal sealed class Applier : IDisposable
         }
     }
 
+    /// <inheritdoc cref="ApplyBatch.ReleaseMemory"/>
+    public void ReleaseMemory()
+    {
+        lock (_applyGate)
+        {
+            if (!_disposed)
+            {
+                _apply.ReleaseMemory();
+            }
+        }
+    }
+
     /// <summary>The page store failed somebody else than the apply, which is who opens it again.</summary>
     public void StoreFailed(Exception error) => _failure.Failed(error);
 

@@ -222,11 +222,25 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     public ulong SlotsNeed { get; private set; } = ulong.MaxValue;
 
     /// <summary><see cref="Upkeep"/>, with failures logged: they are tried again a second later.</summary>
-    public void UpkeepSafely()
+    public void UpkeepSafely() => Safely(Upkeep);
+
+    /// <summary>Frees the buffers that a load has filled: the page store's, the applier's and the log's. A failure is logged.</summary>
+    public void ReleaseMemory() => Safely(() =>
+    {
+        ledger.Log.ReleaseMemory();
+        applier.ReleaseMemory();
+        lock (_upkeepGate)
+        {
+            using var lease = slot.Acquire();
+            Flush(lease.Store);
+        }
+    });
+
+    private void Safely(Action work)
     {
         try
         {
-            Upkeep();
+            work();
         }
         catch (Exception e)
         {

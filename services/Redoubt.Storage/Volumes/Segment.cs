@@ -404,6 +404,9 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="Housekeeper.UpkeepSafely"/>
     public void UpkeepSafely() => _housekeeper.UpkeepSafely();
 
+    /// <inheritdoc cref="Housekeeper.ReleaseMemory"/>
+    public void ReleaseMemory() => _housekeeper.ReleaseMemory();
+
     /// <inheritdoc cref="Scrubber.RunSafely"/>
     public void ScrubSafely() => _scrubber.RunSafely();
 
