@@ -97,6 +97,14 @@ internal sealed class FaultyDisk : IDisk
     {
         public long Length => file.Length;
 
+        public long WrittenLength => file.WrittenLength;
+
+        public bool TryAllocate(long length)
+        {
+            disk.Check();
+            return file.TryAllocate(length);
+        }
+
         public int Read(Span<byte> buffer, long at)
         {
             Interlocked.Increment(ref disk._reads);
