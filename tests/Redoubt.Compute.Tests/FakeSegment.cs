@@ -19,6 +19,7 @@ internal sealed class FakeSegment : IDisposable
     private readonly StorageProcess _process;
     private readonly string _volume = Guid.NewGuid().ToString();
     private readonly ClusterPaths? _tls;
+    private int _accepted;
 
     /// <param name="isWell">It answers. Otherwise it takes connections and says nothing.</param>
     /// <param name="hasGone">Nothing answers a connection: its packets get lost.</param>
@@ -51,6 +52,9 @@ internal sealed class FakeSegment : IDisposable
     public IPEndPoint EndPoint { get; }
 
     public GrpcSegment Segment { get; }
+
+    /// <summary>How many connections it has accepted.</summary>
+    public int Accepted => Volatile.Read(ref _accepted);
 
     public SegmentLatency Latency { get; } = new();
 
@@ -92,6 +96,7 @@ internal sealed class FakeSegment : IDisposable
             while (true)
             {
                 var socket = _listener.Accept();
+                Interlocked.Increment(ref _accepted);
                 new Thread(() => Serve(socket, isWell)) { IsBackground = true }.Start();
             }
         }

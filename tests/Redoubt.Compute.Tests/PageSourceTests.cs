@@ -97,6 +97,31 @@ public sealed class PageSourceTests
         });
     }
 
+    [Fact]
+    public async Task Streams_that_were_opened_ahead_serve_the_next_source_but_only_for_the_same_run_of_storage()
+    {
+        using FakeSegment well = new(isWell: true, tls: true), behind = new(isWell: true);
+        var metrics = new PageMetrics(Metrics.WithCustomRegistry(Metrics.NewCustomRegistry()));
+        PageConnections connections;
+        using (var replica = new PageSource(new FixedTargets(behind.Target with { Behind = 1 }, well.Target), 30_000, metrics))
+        {
+            await replica.ConnectAsync(TimeSpan.Zero);
+            connections = replica.TakeConnections();
+        }
+
+        Assert.Equal((1, 0), (well.Accepted, behind.Accepted));
+        var segment = new GrpcSegment(well.Segment.Process, well.Segment.Id.Volume, 0, VolumeShape.ForCopies(1), PgVersion.Pg17, "primary");
+        using var primary = new PageSource(new FixedTargets(well.Target with { Segment = segment }), 30_000, metrics, connections);
+        byte[] keys = new byte[PageKey.EncodedLength], page = new byte[PageRedo.PageSize];
+        new PageKey(new RelFileLocator(1663, 5, 16384), Fork.Main, 0).Write(keys);
+        primary.Get(0, keys, page);
+        Assert.Equal((42, 1), (page[0], well.Accepted));
+
+        segment.Run = 7;
+        primary.Get(0, keys, page);
+        Assert.Equal(2, well.Accepted);
+    }
+
     private static byte[] Read(int timeoutMs, params FakeSegment[] segments)
     {
         using var source = new PageSource(

@@ -11,6 +11,7 @@ using Redoubt.Compute.Volume;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
+using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;
@@ -24,6 +25,8 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     /// <summary>A life shorter than this counts as a quick death.</summary>
     private const int QuickDeathMs = 10_000;
 
+    private static readonly TimeSpan FirstCallTimeout = TimeSpan.FromSeconds(3);
+
     private readonly ServerSettings _settings = new(options, account, status, logger);
     private readonly SubscriptionHold _hold = new(options, account);
     private readonly PendingScripts _scripts = new(options.BranchScriptsFile);
@@ -32,6 +35,34 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     private readonly UpgradeProgress _upgrade = new(options, status, report => status.Upgrade = report, logger);
     private PrimaryLife? _life;
     private GatewayLinks? _links;
+    private PromotedVolume? _promoted;
+
+    /// <summary>From <see cref="FindStorage"/> or a promoted replica; disposed of at the end. Null: it connects itself.</summary>
+    internal IReadOnlyList<StorageProcess>? Storage { get; init; }
+
+    /// <summary>The volume, if a promotion has left it open.</summary>
+    internal PromotedVolume? Promoted
+    {
+        init => _promoted = value;
+    }
+
+    /// <summary>Begins to connect to storage, which opens a branch, while the rest of the process starts.</summary>
+    internal static IReadOnlyList<StorageProcess> FindStorage(ComputeOptions options)
+    {
+        var storage = StorageOf(options);
+        foreach (var process in storage)
+        {
+            _ = Task.Run(async () =>
+            {
+                using var timeout = new CancellationTokenSource(FirstCallTimeout);
+                Task asking = new GrpcSegment(process, options.Volume, 0, options.Shape, options.PgVersion, options.Name)
+                    .GetStateAsync(timeout.Token);
+                await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the opener asks again
+            });
+        }
+
+        return storage;
+    }
 
     /// <summary>Runs until the end; the result is the exit status (docs/reference/configuration.md).</summary>
     public async Task<int> RunAsync(CancellationToken stop)
@@ -58,7 +89,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         status.Set(ProcessStates.Recovering, "opening the volume"); // not what a promoted replica said last
         await using var links = _links = new GatewayLinks(options, status, logger);
         KillLeftovers();
-        var processes = options.Segments.Select((endpoint, copy) => new StorageProcess(endpoint, copy, options.Tls)).ToArray();
+        StorageProcess[] processes = [.. Storage ?? StorageOf(options)];
         try
         {
             return await LiveUntilGoneAsync(processes, new Sleeper(options, links, status, metrics.Sleep, logger), stop).ConfigureAwait(false);
@@ -91,6 +122,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         finally
         {
             status.IsDrained |= stop.IsCancellationRequested;
+            await (_promoted?.DisposeAsync() ?? default).ConfigureAwait(false);
             foreach (var process in processes)
             {
                 process.Dispose();
@@ -190,17 +222,19 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             sleeper.Starting();
             _quiet.Opening(options.Volume, options.Shape.ToString(), (int)options.PgVersion);
             var me = options.Turn.Writer(options.Name);
-            var segments = GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, me.ToString());
+            var promoted = await TakePromotedAsync(me).ConfigureAwait(false);
+            var segments = promoted?.Segments
+                ?? GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, me.ToString());
             var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), _quiet), TimeProvider.System)
             {
                 MustExist = options.Creation.Exists,
                 Writer = me,
             };
-            var volume = await opener.OpenAsync(mine, stop).ConfigureAwait(false);
-            mine = opener.HighestAsked;
+            var volume = promoted?.Volume ?? await opener.OpenAsync(mine, stop).ConfigureAwait(false);
+            mine = Math.Max(opener.HighestAsked, volume.Epoch);
             clock.End("open");
             status.Epoch = volume.Epoch;
-            if (_upgrade.IsRunDue || _physical.IsDue(volume))
+            if (promoted is null && (_upgrade.IsRunDue || _physical.IsDue(volume)))
             {
                 await ImportAsync(volume, segments, _upgrade.IsRunDue ? upgrade.RunAsync : ImportPhysicallyAsync, stop).ConfigureAwait(false);
                 continue;
@@ -213,7 +247,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             DroppedWal? lost;
             await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, _scripts, _physical, _upgrade, sleeper, clock, _quiet, serverLog))
             {
-                end = await life.RunAsync(stop).ConfigureAwait(false);
+                end = await life.RunAsync(promoted, stop).ConfigureAwait(false);
                 livedMs = life.ReadyAt == 0 ? 0 : Environment.TickCount64 - life.ReadyAt;
                 (_life, lost) = (null, life.LostWal);
             }
@@ -253,6 +287,22 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         }
 
         return 0;
+    }
+
+    private static StorageProcess[] StorageOf(ComputeOptions options) =>
+        [.. options.Segments.Select((endpoint, copy) => new StorageProcess(endpoint, copy, options.Tls))];
+
+    /// <summary>Only the first run may continue a promotion's epoch. Null: the volume must be opened.</summary>
+    private async Task<PromotedVolume?> TakePromotedAsync(WriterId me)
+    {
+        var promoted = Interlocked.Exchange(ref _promoted, null);
+        if (promoted is null || (!promoted.HasFailed && promoted.Owner == me && !_upgrade.IsRunDue && !_physical.IsDue(promoted.Volume)))
+        {
+            return promoted;
+        }
+
+        await promoted.DisposeAsync().ConfigureAwait(false);
+        return null;
     }
 
     private Task ImportPhysicallyAsync(VolumeWriter writer, CancellationToken stop) =>

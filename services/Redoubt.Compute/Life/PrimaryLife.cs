@@ -60,6 +60,9 @@ internal sealed class PrimaryLife(
     /// <summary>Libraries seldom change during a sleep, so a brief wake does without the check. So does a branch, which starts for a waiting client.</summary>
     private static readonly TimeSpan CollationsAfterWake = TimeSpan.FromSeconds(10);
 
+    /// <summary>The check logs in to every database, and all clients are reconnecting.</summary>
+    private static readonly TimeSpan CollationsAfterPromotion = TimeSpan.FromSeconds(1);
+
     /// <summary>The log that PostgreSQL starts with.</summary>
     /// <param name="First">Where it begins in the files.</param>
     /// <param name="Last">Start of its last record, a shutdown checkpoint.</param>
@@ -72,6 +75,7 @@ internal sealed class PrimaryLife(
     private readonly TaskCompletionSource _fenced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Exception> _broken = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<string> _leaseLost = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private PromotedVolume? _promoted;
     private VolumeWriter? _writer;
     private PageServer? _pages;
     private LocalCache? _cache;
@@ -115,28 +119,37 @@ internal sealed class PrimaryLife(
     private bool IsClosedAtFirst => _administration!.ComesFirst || _needs!.ComeFirst;
 
     /// <summary>Runs until PostgreSQL ends or <paramref name="stop"/> asks for the end.</summary>
-    public async Task<LifeEnd> RunAsync(CancellationToken stop)
+    /// <param name="promoted">Has the volume's running writer, which is this run's from now on; null: the volume was just opened.</param>
+    /// <param name="stop">Asks for the end.</param>
+    public async Task<LifeEnd> RunAsync(PromotedVolume? promoted, CancellationToken stop)
     {
-        _writer = new VolumeWriter(
+        _promoted = promoted;
+        _writer = promoted?.Writer ?? new VolumeWriter(
             volume, options.Shape, segments, (long)options.LogWindowMb << 20, options.ShipmentsInFlight, metrics.Commit, logger)
         {
             LeaseMs = options.LeaseMs,
             HorizonAgeMs = options.HorizonAgeMs,
-            Fenced = OnFenced,
-            CheckpointAsked = () => _ = WriteCheckpointAsync(stop),
-            Broken = e => _broken.TrySetResult(e),
-            LeaseMoved = until => _page?.SetLease(until),
-            RoomChanged = SetRoom,
-            LeaseLost = reason => _leaseLost.TrySetResult(reason),
         };
+        _writer.Fenced = OnFenced;
+        _writer.CheckpointAsked = () => _ = WriteCheckpointAsync(stop);
+        _writer.Broken = e => _broken.TrySetResult(e);
+        _writer.LeaseMoved = until => _page?.SetLease(until);
+        _writer.RoomChanged = SetRoom;
+        _writer.LeaseLost = reason => _leaseLost.TrySetResult(reason);
+        promoted?.ForwardFailure();
         status.Writer = _writer;
 
-        // The bootstrap would wait for ever for copies that lack the WAL.
+        // The bootstrap would wait for ever for copies that lack the WAL, or that obey a newer writer.
         using var bootstrap = CancellationTokenSource.CreateLinkedTokenSource(stop);
         _ = _broken.Task.ContinueWith(_ => LostWal is null ? Task.CompletedTask : bootstrap.CancelAsync(), TaskScheduler.Default);
+        _ = _fenced.Task.ContinueWith(_ => bootstrap.CancelAsync(), TaskScheduler.Default);
         try
         {
-            _writer.Start();
+            if (promoted is null)
+            {
+                _writer.Start();
+            }
+
             if (volume.IsNew)
             {
                 await ImportAsync(stop).ConfigureAwait(false);
@@ -176,7 +189,8 @@ internal sealed class PrimaryLife(
             if (ReadyAt != 0 && options.WarmsCache)
             {
                 var store = new WorkingSetStore([.. segments.Select(s => s.Process).Distinct()], options.Volume, control.SystemIdentifier, volume.Epoch, logger);
-                _warming = new CacheWarming(_files.UsageRing, store, _warmer!, metrics.Warming, logger, _isResumed && sleeper.IsWarm);
+                _warming = new CacheWarming(
+                    _files.UsageRing, store, _warmer!, metrics.Warming, logger, _isResumed && sleeper.IsWarm, promoted is not null);
             }
 
             var ended = await WatchAsync(stop).ConfigureAwait(false);
@@ -258,6 +272,7 @@ internal sealed class PrimaryLife(
         _cache?.Dispose();
         _pages?.Dispose();
         _source?.Dispose();
+        _promoted?.Connections?.Dispose();
         status.Gate = null;
         if (_writer is not null)
         {
@@ -339,7 +354,7 @@ internal sealed class PrimaryLife(
         // What they were writing stands in the shared memory, which is read now.
         ProcessTree.WaitUntilGone(IsWake ? [] : ProcessTree.BeginKillIn(options.PgData));
         var targets = new ReadTargets(_writer!);
-        _source = new PageSource(targets, options.PageTimeoutMs, metrics.Pages);
+        _source = new PageSource(targets, options.PageTimeoutMs, metrics.Pages, _promoted?.Connections);
         var evicted = new EvictedPages();
         var fetcher = new PageFetcher(
             _source,
@@ -416,6 +431,7 @@ internal sealed class PrimaryLife(
         }
         else
         {
+            _ = _source.ConnectAsync(TimeSpan.Zero); // the first login reads a hundred pages
             old ??= _directory.Recreate();
             await records.EndDeadTransactionsAsync(data, fetcher, stop).ConfigureAwait(false);
             await records.DropLostSlotsAsync(data, LogOfStorage(), stop).ConfigureAwait(false);
@@ -734,7 +750,8 @@ internal sealed class PrimaryLife(
             status.Login = new AgentLogin(_files, options.Port, _names!);
             status.PendingRestart = [];
             var remaking = new UnloggedIndexes(_isResumed ? [] : _unlogged, login, logger).RemakeAsync(_serving.Token);
-            var collationsAfter = options.Branch is not null || (_isResumed && status.CollationMismatches is not null) ? CollationsAfterWake : TimeSpan.Zero;
+            var collationsAfter = options.Branch is not null || (_isResumed && status.CollationMismatches is not null) ? CollationsAfterWake
+                : _promoted is null ? TimeSpan.Zero : CollationsAfterPromotion;
             var import = options.Import.OrderFile is null ? null : new ImportRunner(new ImportHost(
                 options, new AgentLogin(_files, options.Port, _names!), _directory, new ServerProgram(options, account), _server.Output,
                 report => status.Import = report, logger));

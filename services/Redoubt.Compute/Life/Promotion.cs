@@ -15,8 +15,10 @@ namespace Redoubt.Compute.Life;
 /// that has replayed it, and stops, has the data directory of a primary that was shut down cleanly.
 /// </summary>
 internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StorageProcess> processes, VolumeWatch watch, AgentMetrics metrics, AgentStatus status, ILogger logger)
+    : IAsyncDisposable
 {
-    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(1);
+    private PromotedVolume? _promoted;
 
     /// <summary>Fences the primary, ends the log, and waits until the replica has replayed all of it.</summary>
     /// <param name="progress">The replica's.</param>
@@ -32,12 +34,14 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
         var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true, Writer = me }
             .OpenAsync(0, stop).ConfigureAwait(false);
         status.Epoch = volume.Epoch;
-        await using var writer = new VolumeWriter(
+        var writer = new VolumeWriter(
             volume, options.Shape, segments, (long)options.LogWindowMb << 20, options.ShipmentsInFlight, metrics.Commit, logger)
         {
             LeaseMs = options.LeaseMs,
             HorizonAgeMs = options.HorizonAgeMs,
         };
+        _promoted = new PromotedVolume(writer, segments, me);
+        progress.IsAwaited = true;
         writer.Start();
         writer.FixReadFloor();
         long began = Stopwatch.GetTimestamp();
@@ -64,6 +68,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
         writer.Add(LogEntryKind.WalRecord, record.Start, record.End, groups, record.Bytes, Stopwatch.GetTimestamp());
         writer.Ship();
         await writer.WhenDurableAsync(checkpoint.End).WaitAsync(stop).ConfigureAwait(false);
+        _promoted.EndsWith(checkpoint);
         while (progress.ReplayLsn < checkpoint.End)
         {
             if (Stopwatch.GetElapsedTime(began) > patience)
@@ -76,4 +81,10 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
 
         return (control, checkpoint);
     }
+
+    /// <summary>Gives the open volume to the caller, after <see cref="RunAsync"/> has succeeded.</summary>
+    public PromotedVolume TakeVolume() => Interlocked.Exchange(ref _promoted, null)!;
+
+    /// <summary>Ends the epoch, unless the volume was taken.</summary>
+    public ValueTask DisposeAsync() => _promoted?.DisposeAsync() ?? default;
 }

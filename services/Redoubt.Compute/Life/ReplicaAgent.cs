@@ -15,7 +15,7 @@ namespace Redoubt.Compute.Life;
 /// </summary>
 /// <param name="options">The process's.</param>
 /// <param name="account">Whose PostgreSQL is.</param>
-/// <param name="storage">From <see cref="FindStorage"/>; disposed of at the end.</param>
+/// <param name="storage">From <see cref="FindStorage"/>; disposed of at the end, unless it is promoted.</param>
 /// <param name="metrics">Of the process.</param>
 /// <param name="status">Of the process.</param>
 /// <param name="logger">The agent's.</param>
@@ -43,6 +43,9 @@ public sealed class ReplicaAgent(
 
     /// <summary>Where the primary shall listen that this replica becomes; null: it was not asked to.</summary>
     public int? PromotedTo { get; private set; }
+
+    /// <summary>The volume that its promotion has left open; who goes on as the primary takes it.</summary>
+    internal PromotedVolume? Promoted { get; private set; }
 
     /// <summary>Begins to connect to storage while the rest of the process starts.</summary>
     public static IReadOnlyList<StorageProcess> FindStorage(ComputeOptions options)
@@ -124,7 +127,15 @@ public sealed class ReplicaAgent(
                     {
                         await (follower?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
                         links.Withdraw();
-                        await (stop.IsCancellationRequested ? life.StopAsync() : life.PromoteAsync(stop)).ConfigureAwait(false);
+                        if (stop.IsCancellationRequested)
+                        {
+                            await life.StopAsync().ConfigureAwait(false);
+                        }
+                        else
+                        {
+                            Promoted = await life.PromoteAsync(stop).ConfigureAwait(false);
+                        }
+
                         throw;
                     }
 
@@ -167,7 +178,7 @@ public sealed class ReplicaAgent(
         {
             status.Changed -= links.Publish;
             await (follower?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-            foreach (var process in storage)
+            foreach (var process in PromotedTo is null ? storage : [])
             {
                 process.Dispose();
             }

@@ -40,6 +40,7 @@ internal sealed class ReplicaLife(
     private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan ReplayPatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ConnectAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SamplesPatience = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Clients wait: the next primary starts from storage in less.</summary>
@@ -146,6 +147,11 @@ internal sealed class ReplicaLife(
             logger.ReplicaReady(_server.Pid, options.Port, _clock.TotalMs, _clock.ToString());
             _sampler = Purpose is not null ? null : new LoadSampler(
                 options, _files, new AgentLogin(_files, options.Port, _names!), settings.InForce, processes, options.Follow is not null, logger);
+            if (Purpose is null && options.AsOf is null)
+            {
+                _ = _source!.ConnectAsync(ConnectAfter); // a promotion takes the streams along
+            }
+
             if (options is { WarmsCache: true, AsOf: null })
             {
                 var store = new WorkingSetStore(processes, options.Volume, _control.SystemIdentifier, epoch: 0, logger);
@@ -298,26 +304,26 @@ internal sealed class ReplicaLife(
     }
 
     /// <summary>Ends as what a primary can go on with: everything replayed, stopped, and on its files.</summary>
-    /// <remarks>When that does not succeed in time, the next primary makes its files anew.</remarks>
-    public async Task PromoteAsync(CancellationToken stop)
+    /// <returns>Null when that does not succeed in time: the next primary opens the volume again, and makes its files anew.</returns>
+    public async Task<PromotedVolume?> PromoteAsync(CancellationToken stop)
     {
         if (ReadyAt == 0)
         {
-            return;
+            return null;
         }
 
         status.Set(ProcessStates.Recovering, "taking the volume from its primary");
         if (IsInterim)
         {
             logger.PromotedCold("it has no checkpoint to replay from");
-            return;
+            return null;
         }
 
-        var promotion = new Promotion(options, processes, _volume, metrics, status, logger);
+        await using var promotion = new Promotion(options, processes, _volume, metrics, status, logger);
         if (await promotion.RunAsync(_progress!, PromotionPatience, stop).ConfigureAwait(false) is not var (control, checkpoint))
         {
             logger.PromotedCold("the WAL was not replayed to its end in time");
-            return;
+            return null;
         }
 
         await (_sampler?.StopAsync(RunEnd.Stopped) ?? Task.CompletedTask).ConfigureAwait(false);
@@ -325,25 +331,28 @@ internal sealed class ReplicaLife(
         if (await Task.WhenAny(_server.Exited, Task.Delay(PromotionPatience, stop)).ConfigureAwait(false) != _server.Exited)
         {
             logger.PromotedCold("postgres did not stop in time");
-            return;
+            return null;
         }
 
         if (!_freeSpace!.TryForget(options.PgData, options.PgVersion) || _skipped?.TryResetFreeSpace(options.PgData, options.PgVersion, account) == false)
         {
             logger.PromotedCold("its file system cannot punch holes");
-            return;
+            return null;
         }
 
         byte[] controlFile = _directory.ReadControl() ?? [];
         if (!control.TryEndRecovery(controlFile, checkpoint))
         {
             logger.PromotedCold("postgres did not write its pages");
-            return;
+            return null;
         }
 
         _directory.WriteFile("global/pg_control", controlFile);
         File.Delete(Path.Combine(options.PgData, "standby.signal"));
         new CleanStop(options.PgData, options.Volume, options.PgVersion).Leave(_cache!.Leave(_logBegins));
+        var promoted = promotion.TakeVolume();
+        promoted.Connections = _source!.TakeConnections();
+        return promoted;
     }
 
     private async Task MakeDirectoryAsync(CancellationToken stop)

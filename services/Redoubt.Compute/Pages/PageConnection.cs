@@ -31,7 +31,11 @@ public sealed class PageConnection : IDisposable
 
     /// <summary>Begins to connect.</summary>
     /// <exception cref="SocketException">The process cannot be found or reached.</exception>
-    public PageConnection(GrpcSegment segment, ulong epoch) => _dial = segment.Dial(PageStream.Magic, epoch, ConnectTimeoutMs);
+    public PageConnection(GrpcSegment segment, ulong epoch) =>
+        (Run, _dial) = (segment.Run, segment.Dial(PageStream.Magic, epoch, ConnectTimeoutMs));
+
+    /// <summary>The run of the storage process that it was made for.</summary>
+    internal ulong Run { get; }
 
     /// <summary>True until it is through.</summary>
     public bool IsConnecting => _dial is not null;

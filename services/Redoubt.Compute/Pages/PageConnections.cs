@@ -8,7 +8,7 @@ namespace Redoubt.Compute.Pages;
 public sealed class PageConnections : IDisposable
 {
     private const int MostIdle = 16;
-    private readonly ConcurrentDictionary<GrpcSegment, ConcurrentStack<PageConnection>> _idle = [];
+    private readonly ConcurrentDictionary<(StorageProcess Process, int Group), ConcurrentStack<PageConnection>> _idle = [];
     private volatile bool _disposed;
 
     /// <summary>A connection that owes nothing: one that waits, or a new one.</summary>
@@ -20,7 +20,7 @@ public sealed class PageConnections : IDisposable
         {
             try
             {
-                if (connection.TryDrain())
+                if (connection.Run == segment.Run && connection.TryDrain())
                 {
                     return connection;
                 }
@@ -53,6 +53,24 @@ public sealed class PageConnections : IDisposable
         }
     }
 
+    /// <summary>Whether a connection to a segment waits.</summary>
+    internal bool Has(GrpcSegment segment) => !IdleOf(segment).IsEmpty;
+
+    /// <summary>Moves those that wait into a new pool.</summary>
+    internal PageConnections Take()
+    {
+        var taken = new PageConnections();
+        foreach (var (segment, idle) in _idle)
+        {
+            while (idle.TryPop(out var connection))
+            {
+                taken._idle.GetOrAdd(segment, static _ => []).Push(connection);
+            }
+        }
+
+        return taken;
+    }
+
     /// <summary>Closes those that wait; those in use are closed when they come back.</summary>
     public void Dispose()
     {
@@ -66,5 +84,5 @@ public sealed class PageConnections : IDisposable
         }
     }
 
-    private ConcurrentStack<PageConnection> IdleOf(GrpcSegment segment) => _idle.GetOrAdd(segment, static _ => []);
+    private ConcurrentStack<PageConnection> IdleOf(GrpcSegment segment) => _idle.GetOrAdd((segment.Process, segment.Group), static _ => []);
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Net.Sockets;
+using Redoubt.Compute.Volume;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -11,12 +12,13 @@ namespace Redoubt.Compute.Pages;
 /// Gets pages of one group from storage, on the calling thread: asks one segment that is complete for the read point, the first of <see cref="ReadOrder"/>; a second
 /// one when the first is slow; others when it fails; and waits, rather than failing, while none can serve. No answer is never a page.
 /// </summary>
-public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics metrics) : IDisposable
+public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics metrics, PageConnections? connections = null)
+    : IDisposable
 {
     private const int AttemptTimeoutMs = 10_000;
     private const int RetryDelayMs = 20;
     private const string NoHolder = "no copy that holds them is connected and up to date";
-    private readonly PageConnections _connections = new();
+    private readonly PageConnections _connections = connections ?? new();
     private readonly ManualResetEventSlim _stopping = new();
 
     /// <summary>Reads pages, zeros for one without a version.</summary>
@@ -60,6 +62,38 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
             _stopping.Wait(RetryDelayMs);
         }
     }
+
+    /// <summary>
+    /// Opens a stream to each copy of group 0 in the background, so that no client waits for its handshake. It leaves out a copy that would
+    /// have to apply WAL for it (docs/decisions/0220). A failure is left to the first read.
+    /// </summary>
+    internal Task ConnectAsync(TimeSpan after) => Task.Factory.StartNew(
+        () =>
+        {
+            // Every copy has this page, whichever shard it holds.
+            byte[] key = new byte[PageKey.EncodedLength], page = new byte[PageRedo.PageSize];
+            PageKey.Slru(Fork.SlruXact, 0).Write(key);
+            var tried = new HashSet<GrpcSegment>();
+            string error = "";
+            for (_stopping.Wait(after); !_stopping.IsSet;)
+            {
+                var readPoint = targets.ReadPoint(0);
+                var next = targets.Candidates(0, readPoint).Find(
+                    c => c.Behind == 0 && !_connections.Has(c.Segment) && tried.Add(c.Segment));
+                if (next.Segment is null)
+                {
+                    return;
+                }
+
+                _ = TryGet([next], readPoint, key, page, ref error);
+            }
+        },
+        CancellationToken.None,
+        TaskCreationOptions.LongRunning,
+        TaskScheduler.Default);
+
+    /// <summary>Gives its idle streams to the caller, for another source on the same storage processes.</summary>
+    internal PageConnections TakeConnections() => _connections.Take();
 
     /// <summary>Ends reads that wait for a segment that can serve, and closes what is not in use.</summary>
     public void Dispose()

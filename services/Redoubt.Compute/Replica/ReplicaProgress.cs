@@ -25,6 +25,9 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
     /// <summary>PostgreSQL was sent a snapshot that it cannot begin with (<see cref="StandbySnapshot.IsOverflowed"/>).</summary>
     public bool LacksSubtransactions { get; set; }
 
+    /// <summary>A promotion waits for the replay, so PostgreSQL's reports are read as they come.</summary>
+    internal bool IsAwaited { get; set; }
+
     /// <summary>All records that end at or below it are replayed.</summary>
     public Lsn ReplayLsn
     {

@@ -121,6 +121,7 @@ internal sealed partial class WalSenderSession(
     {
         for (bool any = false; ;)
         {
+            any &= !progress.IsAwaited;
             tail.Receive(any ? AnswersGatherMs : progress.IsIdle ? AskWhileIdleMs : AskWhileBehindMs, alsoFor: any ? -1 : receiver.Descriptor);
             TailEntry? last = null;
             for (any = false; tail.TryTake(out var entry); any = true)

@@ -31,12 +31,14 @@ internal sealed class CacheWarming : IAsyncDisposable
     private bool _hasSavedActivity;
 
     /// <summary>Begins; PostgreSQL serves already. A cache that `isWarm` from before a sleep has nothing to fetch.</summary>
+    /// <remarks>The client that woke it, or those that reconnect when it `isPromoted`, log in first.</remarks>
     public CacheWarming(
-        string ringPath, WorkingSetStore store, Warmer warmer, WarmingMetrics metrics, ILogger logger, bool isWarm = false)
+        string ringPath, WorkingSetStore store, Warmer warmer, WarmingMetrics metrics, ILogger logger, bool isWarm = false,
+        bool isPromoted = false)
     {
         _wasWarm = isWarm;
         (_ring, _store, _warmer, _metrics) = (new UsageRing(ringPath), store, warmer, metrics);
-        _tracking = Task.Run(() => TrackAsync(_stop.Token), _stop.Token);
+        _tracking = Task.Run(() => TrackAsync(isWarm || isPromoted ? DrainInterval : TimeSpan.Zero, _stop.Token), _stop.Token);
         _ = _tracking.ContinueWith(
             failed => logger.WarmingFailed(failed.Exception!.GetBaseException().Message),
             CancellationToken.None,
@@ -65,9 +67,9 @@ internal sealed class CacheWarming : IAsyncDisposable
         _ = _warming.ContinueWith(_ => _stop.Dispose(), TaskScheduler.Default);
     }
 
-    private async Task TrackAsync(CancellationToken stop)
+    private async Task TrackAsync(TimeSpan after, CancellationToken stop)
     {
-        await Task.Delay(_wasWarm ? DrainInterval : TimeSpan.Zero, stop).ConfigureAwait(false); // the client that woke it comes first
+        await Task.Delay(after, stop).ConfigureAwait(false);
         var stored = await _store.LoadAsync(ofReplicas: _store.IsReplica, stop).ConfigureAwait(false);
         _warming = _wasWarm ? Task.CompletedTask : _warmer.RunAsync(stored, stop);
         _metrics.Listed.Set(stored.Pages);

@@ -22,6 +22,9 @@ internal sealed class LocalHandover(
     private const int PromoteSignal = 10; // SIGUSR1
     private const int PrepareSignal = 23; // SIGURG
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60), PollInterval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>No client waits for this poll, and each takes CPU time from the promotion.</summary>
+    private static readonly TimeSpan PromotionPoll = TimeSpan.FromMilliseconds(50);
     private readonly ManagedProcess _successor = next ?? old;
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private Handover.Primary _state = state;
@@ -79,7 +82,7 @@ internal sealed class LocalHandover(
             case Handover.Step.AwaitPromotion when _clock.Elapsed > Deadline:
                 throw new CliException($"{name} is not ready as the primary yet; {see}");
             default:
-                await Task.Delay(PollInterval, cancellation);
+                await Task.Delay(step == Handover.Step.AwaitPromotion ? PromotionPoll : PollInterval, cancellation);
                 break;
         }
     }

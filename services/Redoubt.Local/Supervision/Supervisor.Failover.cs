@@ -14,6 +14,9 @@ internal sealed partial class Supervisor
     /// <summary>Who does not say within it how far it is behind is not the one to wait for.</summary>
     private static readonly TimeSpan ChoicePatience = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>The clients log in to the new primary before the old one's start as a replica competes for this machine's CPUs.</summary>
+    private static readonly TimeSpan RejoinPause = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Makes a replica the primary.</summary>
     /// <param name="to">Which; null: the one that is least behind. Without replicas a failover starts the primary anew.</param>
     /// <param name="isPlanned">The primary stops in order first; else it is killed.</param>
@@ -43,6 +46,7 @@ internal sealed partial class Supervisor
             {
                 await Workflow.RunAsync(Handover.Plan, handover, _stop.Token);
                 took = Stopwatch.GetElapsedTime(began).TotalSeconds;
+                await Task.Delay(next is null ? TimeSpan.Zero : RejoinPause);
             }
             finally
             {

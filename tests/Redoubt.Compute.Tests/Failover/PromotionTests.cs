@@ -64,6 +64,29 @@ public sealed class PromotionTests
     }
 
     [Fact]
+    public async Task A_promotion_takes_one_epoch_in_which_the_new_primary_commits_to_all_groups_and_is_fenced_like_any_other()
+    {
+        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1, groups: 2));
+        var primary = await volume.StartAgentAsync("one", Pod(volume, "one", "compute", "1"));
+        var replica = await volume.StartAgentAsync("two", Pod(volume, "two", "replica", ""));
+        await primary.AskAsync("CREATE TABLE t AS SELECT generate_series(1, 100000) AS n", "postgres", Password);
+        long before = (await SegmentAsync(volume)).Epoch;
+
+        Pod(volume, "two", "compute", "2");
+        await AssertFencedAsync(primary);
+        await Wait.UntilAsync("the new primary", () => replica.Log.Contains("Ready: postgres", StringComparison.Ordinal));
+        await replica.AskAsync("INSERT INTO t SELECT n FROM t", "postgres", Password);
+
+        // A replica that is held up for two seconds gives up its files, and opens the volume again.
+        bool isWarm = replica.Log.Contains("Reusing the data directory", StringComparison.Ordinal);
+        Assert.Equal(before + (isWarm ? 1 : 2), (await SegmentAsync(volume)).Epoch);
+
+        var next = await volume.StartAgentAsync("three", Pod(volume, "three", "compute", "3"));
+        await AssertFencedAsync(replica);
+        Assert.Equal("200000", await next.AskAsync("SELECT count(*) FROM t", "postgres", Password));
+    }
+
+    [Fact]
     public async Task A_replica_is_prepared_for_a_switchover_only_while_it_reaches_a_write_quorum()
     {
         await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(3));
