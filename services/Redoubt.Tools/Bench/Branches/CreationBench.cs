@@ -9,7 +9,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Tools.Bench.Branches;
 
-/// <summary>The time to a new branch and to its first answer at one size, against <c>CREATE DATABASE … TEMPLATE</c>.</summary>
+/// <summary>The time to a new branch and to its first answer at one size, against <c>CREATE DATABASE</c> and a stock start.</summary>
 internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
 {
     private const string Query = "SELECT abalance FROM pgbench_accounts WHERE aid = 50000";
@@ -34,7 +34,7 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
             report.Notes.Add($"{mib} MiB ran on {Plural.Of(options.Copies, "copy", "copies")}: {given.Copies} do not fit the disk.");
         }
 
-        var (strategy, copyMs, answerMs) = await CopyStockAsync(cancellation);
+        var (strategy, copyMs, answerMs, startMs) = await MeasureStockAsync(cancellation);
         options.Say($"{mib} MiB: loading Redoubt, {Plural.Of(options.Copies, "copy", "copies")}");
         await using var cluster = await BenchCluster.StartAsync(options, cancellation, CacheMiB, hasGateway: true);
         await new PgBench(cluster.ConnectionString).InitializeAsync(BranchBench.ScaleOf(mib), cancellation);
@@ -71,6 +71,9 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
         Add("creation through the command", command[1..], copyMs);
         Add("first answer", answer[1..], answerMs);
         Add("creation and first answer", [.. api.Zip(answer, (made, answered) => made + answered).Skip(1)], copyMs + answerMs);
+        report.Add(
+            $"{mib} MiB, first answer against a server's start, p50", "ms", LatencyFigures.Of(answer[1..]).MedianMs, startMs,
+            $"start of stock {options.Postgres}");
         report.Notes.Add($"{mib} MiB: the database has {bytes >> 20} MiB. The cluster's first branch took {api[0]:0} ms, "
             + $"and its first answer {answer[0]:0} ms.");
 
@@ -99,8 +102,11 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
             : throw new CliException($"{mib} MiB do not fit the {freeMiB} MiB that are free in {RepositoryLayout.Home}; lower --mb.");
     }
 
-    /// <returns>The faster of PostgreSQL's two strategies, its time, and the time to the copy's first answer.</returns>
-    private async Task<(string Strategy, double CopyMs, double AnswerMs)> CopyStockAsync(CancellationToken cancellation)
+    /// <returns>
+    /// The faster of PostgreSQL's two strategies, its time, and the time to the copy's first answer. Then the median time from the server's
+    /// start to its first answer.
+    /// </returns>
+    private async Task<(string Strategy, double CopyMs, double AnswerMs, double StartMs)> MeasureStockAsync(CancellationToken cancellation)
     {
         _options.Say($"{mib} MiB: loading stock PostgreSQL, and copying the database with each strategy");
         await using var stock = await StockCluster.StartAsync(_options, cancellation);
@@ -118,7 +124,18 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
             await BenchSql.ExecuteAsync(other, "DROP DATABASE copy WITH (FORCE)", cancellation);
         }
 
-        return copies.MinBy(copy => copy.CopyMs);
+        List<double> starts = [];
+        for (int round = 0; round < rounds; round++)
+        {
+            await stock.Primary.StopAsync(fast: true, cancellation);
+            long began = Stopwatch.GetTimestamp();
+            await stock.StartPrimaryAsync(cancellation, waitForConnections: false);
+            await BenchSql.UntilDoneAsync(stock.ConnectionString, Query, TimeSpan.FromMinutes(1), cancellation);
+            starts.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        }
+
+        var fastest = copies.MinBy(copy => copy.CopyMs);
+        return (fastest.Strategy, fastest.CopyMs, fastest.AnswerMs, LatencyFigures.Of(starts).MedianMs);
 
         string In(string database) => new NpgsqlConnectionStringBuilder(stock.ConnectionString) { Database = database }.ConnectionString;
     }
