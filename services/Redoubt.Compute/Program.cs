@@ -47,7 +47,7 @@ catch (ConfigurationException e)
 
 // Acknowledgements must not wait for the thread pool to grow.
 PoolThreads.Start(16);
-var storage = options.IsReplica ? ReplicaAgent.FindStorage(options) : PrimaryAgent.FindStorage(options);
+var storage = options.IsReplica ? ReplicaAgent.FindStorage(options) : [];
 var status = new AgentStatus
 {
     IsReplica = options.IsReplica,
@@ -116,7 +116,7 @@ int drains = 0;
 IAgent agent = options.ReaderSocket is not null
     ? new ReaderAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
     : options.IsReplica ? new ReplicaAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
-    : new PrimaryAgent(options, account, metrics, status, logger, loggers.CreateLogger(Server)) { Storage = storage };
+    : new PrimaryAgent(options, account, metrics, status, logger, loggers.CreateLogger(Server));
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 if (agent is ReplicaAgent replica)

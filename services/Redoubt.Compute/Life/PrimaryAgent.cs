@@ -25,8 +25,6 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     /// <summary>A life shorter than this counts as a quick death.</summary>
     private const int QuickDeathMs = 10_000;
 
-    private static readonly TimeSpan FirstCallTimeout = TimeSpan.FromSeconds(3);
-
     private readonly ServerSettings _settings = new(options, account, status, logger);
     private readonly SubscriptionHold _hold = new(options, account);
     private readonly PendingScripts _scripts = new(options.BranchScriptsFile);
@@ -37,31 +35,13 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     private GatewayLinks? _links;
     private PromotedVolume? _promoted;
 
-    /// <summary>From <see cref="FindStorage"/> or a promoted replica; disposed of at the end. Null: it connects itself.</summary>
+    /// <summary>The connections of the replica that this process was; disposed of at the end. Null: it makes its own.</summary>
     internal IReadOnlyList<StorageProcess>? Storage { get; init; }
 
     /// <summary>The volume, if a promotion has left it open.</summary>
     internal PromotedVolume? Promoted
     {
         init => _promoted = value;
-    }
-
-    /// <summary>Begins to connect to storage, which opens a branch, while the rest of the process starts.</summary>
-    internal static IReadOnlyList<StorageProcess> FindStorage(ComputeOptions options)
-    {
-        var storage = StorageOf(options);
-        foreach (var process in storage)
-        {
-            _ = Task.Run(async () =>
-            {
-                using var timeout = new CancellationTokenSource(FirstCallTimeout);
-                Task asking = new GrpcSegment(process, options.Volume, 0, options.Shape, options.PgVersion, options.Name)
-                    .GetStateAsync(timeout.Token);
-                await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the opener asks again
-            });
-        }
-
-        return storage;
     }
 
     /// <summary>Runs until the end; the result is the exit status (docs/reference/configuration.md).</summary>
@@ -89,7 +69,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         status.Set(ProcessStates.Recovering, "opening the volume"); // not what a promoted replica said last
         await using var links = _links = new GatewayLinks(options, status, logger);
         KillLeftovers();
-        StorageProcess[] processes = [.. Storage ?? StorageOf(options)];
+        var processes = (Storage ?? options.Segments.Select((endpoint, copy) => new StorageProcess(endpoint, copy, options.Tls))).ToArray();
         try
         {
             return await LiveUntilGoneAsync(processes, new Sleeper(options, links, status, metrics.Sleep, logger), stop).ConfigureAwait(false);
@@ -288,9 +268,6 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
         return 0;
     }
-
-    private static StorageProcess[] StorageOf(ComputeOptions options) =>
-        [.. options.Segments.Select((endpoint, copy) => new StorageProcess(endpoint, copy, options.Tls))];
 
     /// <summary>Only the first run may continue a promotion's epoch. Null: the volume must be opened.</summary>
     private async Task<PromotedVolume?> TakePromotedAsync(WriterId me)

@@ -431,7 +431,6 @@ internal sealed class PrimaryLife(
         }
         else
         {
-            _ = _source.ConnectAsync(TimeSpan.Zero); // the first login reads a hundred pages
             old ??= _directory.Recreate();
             await records.EndDeadTransactionsAsync(data, fetcher, stop).ConfigureAwait(false);
             await records.DropLostSlotsAsync(data, LogOfStorage(), stop).ConfigureAwait(false);

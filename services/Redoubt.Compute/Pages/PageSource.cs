@@ -65,7 +65,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
 
     /// <summary>
     /// Opens a stream to each copy of group 0 in the background, so that no client waits for its handshake. It leaves out a copy that would
-    /// have to apply WAL for it (docs/decisions/0220). A failure is left to the first read.
+    /// have to apply WAL for it (docs/decisions/0219). A failure is left to the first read.
     /// </summary>
     internal Task ConnectAsync(TimeSpan after) => Task.Factory.StartNew(
         () =>
