@@ -140,13 +140,21 @@ int exitStatus;
 try
 {
     exitStatus = await agent.RunAsync(stop.Token);
-    if (exitStatus == 0 && !stop.IsCancellationRequested && agent is ReplicaAgent { PromotedTo: { } port })
+    if (exitStatus == 0 && !stop.IsCancellationRequested && agent is ReplicaAgent { PromotedTo: { } port, Promoted: var volume })
     {
         logger.Promoting(port);
         status.IsReplica = false;
         status.Agent = null;
-        agent = new PrimaryAgent(options with { IsReplica = false, Port = port }, account, metrics, status, logger, loggers.CreateLogger(Server));
+        agent = new PrimaryAgent(options with { IsReplica = false, Port = port }, account, metrics, status, logger, loggers.CreateLogger(Server))
+        {
+            Storage = storage,
+            Promoted = volume,
+        };
         exitStatus = await agent.RunAsync(stop.Token);
+    }
+    else if (agent is ReplicaAgent { Promoted: { } unused })
+    {
+        await unused.DisposeAsync();
     }
 }
 catch (Exception e)
