@@ -194,7 +194,9 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     private async Task<int> LiveAsync(StorageProcess[] processes, Sleeper sleeper, UpgradeRun upgrade, CancellationToken stop)
     {
         int quickDeaths = 0;
-        ulong mine = 0;
+
+        // Who has had the volume, also only for a promotion, does not take it back from a newer writer.
+        ulong mine = _promoted?.Volume.Epoch ?? 0;
         while (!_upgrade.IsJobDone)
         {
             var clock = new StageClock();
@@ -202,7 +204,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             sleeper.Starting();
             _quiet.Opening(options.Volume, options.Shape.ToString(), (int)options.PgVersion);
             var me = options.Turn.Writer(options.Name);
-            var promoted = await TakePromotedAsync(me).ConfigureAwait(false);
+            var promoted = await TakePromotedAsync(me, stop).ConfigureAwait(false);
             var segments = promoted?.Segments
                 ?? GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, me.ToString());
             var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), _quiet), TimeProvider.System)
@@ -270,8 +272,9 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     }
 
     /// <summary>Only the first run may continue a promotion's epoch. Null: the volume must be opened.</summary>
-    private async Task<PromotedVolume?> TakePromotedAsync(WriterId me)
+    private async Task<PromotedVolume?> TakePromotedAsync(WriterId me, CancellationToken stop)
     {
+        stop.ThrowIfCancellationRequested();
         var promoted = Interlocked.Exchange(ref _promoted, null);
         if (promoted is null || (!promoted.HasFailed && promoted.Owner == me && !_upgrade.IsRunDue && !_physical.IsDue(promoted.Volume)))
         {

@@ -138,6 +138,10 @@ internal sealed class PrimaryLife(
         _writer.LeaseLost = reason => _leaseLost.TrySetResult(reason);
         promoted?.ForwardFailure();
         status.Writer = _writer;
+        if (promoted is not null && !_writer.MayGrow)
+        {
+            SetRoom(false);
+        }
 
         // The bootstrap would wait for ever for copies that lack the WAL, or that obey a newer writer.
         using var bootstrap = CancellationTokenSource.CreateLinkedTokenSource(stop);
