@@ -123,7 +123,7 @@ public class QuorumTrackerTests
         var tracker = Tracker(VolumeShape.ForCopies(1), 100, [100]);
         tracker.Confirm(0, Member(0), 3);
         Assert.Equal(0UL, tracker.Confirmed(out _)); // a disk that has not acknowledged yet
-        tracker.Acknowledge(0, Member(0), 100, confirmedMs: 5);
+        tracker.Acknowledge(0, Member(0), 100, confirmedAt: 5);
         tracker.Confirm(0, Member(0), 9);
         tracker.Confirm(0, default, 20);
         Assert.Equal((9UL, 5UL), (tracker.Confirmed(out _), tracker.Returned(0, 0)));
@@ -135,14 +135,14 @@ public class QuorumTrackerTests
         var shape = VolumeShape.ForCopies(3);
         var tracker = Tracker(shape, 100, [100]);
         tracker.Add(200, 1);
-        tracker.Acknowledge(0, Member(0), 200, confirmedMs: 5);
+        tracker.Acknowledge(0, Member(0), 200, confirmedAt: 5);
         var next = TestConfigurations.First(shape).Joint(0, "new").Finished();
         Assert.True(tracker.Learn(next));
-        Assert.False(tracker.Acknowledge(0, SeatOf(1, "d1"), 200, confirmedMs: 6));
-        Assert.False(tracker.Acknowledge(0, Member(2), 200, confirmedMs: 6));
-        Assert.False(tracker.Acknowledge(0, SeatOf(0, "d0"), 200, confirmedMs: 6));
+        Assert.False(tracker.Acknowledge(0, SeatOf(1, "d1"), 200, confirmedAt: 6));
+        Assert.False(tracker.Acknowledge(0, Member(2), 200, confirmedAt: 6));
+        Assert.False(tracker.Acknowledge(0, SeatOf(0, "d0"), 200, confirmedAt: 6));
         Assert.Equal(0UL, tracker.Confirmed(out _));
-        Assert.True(tracker.Acknowledge(0, SeatOf(0, "new"), 200, confirmedMs: 7));
+        Assert.True(tracker.Acknowledge(0, SeatOf(0, "new"), 200, confirmedAt: 7));
         Assert.Equal(6UL, tracker.Confirmed(out _));
 
         Seat SeatOf(int copy, string disk) => tracker.SeatOf(0, copy, new SegmentState { Joined = true, Vote = next.VoteOf(disk) });
