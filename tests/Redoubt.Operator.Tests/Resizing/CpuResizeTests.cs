@@ -51,6 +51,10 @@ public sealed class CpuResizeTests
 
         if (pending == "Deferred")
         {
+            // The minute must end after the operator has seen both reports, and a new one lists the pods before it plans.
+            await harness.StopOperatorAsync();
+            harness.StartOperator();
+            await harness.ReplanAsync();
             harness.Clock.Skip(TimeSpan.FromSeconds(62));
         }
 
