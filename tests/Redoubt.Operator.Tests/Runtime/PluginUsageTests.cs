@@ -5,7 +5,7 @@ public sealed class PluginUsageTests
 {
     private const string Verbs =
         "status psql switchover promote snapshot restore history recover diff undo branch stream import export upgrade bench sleep wake "
-        + "restart-gateways logs report";
+        + "restart-gateways logs report load console";
 
     [Fact]
     public async Task Every_help_names_the_program_and_has_an_example()
