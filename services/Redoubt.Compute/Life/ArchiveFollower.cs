@@ -122,14 +122,10 @@ internal sealed class ArchiveFollower(
 
         var (archive, store) = followed.Open();
         using (store)
-        await using (var writer = new VolumeWriter(volume, options.Shape, segments, (long)options.LogWindowMb << 20, options.ShipmentsInFlight, metrics.Commit, logger)
+        await using (var writer = VolumeWriters.Create(volume, segments, options, metrics, logger))
         {
-            LeaseMs = options.LeaseMs,
-            HorizonAgeMs = options.HorizonAgeMs,
-            Fenced = Fail,
-            Broken = Fail,
-        })
-        {
+            writer.Fenced = Fail;
+            writer.Broken = Fail;
             writer.FixReadFloor();
             writer.Start();
             status.Writer = writer;

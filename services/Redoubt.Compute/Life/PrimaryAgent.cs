@@ -293,14 +293,9 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         OpenedVolume volume, GrpcSegment[] segments, Func<VolumeWriter, CancellationToken, Task> import, CancellationToken stop)
     {
         var ended = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
-        long window = (long)options.LogWindowMb << 20;
-        await using var writer = new VolumeWriter(volume, options.Shape, segments, window, options.ShipmentsInFlight, metrics.Commit, logger)
-        {
-            LeaseMs = options.LeaseMs,
-            HorizonAgeMs = options.HorizonAgeMs,
-            Fenced = e => ended.TrySetResult(e),
-            Broken = e => ended.TrySetResult(e),
-        };
+        await using var writer = VolumeWriters.Create(volume, segments, options, metrics, logger);
+        writer.Fenced = e => ended.TrySetResult(e);
+        writer.Broken = e => ended.TrySetResult(e);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         writer.Start();
         status.Writer = writer;

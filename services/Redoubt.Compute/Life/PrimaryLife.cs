@@ -124,12 +124,7 @@ internal sealed class PrimaryLife(
     public async Task<LifeEnd> RunAsync(PromotedVolume? promoted, CancellationToken stop)
     {
         _promoted = promoted;
-        _writer = promoted?.Writer ?? new VolumeWriter(
-            volume, options.Shape, segments, (long)options.LogWindowMb << 20, options.ShipmentsInFlight, metrics.Commit, logger)
-        {
-            LeaseMs = options.LeaseMs,
-            HorizonAgeMs = options.HorizonAgeMs,
-        };
+        _writer = promoted?.Writer ?? VolumeWriters.Create(volume, segments, options, metrics, logger);
         _writer.Fenced = OnFenced;
         _writer.CheckpointAsked = () => _ = WriteCheckpointAsync(stop);
         _writer.Broken = e => _broken.TrySetResult(e);

@@ -34,12 +34,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
         var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true, Writer = me }
             .OpenAsync(0, stop).ConfigureAwait(false);
         status.Epoch = volume.Epoch;
-        var writer = new VolumeWriter(
-            volume, options.Shape, segments, (long)options.LogWindowMb << 20, options.ShipmentsInFlight, metrics.Commit, logger)
-        {
-            LeaseMs = options.LeaseMs,
-            HorizonAgeMs = options.HorizonAgeMs,
-        };
+        var writer = VolumeWriters.Create(volume, segments, options, metrics, logger);
         _promoted = new PromotedVolume(writer, segments, me);
         progress.IsAwaited = true;
         writer.Start();
