@@ -112,7 +112,7 @@ internal sealed class BatchExchange(
             }
 
             (_isInTransaction, _newestMicros) = (true, commitMicros);
-            _oldestMicros = Filling.Events.Count == 0 ? commitMicros : _oldestMicros;
+            _oldestMicros = Filling.Count == 0 ? commitMicros : _oldestMicros;
             return true;
         }
     }
@@ -122,7 +122,7 @@ internal sealed class BatchExchange(
         lock (_gate)
         {
             (_isInTransaction, _reached) = (false, (end, null));
-            if (_spare is null || Filling.Events.Count == 0)
+            if (_spare is null || Filling.Count == 0)
             {
                 return;
             }
@@ -174,7 +174,7 @@ internal sealed class BatchExchange(
             {
                 // One large event must not keep its memory.
                 _spare = next.Batch.Bytes.Capacity > 4L * Math.Max(options.BatchBytes, 1 << 20) ? new EventBatch() : next.Batch;
-                status.Decoded(next.Lsn, _isInTransaction || Filling.Events.Count > 0 ? _oldestMicros : null);
+                status.Decoded(next.Lsn, _isInTransaction || Filling.Count > 0 ? _oldestMicros : null);
             }
         }
     }
@@ -199,7 +199,7 @@ internal sealed class BatchExchange(
                 Reach(_isFinishing ? Lsn.Invalid : keepalive);
                 _isFinishing |= _reached.Lsn >= _finishAt;
                 bool hasMoved = _reached != (destination.Position.Lsn, destination.Position.Split);
-                if (Filling.Events.Count > 0 || (hasMoved && _isFinishing)
+                if (Filling.Count > 0 || (hasMoved && _isFinishing)
                     || sinceCommit >= (hasMoved ? options.PollInterval : options.AdvanceInterval))
                 {
                     HandOver();
@@ -228,7 +228,7 @@ internal sealed class BatchExchange(
 
     private void HandOver()
     {
-        if (Filling.Events.Count > 0)
+        if (Filling.Count > 0)
         {
             status.Decoded(Lsn.Invalid, _oldestMicros);
         }

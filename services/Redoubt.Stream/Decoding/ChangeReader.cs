@@ -135,7 +135,7 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
         }
 
         var batch = batches.Filling;
-        var (events, bytes) = (batch.Span.Length, batch.Bytes.WrittenCount);
+        var (events, bytes) = (batch.Count, batch.Bytes.WrittenCount);
         if (bytes >= options.BatchBytes)
         {
             return false;

@@ -12,10 +12,10 @@ internal sealed class EventBatch
     /// <summary>Takes an event's key and then its value, which <see cref="Add"/> makes an event.</summary>
     public ArrayBufferWriter<byte> Bytes { get; } = new(64 << 10);
 
-    public IReadOnlyList<BatchedEvent> Events => _events;
+    public int Count => _events.Count;
 
-    /// <summary>The same as <see cref="Events"/>, for loops over all of them. Valid until the batch changes.</summary>
-    public ReadOnlySpan<BatchedEvent> Span => CollectionsMarshal.AsSpan(_events);
+    /// <summary>Valid until the batch changes.</summary>
+    public ReadOnlySpan<BatchedEvent> Events => CollectionsMarshal.AsSpan(_events);
 
     /// <summary>Makes an event of all that was written since the last one: a key of the given length, and then the value.</summary>
     public void Add(string topic, EventPosition position, int keyLength)

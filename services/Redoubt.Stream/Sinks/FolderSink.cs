@@ -127,7 +127,7 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
         var lines = new Dictionary<string, List<int>>(StringComparer.Ordinal);
         string? topic = null;
         List<int>? ofTopic = null;
-        var events = batch.Span;
+        var events = batch.Events;
         for (int i = 0; i < events.Length; i++)
         {
             ref readonly var item = ref events[i];
@@ -310,7 +310,7 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
     private long Append(SafeFileHandle file, long end, EventBatch batch, List<int> lines)
     {
         int filled = 0;
-        var events = batch.Span;
+        var events = batch.Events;
         foreach (int line in lines)
         {
             var value = batch.ValueOf(events[line]).Span;

@@ -66,7 +66,7 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
 
     protected override void Commit(EventBatch batch, IReadOnlyDictionary<string, byte[]> state, CancellationToken cancellationToken)
     {
-        if (batch.Events.Count == 0 && state.Count == 0)
+        if (batch.Count == 0 && state.Count == 0)
         {
             _ = Client.Topics.LayoutOf(_state.Topic, cancellationToken) ?? throw _state.Lost("was deleted");
             return;
@@ -160,7 +160,8 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
 
     private StreamException Explain(RecordsRejectedException rejected, EventBatch batch, CancellationToken cancellationToken)
     {
-        var suspects = batch.Events.Where(e => e.Topic == rejected.Topic && PartitionOf(batch, e) == rejected.Partition).ToList();
+        var suspects = batch.Events.ToArray()
+            .Where(e => e.Topic == rejected.Topic && PartitionOf(batch, e) == rejected.Partition).ToList();
         string? advice = rejected.IsTooLarge ? Topics.TryRaiseLimit(rejected.Topic, cancellationToken)
             : !suspects.Exists(e => e.KeyLength == 0) ? "see the broker's log"
             : "a compacted topic takes no event without a key, so set its cleanup.policy to delete"

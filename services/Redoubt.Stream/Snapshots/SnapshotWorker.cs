@@ -82,14 +82,14 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
             length += read;
             if (_text.AsSpan(length - read, read).Contains((byte)'\n'))
             {
-                int first = _batch.Span.Length;
+                int first = _batch.Count;
                 int used = last == range.After ? SentBytes(_text.AsSpan(0, length), last) : 0;
                 used += _encoder.WriteRows(encoder, _text.AsSpan(used, length - used), _batch, table.FirstIndex);
                 _text.AsSpan(used, length - used).CopyTo(_text);
                 length -= used;
-                for (int i = first; i < _batch.Span.Length; i++)
+                for (int i = first; i < _batch.Count; i++)
                 {
-                    long row = _batch.Span[i].Position.Index - table.FirstIndex;
+                    long row = _batch.Events[i].Position.Index - table.FirstIndex;
                     last = row > last ? row
                         : throw new InvalidDataException($"The rows of {table.Topic} are not in the order of their ctid.");
                 }

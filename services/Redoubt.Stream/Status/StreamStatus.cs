@@ -93,10 +93,10 @@ internal sealed class StreamStatus
     public void Committed(StreamState state, EventBatch batch, TimeSpan duration)
     {
         Opened(state);
-        if (batch.Events.Count > 0)
+        if (batch.Count > 0)
         {
-            Interlocked.Add(ref _events, batch.Events.Count);
-            _metrics.Events.Inc(batch.Events.Count);
+            Interlocked.Add(ref _events, batch.Count);
+            _metrics.Events.Inc(batch.Count);
             _metrics.EventBytes.Inc(batch.Bytes.WrittenCount);
             _metrics.CommitSeconds.Observe(duration.TotalSeconds);
             Succeed();

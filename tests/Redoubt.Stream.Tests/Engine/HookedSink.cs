@@ -14,8 +14,8 @@ internal sealed class HookedSink(IEventSink sink, Func<SeenCommit, Task> before)
 
     public async Task CommitAsync(EventBatch batch, IReadOnlyDictionary<string, byte[]> state, CancellationToken cancellationToken)
     {
-        await before(new SeenCommit(batch.Events.Count, _batches, state)).WaitAsync(cancellationToken);
-        _batches += batch.Events.Count > 0 ? 1 : 0;
+        await before(new SeenCommit(batch.Count, _batches, state)).WaitAsync(cancellationToken);
+        _batches += batch.Count > 0 ? 1 : 0;
         await sink.CommitAsync(batch, state, cancellationToken);
     }
 

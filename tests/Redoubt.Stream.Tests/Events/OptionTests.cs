@@ -66,6 +66,6 @@ public sealed class OptionTests(EventServers servers)
         var (encoder, batch) = (new EventEncoder(), new EventBatch());
         encoder.BeginSnapshot(EventDatabase.Pin, 0);
         encoder.WriteSnapshotTruncate(new TableEncoder(database.Stream, await database.DescribeAsync("t")), batch);
-        Assert.Empty(batch.Events);
+        Assert.Equal(0, batch.Count);
     }
 }

@@ -121,7 +121,7 @@ public sealed class RobustnessTests(EventServers servers, ITestOutputHelper outp
 
         // The first rounds grow the buffers, and code that is not optimized yet may box.
         Wait.Until("a round that allocates nothing", () => Enumerable.Range(0, 100).Any(_ => AllocatedByRound() == 0));
-        Assert.Equal(11, batch.Events.Count);
+        Assert.Equal(11, batch.Count);
 
         long AllocatedByRound()
         {

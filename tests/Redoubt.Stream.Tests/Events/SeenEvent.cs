@@ -23,7 +23,8 @@ internal sealed record SeenEvent(string Topic, EventPosition Position, string Ke
 
     /// <summary>Also asserts that all is JSON in UTF-8, on one line, and fits the schema that it carries.</summary>
     public static List<SeenEvent> AllOf(EventBatch batch) =>
-        [.. batch.Events.Select(e => new SeenEvent(e.Topic, e.Position, Checked(batch.KeyOf(e).Span), Checked(batch.ValueOf(e).Span)))];
+        [.. batch.Events.ToArray()
+            .Select(e => new SeenEvent(e.Topic, e.Position, Checked(batch.KeyOf(e).Span), Checked(batch.ValueOf(e).Span)))];
 
     private static string Checked(ReadOnlySpan<byte> bytes)
     {

@@ -35,7 +35,7 @@ internal static class SinkData
         foreach (var (topic, key, value) in events)
         {
             batch.Bytes.Write(Encoding.UTF8.GetBytes(key + value));
-            batch.Add(topic, new EventPosition(0xAB, batch.Events.Count), Encoding.UTF8.GetByteCount(key ?? ""));
+            batch.Add(topic, new EventPosition(0xAB, batch.Count), Encoding.UTF8.GetByteCount(key ?? ""));
         }
 
         return batch;
