@@ -140,7 +140,7 @@ int exitStatus;
 try
 {
     exitStatus = await agent.RunAsync(stop.Token);
-    if (exitStatus == 0 && !stop.IsCancellationRequested && agent is ReplicaAgent { PromotedTo: { } port, Promoted: var volume })
+    if (exitStatus == 0 && !stop.IsCancellationRequested && agent is ReplicaAgent { PromotedTo: { } port } former)
     {
         logger.Promoting(port);
         status.IsReplica = false;
@@ -148,7 +148,8 @@ try
         agent = new PrimaryAgent(options with { IsReplica = false, Port = port }, account, metrics, status, logger, loggers.CreateLogger(Server))
         {
             Storage = storage,
-            Promoted = volume,
+            Promoted = former.Promoted,
+            PromotionEpoch = former.PromotionEpoch,
         };
         exitStatus = await agent.RunAsync(stop.Token);
     }

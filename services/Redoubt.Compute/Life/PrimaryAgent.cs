@@ -44,6 +44,9 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         init => _promoted = value;
     }
 
+    /// <inheritdoc cref="Promotion.Epoch"/>
+    internal ulong PromotionEpoch { get; init; }
+
     /// <summary>Runs until the end; the result is the exit status (docs/reference/configuration.md).</summary>
     public async Task<int> RunAsync(CancellationToken stop)
     {
@@ -196,7 +199,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         int quickDeaths = 0;
 
         // Who has had the volume, also only for a promotion, does not take it back from a newer writer.
-        ulong mine = _promoted?.Volume.Epoch ?? 0;
+        ulong mine = PromotionEpoch;
         while (!_upgrade.IsJobDone)
         {
             var clock = new StageClock();

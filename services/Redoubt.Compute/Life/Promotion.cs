@@ -20,6 +20,9 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(1);
     private PromotedVolume? _promoted;
 
+    /// <summary>The epoch that it opened, whether or not it succeeded then; 0 before.</summary>
+    public ulong Epoch { get; private set; }
+
     /// <summary>Fences the primary, ends the log, and waits until the replica has replayed all of it.</summary>
     /// <param name="progress">The replica's.</param>
     /// <param name="patience">How long the replay may take.</param>
@@ -33,7 +36,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
         var events = new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), logger);
         var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true, Writer = me }
             .OpenAsync(0, stop).ConfigureAwait(false);
-        status.Epoch = volume.Epoch;
+        status.Epoch = Epoch = volume.Epoch;
         var writer = VolumeWriters.Create(volume, segments, options, metrics, logger);
         _promoted = new PromotedVolume(writer, segments, me);
         progress.IsAwaited = true;

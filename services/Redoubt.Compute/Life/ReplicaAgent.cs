@@ -47,6 +47,9 @@ public sealed class ReplicaAgent(
     /// <summary>The volume that its promotion has left open; who goes on as the primary takes it.</summary>
     internal PromotedVolume? Promoted { get; private set; }
 
+    /// <inheritdoc cref="ReplicaLife.PromotionEpoch"/>
+    internal ulong PromotionEpoch { get; private set; }
+
     /// <summary>Begins to connect to storage while the rest of the process starts.</summary>
     public static IReadOnlyList<StorageProcess> FindStorage(ComputeOptions options)
     {
@@ -134,6 +137,7 @@ public sealed class ReplicaAgent(
                         else
                         {
                             Promoted = await life.PromoteAsync(stop).ConfigureAwait(false);
+                            PromotionEpoch = life.PromotionEpoch;
                         }
 
                         throw;

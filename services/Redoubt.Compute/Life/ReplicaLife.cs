@@ -76,6 +76,9 @@ internal sealed class ReplicaLife(
     /// <summary>When PostgreSQL answered; 0 before.</summary>
     public long ReadyAt { get; private set; }
 
+    /// <inheritdoc cref="Promotion.Epoch"/>
+    public ulong PromotionEpoch { get; private set; }
+
     /// <inheritdoc cref="ReplicaStart.IsInterim"/>
     public bool IsInterim { get; private set; }
 
@@ -320,7 +323,9 @@ internal sealed class ReplicaLife(
         }
 
         await using var promotion = new Promotion(options, processes, _volume, metrics, status, logger);
-        if (await promotion.RunAsync(_progress!, PromotionPatience, stop).ConfigureAwait(false) is not var (control, checkpoint))
+        var replayed = await promotion.RunAsync(_progress!, PromotionPatience, stop).ConfigureAwait(false);
+        PromotionEpoch = promotion.Epoch;
+        if (replayed is not var (control, checkpoint))
         {
             logger.PromotedCold("the WAL was not replayed to its end in time");
             return null;

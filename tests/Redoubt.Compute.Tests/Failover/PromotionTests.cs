@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using Npgsql;
 using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
 
@@ -84,6 +85,33 @@ public sealed class PromotionTests
         var next = await volume.StartAgentAsync("three", Pod(volume, "three", "compute", "3"));
         await AssertFencedAsync(replica);
         Assert.Equal("200000", await next.AskAsync("SELECT count(*) FROM t", "postgres", Password));
+    }
+
+    [Fact]
+    public async Task A_promotion_that_gives_up_its_files_does_not_take_the_volume_back_from_a_newer_writer()
+    {
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
+        var primary = await volume.StartAgentAsync("one", Pod(volume, "one", "compute", "1"));
+        var replica = await volume.StartAgentAsync("two", Pod(volume, "two", "replica", ""));
+
+        // It cannot replay its own checkpoint now.
+        ProcessTree.Pause((await replica.StatusAsync()).GetProperty("postgresPid").GetInt32());
+        Pod(volume, "two", "compute", "2");
+        await AssertFencedAsync(primary);
+        await RealVolume.FreezeAsync(replica.Process);
+
+        // Turns do not order the writers of two clusters, so only the epoch tells which is newer.
+        var next = await volume.StartAgentAsync("next", new Dictionary<string, string>(Pod(volume, "next", "compute", "1"))
+        {
+            ["REDOUBT_CLUSTER_UID"] = "next",
+        });
+        long epoch = (await SegmentAsync(volume)).Epoch;
+        ProcessTree.Resume(replica.Process.Id);
+        await Wait.ForAsync("one of them to yield", () => SegmentAsync(volume), s => replica.Process.HasExited || s.Epoch != epoch);
+
+        Assert.Equal(epoch, (await SegmentAsync(volume)).Epoch);
+        await AssertFencedAsync(replica);
+        await next.AskAsync("CREATE TABLE t ()", "postgres", Password);
     }
 
     [Fact]
