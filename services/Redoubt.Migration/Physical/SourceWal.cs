@@ -100,6 +100,8 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
                 reader.Append(at, buffer.AsSpan(0, read));
             }
 
+            // Otherwise Npgsql 10.0 can wait for more of this message after an ERROR, and report a timeout in its place.
+            await message.Data.DisposeAsync();
             while (reader.TryRead(out var record))
             {
                 if (!take(record))

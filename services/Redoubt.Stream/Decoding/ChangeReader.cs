@@ -103,6 +103,9 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
         }
 
         data.ReadExactly(_message, 0, length);
+
+        // After an ERROR, Npgsql 10.0 would skip the rest of an undisposed message, miscount it, and wait for those bytes for ever.
+        data.Dispose();
         return length;
     }
 
