@@ -11,52 +11,51 @@ shards='--page-copies 3 --page-shards 2'
 
 # Name, expected seconds, arguments of ./redoubt bench. The chart's rows come first.
 usual="
-commit-shards       340 commit --part steady --part checkpoint --clients 1,16,64 --seconds 9 $shards
-commit-six          195 commit --part steady --clients 1,16,64 --seconds 6
-commit-three        160 commit --part steady --clients 1,16,64 --seconds 9 --copies 3
-load-shards         260 load --mb 128 $shards
-load-six             90 load --mb 128 --rounds 1
-cold                 85 cold --mb 256 --seconds 3 $shards
-recovery            150 recovery --mb 64,256 $shards
-replica-new         100 replica --part new --rounds 3 --seconds 5 --scale 5 $shards
-stream-throughput    65 stream --part throughput --rows 500000 $shards
+commit-shards       305 commit --part steady --part checkpoint --clients 1,16,64 --seconds 9 $shards
+commit-six          175 commit --part steady --clients 1,16,64 --seconds 6
+commit-three        155 commit --part steady --clients 1,16,64 --seconds 9 --copies 3
+load-shards         295 load --mb 128 $shards
+load-six            105 load --mb 128 --rounds 1
+cold                125 cold --mb 256 --seconds 3 $shards
+recovery            185 recovery --mb 64,256 $shards
+replica-new          90 replica --part new --rounds 3 --seconds 5 --scale 5 $shards
+stream-throughput    75 stream --part throughput --rows 500000 $shards
 branch-create        30 branch --part create --mb 100 --rounds 6 $shards
 gateway-wake         25 gateway --part wake --wakes 12 $shards
 commit-inserts       60 commit --part inserts --clients 1,16,64 --rounds 1 --seconds 3 --scale 1 $shards
-commit-zones         50 commit --part steady --part inserts --clients 16 --rounds 1 --seconds 3 --scale 5 --copies 3 --zone-delay 1ms
-traffic              55 traffic --seconds 10 --scale 10 $shards
-layout              160 layout --mb 64 --rounds 1 --seconds 4 --scale 5 --disk-mb 512
-replica-load         75 replica --part load --rounds 1 --seconds 2 --scale 1,5 --rate 2000 $shards
+commit-zones         60 commit --part steady --part inserts --clients 16 --rounds 1 --seconds 3 --scale 5 --copies 3 --zone-delay 1ms
+traffic              50 traffic --seconds 10 --scale 10 $shards
+layout              255 layout --mb 64 --rounds 1 --seconds 4 --scale 5 --disk-mb 512
+replica-load         85 replica --part load --rounds 1 --seconds 2 --scale 1,5 --rate 2000 $shards
 pages                30 pages --clients 1,16 --seconds 2 --copies 1
 cache                65 cache --mb 128 --seconds 2 --copies 1
-repair               25 repair --mb 256 --copies 3
-snapshot            190 snapshot --seconds 5 --scale 10 $shards
+repair               20 repair --mb 256 --copies 3
+snapshot            195 snapshot --seconds 5 --scale 10 $shards
 archive-cost         60 archive --part cost --mb 512 --seconds 5 --scale 5 --copies 1
-archive-commits      35 archive --part commits --objects 10000 --copies 3
-archive-load         35 archive --part load --mb 256 --after-load 10 --copies 1
+archive-commits      20 archive --part commits --objects 10000 --copies 3
+archive-load         30 archive --part load --mb 256 --after-load 10 --copies 1
 gateway-throughput   40 gateway --part throughput --seconds 2 --copies 1
-gateway-connections  25 gateway --part connections --connections 2000 --copies 1
-gateway-reads        25 gateway --part reads --seconds 2 $shards
-gateway-switchover   20 gateway --part switchover --wakes 12 $shards
+gateway-connections  60 gateway --part connections --connections 2000 --copies 1
+gateway-reads        35 gateway --part reads --seconds 2 $shards
+gateway-switchover   15 gateway --part switchover --wakes 12 $shards
 branch-space         15 branch --part space --mb 100 $shards
 stream-latency       20 stream --part latency $shards
-stream-memory        25 stream --part memory --mb 128 --copies 1
-import               55 import --scale 10 $shards
-upgrade              70 upgrade --mib 100,512 $shards
-history              75 history --part mistakes --part wal --mib 100,512 --wal-mib 256
-sampling             55 sampling --seconds 15 $shards
-redo                 30 redo --rounds 200
-failover-switchover 200 failover --part switchover --rounds 3
+stream-memory        15 stream --part memory --mb 128 --copies 1
+import               45 import --scale 10 $shards
+upgrade              80 upgrade --mib 100,512 $shards
+history              65 history --part mistakes --part wal --mib 100,512 --wal-mib 256
+sampling             65 sampling --seconds 15 $shards
+redo                 25 redo --rounds 200
 "
 
 # These spend their time waiting or setting up, so a smaller size would not make them short.
 slow="
-gateway-pool        170 gateway --part pool --seconds 2 --copies 1
-gateway-idle        190 gateway --part idle --seconds 1 $shards
-branch-idle         130 branch --part idle --rounds 4 --seconds 3 $shards
+gateway-pool        345 gateway --part pool --seconds 2 --copies 1
+gateway-idle        200 gateway --part idle --seconds 1 $shards
+branch-idle         190 branch --part idle --rounds 4 --seconds 3 $shards
 stream-cost         100 stream --part cost --seconds 3 $shards
-history-window      120 history --part window
-archive-requests    140 archive --part requests --seconds 30 --copies 3
+history-window      110 history --part window
+archive-requests    150 archive --part requests --seconds 30 --copies 3
 failover            450 failover --rounds 1
 "
 
