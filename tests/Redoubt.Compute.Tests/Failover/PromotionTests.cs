@@ -96,7 +96,9 @@ public sealed class PromotionTests
 
         // It cannot replay its own checkpoint now.
         ProcessTree.Pause((await replica.StatusAsync()).GetProperty("postgresPid").GetInt32());
+        long before = (await SegmentAsync(volume)).Epoch;
         Pod(volume, "two", "compute", "2");
+        await replica.WhenAsync("its own epoch", s => s.GetProperty("epoch").GetInt64() > before);
         await AssertFencedAsync(primary);
         await RealVolume.FreezeAsync(replica.Process);
 

@@ -31,7 +31,7 @@ public sealed class DecoderErrorTests(EngineCluster cluster)
         await stream.CatchUpAsync(engine, "interrupted");
         Assert.True(await IsTrueAsync(decoder, "SELECT bool_and(pg_cancel_backend(pid)) FROM pg_stat_replication"));
 
-        await engine.UntilAsync("the error", _ => engine.Lines.Contains("canceling statement", StringComparison.Ordinal));
+        await engine.UntilAsync("the error", _ => engine.Lines.Contains("due to user request", StringComparison.Ordinal));
         await stream.ExecuteAsync("UPDATE interrupted SET v = v + 1");
         await stream.VerifyAsync(engine, "interrupted");
     }
