@@ -4,6 +4,9 @@
 #   agent.sh old FOLDER    in the image of an earlier major version, as init container: puts its PostgreSQL there, for pg_upgrade
 #   FOLDER/agent.sh [ARG]  in the other one: finds PostgreSQL and becomes the agent, or says in a sentence why it cannot
 here=${0%/*}
+
+# As a container's first process, the shell would ignore it.
+trap 'exit 15' TERM
 if [ "$1" = copy ]; then
   cp -R "$here/." "$2/" || exit
   [ ! -s /etc/ssl/certs/ca-certificates.crt ] || cp /etc/ssl/certs/ca-certificates.crt "$2/"

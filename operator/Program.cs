@@ -12,6 +12,7 @@ using Redoubt.Operator.Reconcile;
 using Redoubt.Operator.Runtime;
 using Redoubt.Processes;
 
+EarlyTermination.Install();
 if (args is ["uninstall", .. var words])
 {
     return await Uninstall.RunAsync(words, Console.Out, Console.Error);

@@ -16,6 +16,7 @@ using Redoubt.Control.Values;
 using Redoubt.Hosting;
 using Redoubt.Processes;
 
+EarlyTermination.Install();
 LastResort.Install("redoubt-compute");
 if (args is [HistoryEnvironment.Mode, ..])
 {

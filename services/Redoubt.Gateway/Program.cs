@@ -15,6 +15,7 @@ internal static class Program
 
     private static async Task<int> Main(string[] args)
     {
+        EarlyTermination.Install();
         LastResort.Install(Name);
         Descriptors.RaiseLimit();
         OpenSslTuning.Apply();

@@ -7,6 +7,7 @@ using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Upgrades;
 
+EarlyTermination.Install();
 LastResort.Install("redoubt-storage");
 ProcessTree.LeadGroupIfAsked();
 try

@@ -19,6 +19,7 @@ internal static class Program
 
     private static async Task<int> Main(string[] args)
     {
+        EarlyTermination.Install();
         LastResort.Install(Name);
         Descriptors.RaiseLimit();
         try
