@@ -180,12 +180,7 @@ public sealed class StorageServer : IAsyncDisposable
             app.MapGrpcService<HistoryGrpcService>();
             app.MapGrpcService<LoadGrpcService>();
             StatusEndpoints.Map(app, host, metrics, options, logger);
-            if (seeding is not null)
-            {
-                await seeding.HandOverAsync().ConfigureAwait(false);
-            }
-
-            await app.StartAsync(cancellation).ConfigureAwait(false);
+            await (seeding?.HandOverAsync(app, cancellation) ?? app.StartAsync(cancellation)).ConfigureAwait(false);
         }
         catch
         {

@@ -1,10 +1,13 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
+using Redoubt.Processes;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;
@@ -98,6 +101,49 @@ public sealed class RestoreTimeTests : IDisposable
         // A restore that began again would miss these.
         await Task.WhenAll(pieces.Take(Stalled - 1).Select(p => archive.DeleteAsync(p.Name, default)));
         await RestoredHasAsync(file, pieces[^1].To, Commits);
+    }
+
+    [Fact]
+    public async Task A_SIGTERM_between_the_end_of_a_restore_and_the_start_is_not_lost()
+    {
+        await using var source = await TestVolume.StartAsync(1, change: o => o with { Archive = Options });
+        await using var writer = await BeginAsync(source);
+        await source.StopAsync(0);
+        var archive = Open(source);
+        ulong from = writer.End;
+        byte[] frame = Frame(writer, TestRecords.Commit(FirstXid));
+        var piece = new LogObject(0, from, writer.End, writer.End, 0);
+        await archive.PutLogAsync(piece, frame, default);
+
+        int[] ports = FreePorts.Take(2);
+        var listen = new IPEndPoint(IPAddress.Loopback, ports[1]);
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Redoubt.Storage.dll")]);
+        StartupTests.Configure(start, $"{_folder}/data", ports);
+        start.Environment["REDOUBT_RESTORE_FILE"] = RestoreFile(archive, piece.From, piece.To);
+        using var stall = File.Open($"{_folder}/archive/{archive.Volume}/{piece.Name}", FileMode.Open, FileAccess.Write, FileShare.None);
+        using var process = Process.Start(start)!;
+        try
+        {
+            await TestVolume.Until(async () => (await StatusAsync(listen))?.Seeding?.Problem is not null, "the restore stalls");
+
+            // The restore's server closes the idle connection when it begins to stop, and then waits for the unfinished request.
+            using var idle = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            using var busy = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await idle.ConnectAsync(listen);
+            await busy.ConnectAsync(listen);
+            await busy.SendAsync("GET /healthz HTTP/1.1\r\n"u8.ToArray());
+            await stall.DisposeAsync();
+            await Wait.ForAsync("the end of the restore, by FIN or RST", Task.WhenAny(idle.ReceiveAsync(new byte[1])));
+            Assert.True(ProcessTree.Signal(process.Id, ProcessTree.Terminate));
+
+            await Wait.ForAsync("the process to end", process.WaitForExitAsync());
+            Assert.Equal(0, process.ExitCode);
+        }
+        finally
+        {
+            process.Kill();
+            await process.WaitForExitAsync();
+        }
     }
 
     private static byte[] Frame(TestWriter writer, byte[] record) => writer.Frame(record, WalAddress.Align8((ulong)record.Length));

@@ -283,7 +283,7 @@ public sealed class StartupTests
         return null;
     }
 
-    private static void Configure(ProcessStartInfo start, string folder, int[] ports)
+    internal static void Configure(ProcessStartInfo start, string folder, int[] ports)
     {
         foreach (var (key, value) in new Dictionary<string, string>
         {

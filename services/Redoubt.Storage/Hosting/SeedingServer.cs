@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections;
 using Redoubt.Hosting;
 using Redoubt.Protocol.Sockets;
@@ -57,14 +58,21 @@ internal sealed class SeedingServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Frees the port for the server that stays.</summary>
+    /// <summary>Frees the port, and starts the server that stays.</summary>
     /// <exception cref="OperationCanceledException">The process was asked to stop meanwhile.</exception>
-    public async Task HandOverAsync()
+    public async Task HandOverAsync(WebApplication successor, CancellationToken cancellation)
     {
+        // This host consumes a SIGTERM until it is disposed, and the successor handles it only from its start on.
+        using var forward = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal =>
+        {
+            signal.Cancel = true;
+            successor.Lifetime.StopApplication();
+        });
         Stopping.ThrowIfCancellationRequested();
         using var soon = new CancellationTokenSource(StopTimeout);
         await _app.StopAsync(soon.Token).ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);
+        await successor.StartAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
