@@ -1,6 +1,7 @@
 using System.Text.Json;
 using k8s.Models;
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
 
@@ -22,7 +23,7 @@ internal static class Endings
             (_, { Reason: "OOMKilled" }) => "the compute pod ran out of memory (OOMKilled): raise spec.compute.resources.limits.memory, or lower shared_buffers, work_mem or max_connections",
 
             // A kubelet may report a pod that it has evicted, and that stopped cleanly, as Succeeded without a reason.
-            (_, { ExitCode: 0 }) => $"the compute pod was stopped, possibly evicted by its node (see kubectl events --for pod/{pod.Metadata.Name})",
+            (_, { ExitCode: 0 or ProcessTree.Terminate }) => $"the compute pod was stopped, possibly evicted by its node (see kubectl events --for pod/{pod.Metadata.Name})",
             (_, { ExitCode: 3 }) => "the compute pod was fenced by a newer writer",
             (_, { ExitCode: 2 }) => "the compute pod has an invalid configuration",
             (_, { ExitCode: > 128 and < 160 } s) => $"the compute pod was killed by signal {s.ExitCode - 128} (exit status {s.ExitCode})",

@@ -1,0 +1,126 @@
+steps:
+  - 'create Pod demo-compute-2: the compute pod was stopped, possibly evicted by its node (see kubectl events --for pod/demo-compute-1)'
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - PersistentVolumeClaim demo-storage-0
+  - PersistentVolumeClaim demo-storage-1
+  - PersistentVolumeClaim demo-storage-2
+  - PersistentVolumeClaim demo-storage-3
+  - PersistentVolumeClaim demo-storage-4
+  - PersistentVolumeClaim demo-storage-5
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+events: []
+status:
+  phase: Recovering
+  message: Starting PostgreSQL in demo-compute-2
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting PostgreSQL in demo-compute-2
+      observedGeneration: 1
+      reason: Recovering
+      status: "False"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL has not validated the parameters yet
+      observedGeneration: 1
+      reason: NotJudged
+      status: Unknown
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: All segments are complete
+      observedGeneration: 1
+      reason: AllComplete
+      status: "True"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting PostgreSQL in demo-compute-2
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting PostgreSQL in demo-compute-2
+      observedGeneration: 1
+      reason: NotReady
+      status: "True"
+      type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting PostgreSQL in demo-compute-2
+      observedGeneration: 1
+      reason: Recovering
+      status: "True"
+      type: Reconciling
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/1F00000
+  primary: demo-compute-2
+  computeGeneration: 2
+  computeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  postgresVersion: 17
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/0
+  segmentsReady: 6/6
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-3
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-4
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-5
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
