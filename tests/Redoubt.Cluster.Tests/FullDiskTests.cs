@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Control.Status;
 using Redoubt.Tools.Bench;
 
 namespace Redoubt.Cluster.Tests;
@@ -92,10 +93,13 @@ public sealed class FullDiskTests
         for (int written = 0; written < 1.25 * MiB; written += 25)
         {
             await cluster.WriteLogAsync(25);
+            var status = await cluster.StatusAsync();
+            Assert.DoesNotContain(status.Processes, p => p.Disk?.State == DiskStates.Full);
         }
 
-        var status = await cluster.StatusAsync();
-        Assert.All(status.Processes.Where(p => p.Role == "storage"), p => Assert.True(p.Disk!.Free > 100 << 20, $"{p.Name}: {p.Disk.Free} bytes are left"));
+        // WAL is removed once a second, by a thread with a low priority.
+        await cluster.WaitForAsync(
+            "the WAL to be removed", s => s.Phase == "Ready" && s.Processes.Count(p => p.Role == "storage" && p.Disk?.Free > 100 << 20) == 3);
     }
 
     [Theory, Soak]
