@@ -37,6 +37,12 @@ internal static class PinMessages
     public static Pin Answer(SegmentLedger ledger, PutPinRequest request)
     {
         var pin = SnapshotPin.Of(request.Pin);
+        if (pin.Id == SnapshotPin.RehearsalId)
+        {
+            // Releases up to 0.2.0 rehearse with the epoch before the LSN's own. Under that one, void WAL would count as durable.
+            throw new ArgumentException("a pin needs an id");
+        }
+
         var (reply, vote) = ledger.Voting(() => BranchVotes.IsVoteOnly(pin, request.Segment?.Volume)
             ? ledger.VoteOnBranch(pin, request.Generation).ToMessage()
             : ledger.Put(request.Epoch, pin, request.Generation).ToMessage());

@@ -177,6 +177,7 @@ internal sealed partial class SegmentLedger
                 merge.Learn(pin);
             }
 
+            merge.DeleteRehearsal();
             if (merge.Finish() is { } merged)
             {
                 if (_context.Options.Shape.Copies == 1)

@@ -61,6 +61,15 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
         }
     }
 
+    /// <summary>Releases up to 0.2.0 could store the pin of a rehearsal. It has no name, so nobody else can delete it.</summary>
+    public void DeleteRehearsal()
+    {
+        if (Find(SnapshotPin.RehearsalId) is { } pin && pin.IsInForce())
+        {
+            _changed[pin.Id] = pin.Deleted(nowUnixMs);
+        }
+    }
+
     /// <summary>The list after the change; null: it is as before.</summary>
     public List<SnapshotPin>? Finish()
     {

@@ -89,10 +89,10 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     /// <exception cref="SnapshotException">None can be made now.</exception>
     public async Task RehearseAsync(CancellationToken cancellation)
     {
-        var (epoch, pins) = await PinsOfNowAsync(time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false);
+        var (_, pins) = await PinsOfNowAsync(time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false);
 
-        // No copy takes anything of an epoch that is over.
-        _ = await PutAsync(epoch - 1, pins, null, cancellation).ConfigureAwait(false);
+        // An epoch that no copy obeys. An earlier one would not do: a copy that has missed a recovery still obeys it.
+        _ = await PutAsync(ulong.MaxValue, pins, null, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Snapshots in force, oldest first; or the pin of the change stream with a slot.</summary>

@@ -13,6 +13,9 @@ internal sealed record SnapshotPin
     /// <summary>Begins the name of a change stream's pin; its slot follows.</summary>
     public const string StreamPrefix = "stream:";
 
+    /// <summary>The id of the pin with which a snapshot is rehearsed. No copy may keep that pin.</summary>
+    public const string RehearsalId = "";
+
     /// <summary>UUID; the pins of all groups and copies that are one snapshot have the same.</summary>
     public required string Id { get; init; }
 
