@@ -94,7 +94,10 @@ public sealed class ReplicaAgent(
                 _preparing = Task.Run(async () =>
                 {
                     await life.WritePagesAsync(_promoted.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                    Volatile.Write(ref _preparedUntil, Environment.TickCount64 + PreparedForMs);
+                    if (await life.ReachesWriteQuorumAsync().ConfigureAwait(false))
+                    {
+                        Volatile.Write(ref _preparedUntil, Environment.TickCount64 + PreparedForMs);
+                    }
                 });
             }
 

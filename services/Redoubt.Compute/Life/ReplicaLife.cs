@@ -264,6 +264,9 @@ internal sealed class ReplicaLife(
     /// <inheritdoc cref="VolumeWatch.HearsWriteQuorum"/>
     public bool HearsWriteQuorum => _volume.HearsWriteQuorum;
 
+    /// <inheritdoc cref="VolumeWatch.ReachesWriteQuorumAsync"/>
+    public Task<bool> ReachesWriteQuorumAsync() => _volume.ReachesWriteQuorumAsync();
+
     /// <summary>New connections get SQLSTATE 57P03 from now on; sessions go on.</summary>
     public void RefuseClients()
     {

@@ -129,22 +129,30 @@ public sealed class PromotionTests
         using var authority = volume.Authority();
         var prepare = new AgentOrder(AgentOrder.Prepare);
         string signature = Sign(authority, prepare, (await replica.StatusAsync()).GetProperty("orderNonce").GetString()!);
-        await PrepareUntilAsync(PromotionStates.Prepared);
 
+        // The order comes before the replica has noticed that the copies are silent.
         second.Cut();
         third.Cut();
-        await PrepareUntilAsync(null);
+        await PrepareUntilAsync(null, mayBePrepared: false);
 
         second.Mend();
         await PrepareUntilAsync(PromotionStates.Prepared);
 
+        second.Cut();
+        await PrepareUntilAsync(null);
+
+        third.Mend();
+        await PrepareUntilAsync(PromotionStates.Prepared);
+
         // The operator repeats its order in the same way.
-        Task PrepareUntilAsync(string? wanted) => Wait.UntilAsync(
+        Task PrepareUntilAsync(string? wanted, bool mayBePrepared = true) => Wait.UntilAsync(
             $"the promotion state '{wanted}'",
             async () =>
             {
                 Assert.Equal(HttpStatusCode.OK, await SendAsync(replica, prepare.Path, signature));
-                return ((await replica.StatusAsync()).TryGetProperty("promotion", out var state) ? state.GetString() : null) == wanted;
+                string? state = (await replica.StatusAsync()).TryGetProperty("promotion", out var said) ? said.GetString() : null;
+                Assert.True(mayBePrepared || state != PromotionStates.Prepared, "it is prepared without a write quorum");
+                return state == wanted;
             },
             patience: wanted is null ? TimeSpan.FromSeconds(25) : null,
             describe: () => Task.FromResult(replica.Log));
