@@ -6,7 +6,7 @@ namespace Redoubt.Load.Reports;
 
 /// <summary>Answers a <see cref="LoadQuery"/> from what the copies have together. Equal files are fetched once.</summary>
 /// <param name="copies">All of the volume's.</param>
-/// <param name="time">The present.</param>
+/// <param name="time">The present, and what waiting goes by.</param>
 public sealed class ReportReader(IReadOnlyList<ILoadCopy> copies, TimeProvider time)
 {
     private const int MostPoints = 10_000;
@@ -128,7 +128,8 @@ public sealed class ReportReader(IReadOnlyList<ILoadCopy> copies, TimeProvider t
         {
             if (call.IsCompletedSuccessfully && ++answers > copies.Count / 2)
             {
-                await ((Task)Task.WhenAll(calls)).WaitAsync(Grace, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ((Task)Task.WhenAll(calls)).WaitAsync(Grace, time, cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 break;
             }
         }

@@ -6,6 +6,7 @@ using Redoubt.Load.Reports;
 using Redoubt.Load.Samples;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Load;
+using Redoubt.Storage.Peers;
 using Redoubt.Storage.Tests.Branches;
 
 namespace Redoubt.Storage.Tests.Load;
@@ -124,11 +125,11 @@ public sealed class LoadCopiesTests
     private static async Task AssertWholeAsync(TestVolume volume, LoadQuery query)
     {
         var report = await ReadAsync(volume, query);
+        Assert.Empty(report.Warnings);
         var blocker = Assert.Single(report.Blockers);
         Assert.Equal((4711, "VACUUM FULL t", 4 * 120), (blocker.Pid, blocker.Query, blocker.WaitedSeconds));
         Assert.Equal([("Lock:relation", 2), ("CPU", 1)], report.Series.Select(series => (series.Name, series.Average)));
         Assert.Equal(("-5", "shop", 2), (report.Queries[0].QueryId, report.Queries[0].Database, report.Queries[0].Waits["Lock:relation"]));
-        Assert.Empty(report.Warnings);
     }
 
     private static async Task SyncAsync(TestVolume volume, params int[] copies)
@@ -149,7 +150,25 @@ public sealed class LoadCopiesTests
         }
     }
 
-    private static Task<LoadReport> ReadAsync(TestVolume volume, LoadQuery query) =>
-        new ReportReader([.. volume.Server(0).Host.Copies.Select(peer => new PeerLoad(peer, query.Volume))], TimeProvider.System)
-            .ReadAsync(query, default);
+    /// <summary>With new connections, as the command has. A server's own may be in backoff from before the other copies listened.</summary>
+    private static async Task<LoadReport> ReadAsync(TestVolume volume, LoadQuery query)
+    {
+        var peers = volume.Options(0).Segments.Select((address, index) => new Peer(index, address, null, new DrillState())).ToList();
+        try
+        {
+            var reader = new ReportReader([.. peers.Select(peer => new PeerLoad(peer, query.Volume))], new NoTimeouts());
+            return await reader.ReadAsync(query, default);
+        }
+        finally
+        {
+            peers.ForEach(peer => peer.Dispose());
+        }
+    }
+
+    /// <summary>These tests give single copies what no other has, so the reader must wait for the slowest.</summary>
+    private sealed class NoTimeouts : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
 }
