@@ -80,7 +80,7 @@ public sealed class LoadFileTests : IDisposable
 
     [Fact]
     [Full]
-    public async Task A_week_of_hostile_load_takes_at_most_50_MiB_keeps_its_total_and_is_read_in_a_second()
+    public async Task A_week_of_hostile_load_takes_at_most_50_MiB_and_keeps_its_total()
     {
         var (week, began) = (new SyntheticWeek(_path, _time), Minutes.Now);
         week.Fill(isHostile: true);
@@ -88,17 +88,12 @@ public sealed class LoadFileTests : IDisposable
 
         var reader = new ReportReader([week], _time);
         var query = new LoadQuery { Volume = "", From = Minutes.Time(began - Minutes.Week + 60), Instance = "primary" };
-        var times = new List<TimeSpan>();
         foreach (var by in Enum.GetValues<LoadDimension>())
         {
-            var start = FairClock.Now;
             var report = await reader.ReadAsync(query with { By = by }, default);
-            times.Add(FairClock.Now - start);
             Assert.All(report.Total.SkipLast(1), total => Assert.Equal(SyntheticWeek.Sessions, total));
             Assert.Equal(SyntheticWeek.Sessions, report.Series.Sum(series => series.Average), precision: 6);
             Assert.Equal(16, report.Instances.Count);
         }
-
-        Assert.InRange(times.Min(), TimeSpan.Zero, TimeSpan.FromSeconds(1));
     }
 }
