@@ -67,6 +67,7 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
         if (Find(SnapshotPin.RehearsalId) is { } pin && pin.IsInForce())
         {
             _changed[pin.Id] = pin.Deleted(nowUnixMs);
+            Deleted.Add(pin);
         }
     }
 

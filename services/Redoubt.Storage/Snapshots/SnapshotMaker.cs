@@ -253,6 +253,14 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     public async Task<(ulong Epoch, Pin[] Pins)> PinsOfAsync(KnownPins known, Pin source, Pin pin, CancellationToken cancellation)
     {
         var states = await _poll.StatesAsync(QuorumKind.Write, cancellation).ConfigureAwait(false);
+        if (!states.IsQuorum)
+        {
+            // Fewer may all obey an epoch from before the source, under which they would take void WAL for durable.
+            string problem = states.Problem ?? "new ones have not joined yet";
+            throw new SnapshotException(
+                Refusal.Unknown, $"too few copies answer ({problem}); the quorum is {shape.WriteQuorum} of {shape.Copies}");
+        }
+
         var pins = new Pin[shape.Groups];
         for (int g = 0; g < shape.Groups; g++)
         {
