@@ -46,9 +46,10 @@ internal sealed class VolumeProvisioner : IAsyncDisposable
                     await DeleteReleasedAsync();
                 }
             }
-            catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or OperationCanceledException)
+            catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or OperationCanceledException
+                or InvalidOperationException)
             {
-                // The API server is away, or a node's disk is being wiped: the next round tries again.
+                // The API server is away, a node is powered off, or its disk is being wiped: the next round tries again.
             }
         }
     }
