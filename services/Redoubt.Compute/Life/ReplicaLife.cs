@@ -284,7 +284,7 @@ internal sealed class ReplicaLife(
     /// <exception cref="OperationCanceledException">That took too long; the promotion then has more to write.</exception>
     public async Task WritePagesAsync(CancellationToken stop)
     {
-        if (_checkpoints is not { } checkpoints || _volume.Vdl < _control!.Lsn.Value + LittleLog)
+        if (_checkpoints is not { } checkpoints || _progress!.Vdl < _control!.Lsn.Value + LittleLog)
         {
             return;
         }
@@ -292,7 +292,7 @@ internal sealed class ReplicaLife(
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(WriteTimeout);
         await _volume.LookAsync(limit.Token).ConfigureAwait(false);
-        ulong began = _volume.Vdl;
+        ulong began = _progress.Vdl;
         for (bool isAsked = false; ; isAsked = true)
         {
             var control = await _volume.ControlAsync(_volume.Vdl, limit.Token).ConfigureAwait(false);
@@ -305,7 +305,7 @@ internal sealed class ReplicaLife(
             await Task.Delay(CheckpointPause, limit.Token).ConfigureAwait(false);
         }
 
-        await CatchUpAsync(_progress!, limit.Token).ConfigureAwait(false);
+        await CatchUpAsync(_progress, limit.Token).ConfigureAwait(false);
         await checkpoints.RunAsync(limit.Token).ConfigureAwait(false);
     }
 

@@ -51,6 +51,8 @@ public sealed class PromotionTests
 
         // Preparing makes a restartpoint behind the table, and the primary goes on.
         string written = await primary.AskAsync("SELECT pg_current_wal_flush_lsn()::text", "postgres", Password);
+        string hasReplayed = $"SELECT pg_last_wal_replay_lsn() >= '{written}'";
+        await Wait.UntilAsync("the table's replay", async () => await replica.AskAsync(hasReplayed, "postgres", Password) == "True");
         Assert.Equal(HttpStatusCode.OK, await SendAsync(replica, prepare.Path, Sign(authority, prepare, nonce)));
         await replica.WhenAsync("preparation", s => s.TryGetProperty("promotion", out var p) && p.GetString() == PromotionStates.Prepared);
         await primary.AskAsync("INSERT INTO t VALUES (0)", "postgres", Password);
