@@ -53,12 +53,14 @@ public sealed class CpuResizeTests
         {
             // The minute must end after the operator has seen both reports, and a new one lists the pods before it plans.
             await harness.StopOperatorAsync();
+            Backdate(harness, Primary);
+            Backdate(harness, Replica);
             harness.StartOperator();
-            await harness.ReplanAsync();
-            harness.Clock.Skip(TimeSpan.FromSeconds(62));
         }
 
-        await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-3", () => "a new replica has taken over");
+        await harness.UntilAsync(
+            () => harness.Cluster()?.Status?.Primary == "demo-compute-3",
+            () => $"a new replica has taken over, now {harness.Cluster()?.Status?.Primary}: {Story(harness)}");
         await SettledAsync(harness);
 
         // Messages that differ only in a pod's number are one event.
@@ -81,6 +83,16 @@ public sealed class CpuResizeTests
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-3", () => "a new replica has taken over");
         await SettledAsync(harness);
     }
+
+    /// <summary>Ends a resize's minute. With a skipped clock a new replica would seem a minute old too, and not be waited for.</summary>
+    private static void Backdate(OperatorHarness harness, string pod) => harness.Registry.Change(BuiltInTypes.Pods, "default", pod, found =>
+    {
+        string hash = found.Text("metadata", "annotations", "redoubt.dev/resize")!.Split(' ')[0];
+        found.Child("metadata").Child("annotations")["redoubt.dev/resize"] = $"{hash} {DateTime.UtcNow.AddSeconds(-62):O}";
+    });
+
+    private static string Story(OperatorHarness harness) =>
+        string.Join("; ", harness.Events().Select(e => e.Text("message")));
 
     private static async Task FindNoRoomAsync(OperatorHarness harness, string pod, string reason)
     {
