@@ -19,6 +19,9 @@ internal sealed class ScriptedSegment(int copy, int copies = 3) : ISegment
     /// <summary>It goes as soon as it has been cut.</summary>
     public bool DiesWhenCut { get; init; }
 
+    /// <summary>The configuration that it has stored.</summary>
+    public VolumeConfiguration Configuration { get; init; } = TestConfigurations.First(VolumeShape.ForCopies(copies));
+
     public SegmentState State { get; set; } = new() { Segment = new SegmentId() };
 
     public void Follow(VolumeConfiguration? configuration)
@@ -61,7 +64,7 @@ internal sealed class ScriptedSegment(int copy, int copies = 3) : ISegment
         }
 
         State.Epoch = epoch;
-        State.Configuration = TestConfigurations.First(VolumeShape.ForCopies(copies));
+        State.Configuration = Configuration;
         State.Vote = State.Configuration.VoteOf($"d{copy}");
         return Task.FromResult(State.Clone());
     }

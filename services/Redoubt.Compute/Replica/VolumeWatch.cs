@@ -279,21 +279,11 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <summary>Asks whether a write quorum of every group answers now. <see cref="HearsWriteQuorum"/> may be seconds old.</summary>
     internal async Task<bool> ReachesWriteQuorumAsync()
     {
-        using var timeout = new CancellationTokenSource(CallTimeout);
-        var reached = await Task.WhenAll(_copies.Select(async group =>
-        {
-            int votes = 0;
-            await foreach (var call in Task.WhenEach(group.Select(c => VotesAsync(c, timeout.Token))).ConfigureAwait(false))
-            {
-                if (await call.ConfigureAwait(false) && ++votes == _options.Shape.WriteQuorum)
-                {
-                    return true;
-                }
-            }
-
-            return false;
-        })).ConfigureAwait(false);
-        await timeout.CancelAsync().ConfigureAwait(false);
+        var reached = await Task.WhenAll(_copies.Select(group => QuorumProbe.IsMetAsync(
+            [.. group.Select(c => c.Segment)],
+            ConfigurationRules.Newest(group.Select(c => c.State).OfType<SegmentState>()),
+            _options.Shape,
+            CallTimeout))).ConfigureAwait(false);
         return !reached.Contains(false);
     }
 
@@ -345,18 +335,6 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <summary>For each shard, the copies of a group that hold it, or that have not said otherwise.</summary>
     private static IEnumerable<WatchedCopy[]> Holders(WatchedCopy[] group) =>
         Partitions.Shards.Select(shard => Array.FindAll(group, c => c.State?.Pages().Covers(shard) != false));
-
-    private static async Task<bool> VotesAsync(WatchedCopy copy, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await copy.Segment.GetStateAsync(cancellationToken).ConfigureAwait(false)).Joined;
-        }
-        catch (Exception e) when (e is SegmentUnavailableException or OperationCanceledException)
-        {
-            return false;
-        }
-    }
 
     private async Task<LocateLsnReply?> LocateAsync(WatchedCopy copy, ulong at, bool control, CancellationToken cancellationToken)
     {
