@@ -1,5 +1,7 @@
+using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Shipping;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Tests;
@@ -34,6 +36,34 @@ public sealed class SharedMemoryTests : IDisposable
 
         Assert.False(File.Exists(first.LogPage));
         Assert.False(File.Exists(second.LogPage));
+    }
+
+    [Fact]
+    public void An_agent_that_starts_beside_a_killed_one_leaves_what_that_one_needs_to_reuse_its_pages()
+    {
+        const ulong Epoch = 4, Vdl = 0x3C0_0970;
+        ServerFiles killed = Files("killed"), neighbour = Files("neighbour"), next = Files("killed");
+        try
+        {
+            killed.Prepare();
+            new ChangedPages(killed.ChangedPages, Epoch).Dispose();
+            using (var page = new LogPage(killed.LogPage))
+            {
+                page.SetVdl(Vdl);
+            }
+
+            killed.Release();
+            neighbour.Prepare();
+
+            Assert.True(LogPage.AllowsEnd(next.LogPage, Vdl));
+            next.Prepare(Epoch);
+            Assert.NotNull(next.Left);
+        }
+        finally
+        {
+            neighbour.RemoveMemory();
+            next.RemoveMemory();
+        }
     }
 
     private ServerFiles Files(string name) => new(

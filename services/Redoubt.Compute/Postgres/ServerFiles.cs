@@ -241,7 +241,7 @@ public sealed class ServerFiles
                     continue;
                 }
 
-                string[] useful = [InUse, Path.GetFileName(ChangedPages), Path.GetFileName(Locks)];
+                string[] useful = [InUse, Path.GetFileName(ChangedPages), Path.GetFileName(Locks), Path.GetFileName(LogPage)];
                 foreach (string file in Directory.EnumerateFiles(folder).Where(f => !useful.Contains(Path.GetFileName(f))))
                 {
                     File.Delete(file);
