@@ -950,6 +950,7 @@ static int fetch_pages(const char *path, uint32_t block, uint32_t count, char *c
         error = ask_once(path, block, count, pages, deadline, &final, &keep);
         if (error == 0) return keep ? 0 : NOT_TO_KEEP;
         if (error == EALREADY) return READ_AGAIN;
+        leave_if_orphaned();
         if (is_interrupted(path, start))
         {
             /* PostgreSQL would repeat a read that ends with EINTR, and takes any other unusual number for a fault in itself. */
