@@ -32,7 +32,7 @@ public sealed record CopyState(
 
     /// <summary>As workflows see it.</summary>
     internal CopyView View(int groups) => new(
-        Name, IsReady, IsComplete(groups), Enumerable.Range(0, groups).Any(g => Segment(g)?.Hydrating is not null), Report?.Storage?.Branches?.Incomplete > 0);
+        Name, IsReady, IsComplete(groups), Enumerable.Range(0, groups).Any(g => Segment(g)?.Hydrating is not null));
 
     /// <summary>Whether the segment of one group is complete, by its own word and the writer's. It may still copy a shard.</summary>
     private bool SegmentIsComplete(int group) =>

@@ -18,9 +18,9 @@ internal static class DrainPlan
 
         var cannotReturn = draft.Copies.Any(c => c.Pod?.Trouble() is { Reason: "Unschedulable" } && draft.SomeNodeIsCordoned);
 
-        // The last holder of a shard stays, even while the pods that copy from it are ready.
-        bool hasLastHolder = draft.OldStatus.PageLayout is not null
-            && PageLayoutPlan.Placement(draft) is { IsDivided: true, FewestServing: 1 };
+        // The last holder of a shard, a branch or a snapshot stays, even while the pods that copy from it are ready.
+        bool hasLastHolder = (draft.OldStatus.PageLayout is not null && PageLayoutPlan.Placement(draft) is { IsDivided: true, FewestServing: 1 })
+            || draft.Inventory.Incomplete.Any(holding => holding.Holders == 1);
 
         // The budget counts the pods of an earlier volume too, from which pages are still copied.
         return (hasLastHolder ? draft.Shape.Copies : cannotReturn ? draft.Shape.WriteQuorum : draft.Shape.Copies - 1) + draft.OtherStoragePods.Count(p => !p.IsTerminating());

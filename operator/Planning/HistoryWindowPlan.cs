@@ -26,8 +26,7 @@ internal static class HistoryWindowPlan
             return new WindowSummary(status, old.Status == "Unknown" ? null : old.Status == "True", old.Reason, old.Message);
         }
 
-        var summary = WindowSummary.Of(
-            spec.Length(), draft.Shape.WriteQuorum, draft.Copies.Select(c => c.Answers ? c.Report!.Storage!.History : null));
+        var summary = draft.Inventory.History(spec.Length());
         if (summary.IsKept is null && draft.Copies.FirstOrDefault(IgnoresWindow) is { } copy)
         {
             summary.Status.Message = $"{copy.Name} runs a release without history windows; remove or update spec.images.storage";

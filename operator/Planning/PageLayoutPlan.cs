@@ -38,18 +38,11 @@ internal static class PageLayoutPlan
     }
 
     /// <summary>Null: the volume cannot be divided, or no copy says what it holds.</summary>
-    public static PagePlacement? Placement(PlanDraft draft) => PagePlacement.Of(
-    [
-        .. draft.Copies.Select(c => new PagePlacement.Copy(
-            c.Name, draft.ZoneOf(c), c.Segment(0), c.Report?.Storage?.Branches?.Incomplete > 0)),
-    ]);
-
-    /// <summary>True when a copy can be stopped, or lose its disk, and each of its shards keeps two holders.</summary>
-    public static bool CanSpare(PlanDraft draft, CopyState copy) => Placement(draft)?.CanSpare(copy.Index) ?? true;
+    public static PagePlacement? Placement(PlanDraft draft) => draft.Inventory.Pages;
 
     /// <summary>A copy that waits for a shard may need the new pod to get it, such as the archive's credentials.</summary>
-    public static bool MayRestart(PlanDraft draft, CopyState copy) => CanSpare(draft, copy) || copy.Segment(0)?.Shards is { Held: [] }
-        || Placement(draft)!.FewestServing == 0;
+    public static bool MayRestart(PlanDraft draft, CopyState copy) => Placement(draft) is not { } pages || pages.CanSpare(copy.Index)
+        || copy.Segment(0)?.Shards is { Held: [] } || pages.FewestServing == 0;
 
     /// <summary>Adds problems and activities. Two holders are no problem of their own: the third one's segment is not complete.</summary>
     public static PageLayoutStatus? Tell(PlanDraft draft)

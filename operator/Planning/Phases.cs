@@ -28,6 +28,8 @@ public static class Phases
         [Imports.ImportHealth.Failed] = "import",
         [Imports.ImportHealth.Refused] = "import",
         [Imports.ImportHealth.Stalled] = "import",
+        [InventoryPlan.Incomplete] = "holders",
+        [InventoryPlan.Lost] = "data lost",
         ["LimitRange"] = "limits",
         ["NameTaken"] = "name taken",
         ["NamespaceTerminating"] = "namespace",

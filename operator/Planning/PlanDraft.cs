@@ -99,6 +99,10 @@ public sealed class PlanDraft
     public IReadOnlyList<string> KnownZones { get; }
     public IReadOnlyList<CopyState> Copies { get; }
 
+    /// <summary>What the copies hold.</summary>
+    internal Orchestration.Storage.Inventory Inventory => field ??= new(
+        [.. Copies.Select(c => new Orchestration.Storage.InventoryCopy(c.Name, ZoneOf(c), c.Answers ? c.Report!.Storage : null))], Shape.WriteQuorum);
+
     /// <summary>Pods of the primary and of those before it, oldest first.</summary>
     public IReadOnlyList<V1Pod> ComputePods { get; }
 

@@ -21,8 +21,8 @@ internal static class RepairPlan
 
     /// <summary>Whether a copy may be taken away together with its volume.</summary>
     public static bool MayGo(PlanDraft draft, CopyState copy) => !draft.CopyGoes && CopyReplacement.Plan(new(
-        CopyReplacement.Stage.Wanted, copy.View(draft.Groups), [.. draft.Copies.Where(c => c != copy).Select(c => c.View(draft.Groups))], draft.Shape.WriteQuorum, HasRoomBeside: false,
-        ArePagesSafe: copy.Claim?.Status?.Phase == "Lost" || PageLayoutPlan.CanSpare(draft, copy) || IsStrandedBesideHolder(draft, copy))) switch
+        CopyReplacement.Stage.Wanted, copy.View(draft.Groups), [.. draft.Copies.Where(c => c != copy).Select(c => c.View(draft.Groups) with { LacksBranches = draft.Inventory.Lacks(c.Index) })], draft.Shape.WriteQuorum, HasRoomBeside: false,
+        ArePagesSafe: copy.Claim?.Status?.Phase == "Lost" || draft.Inventory.CanSpare(copy.Index) || IsStrandedBesideHolder(draft, copy))) switch
     {
         [CopyReplacement.Step.AwaitBranches] => !BranchHostPlan.AwaitsOthers(draft, copy),
         var steps => steps is [CopyReplacement.Step.Retire],
@@ -51,7 +51,7 @@ internal static class RepairPlan
 
     /// <summary>A disk whose node is gone serves nothing, so one holder is enough to replace it. Two such would wait for each other.</summary>
     private static bool IsStrandedBesideHolder(PlanDraft draft, CopyState copy) =>
-        !copy.Answers && Finding(draft, copy) is not null && PageLayoutPlan.Placement(draft)!.CanSpare(copy.Index, others: 1);
+        !copy.Answers && Finding(draft, copy) is not null && draft.Inventory.CanSpare(copy.Index, others: 1);
 
     private static bool IsHeldByVolume(CopyState copy) =>
         copy.Pod?.Trouble() is { Reason: "Unschedulable", Message: var said } && VolumeElsewhere.Any(w => said.Contains(w, StringComparison.Ordinal));

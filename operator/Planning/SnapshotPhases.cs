@@ -45,6 +45,7 @@ public static class SnapshotPhases
         string name = of.Spec.Cluster;
         return same.Pin is null || !claims.Any(c => c.Metadata.Label(Names.VolumeLabel) == same.VolumeId)
                 ? Status(of, Gone, "VolumeGone", $"The volume that held this snapshot is gone; its LSN may still be in the archive of {name}. Delete the snapshot", now, same)
+            : InventoryPlan.LossOf(cluster, same.Pin) is { } loss ? Status(of, Gone, InventoryPlan.Lost, loss, now, same)
             : cluster is { Metadata.DeletionTimestamp: null } ? Status(of, Ready, "Kept", Keeps(of), now, same)
             : cluster?.Spec.DeletionPolicy == "Delete" ? Status(of, Waiting, "ClusterDeleted", $"DatabaseCluster {name} is being deleted with its volumes, and this snapshot with them", now, same)
             : Status(of, Waiting, "ClusterDeleted", $"DatabaseCluster {name} was deleted; its retained volumes still hold this snapshot. Create the cluster again to use it", now, same);

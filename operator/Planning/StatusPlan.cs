@@ -38,6 +38,7 @@ internal static class StatusPlan
         var gateway = GatewayPlan.Tell(draft);
         var archive = ArchivePlan.Status(draft);
         var replicas = ReplicaPlan.Status(draft);
+        var incomplete = deleting ? null : InventoryPlan.Report(draft);
 
         // The first problem is the reason, and a point that cannot be shown must not hide another.
         var points = draft.Problems.FindAll(p => p.Reason == PointInTimePlan.Failed);
@@ -157,6 +158,7 @@ internal static class StatusPlan
             ReplicaPods = replicas.Count > 0 ? replicas : null,
             PointInTimeReplicas = PointInTimePlan.Status(draft),
             PageLayout = pages,
+            Incomplete = incomplete,
             SegmentsReady = $"{complete}/{segments.Count}",
             Segments = segments,
             History = window?.Status,

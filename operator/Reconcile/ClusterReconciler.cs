@@ -245,6 +245,8 @@ public sealed class ClusterReconciler(
         metrics.ClusterReady.RemoveLabelled(key.Namespace, key.Name);
         metrics.VolumesCanGrow.RemoveLabelled(key.Namespace, key.Name);
         metrics.Gateways.Set(key, status: null);
+        metrics.DataLost.RemoveLabelled(key.Namespace, key.Name);
+        metrics.DataAtRisk.RemoveLabelled(key.Namespace, key.Name);
         foreach (var state in SegmentStates.All)
         {
             metrics.ClusterSegments.RemoveLabelled(key.Namespace, key.Name, state);
@@ -256,6 +258,8 @@ public sealed class ClusterReconciler(
         var ready = status.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         metrics.ClusterReady.WithLabels(key.Namespace, key.Name).Set(ready ? 1 : 0);
         metrics.Gateways.Set(key, status);
+        metrics.DataLost.WithLabels(key.Namespace, key.Name).Set(status.Incomplete?.Count(h => h.Lost) ?? 0);
+        metrics.DataAtRisk.WithLabels(key.Namespace, key.Name).Set(status.Incomplete?.Any(h => h is { Lost: false, Holders: < 2 }) == true ? 1 : 0);
         if (status.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.VolumesCanGrow) is { } growth)
         {
             metrics.VolumesCanGrow.WithLabels(key.Namespace, key.Name).Set(growth.Status == "True" ? 1 : 0);

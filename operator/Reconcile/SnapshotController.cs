@@ -45,6 +45,7 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         caches.Clusters.Changed += (old, now) =>
         {
             if (old?.Status?.SegmentsReady != now?.Status?.SegmentsReady || old?.Status?.VolumeId != now?.Status?.VolumeId || old?.Status?.Epoch != now?.Status?.Epoch
+                || InventoryPlan.Losses(old) != InventoryPlan.Losses(now)
                 || (old is { Metadata.DeletionTimestamp: null }) != (now is { Metadata.DeletionTimestamp: null }) || now is null)
             {
                 queue.Add(ObjectKey.Of((now ?? old)!));

@@ -21,6 +21,9 @@ public sealed class OperatorMetrics
         ClusterReady = factory.CreateGauge("redoubt_cluster_ready", "1 when the condition Ready is True.", "namespace", "name");
         VolumesCanGrow = factory.CreateGauge(
             "redoubt_cluster_volumes_can_grow", "1 when the condition VolumesCanGrow is True. Only with spec.storage.autoGrow.", "namespace", "name");
+        DataLost = factory.CreateGauge("redoubt_cluster_data_lost", "Branches and snapshots of a cluster that no storage copy has in full.", "namespace", "name");
+        DataAtRisk = factory.CreateGauge(
+            "redoubt_cluster_data_at_risk", "1 while a running copy lacks a branch, a snapshot or unarchived WAL that has fewer than two holders.", "namespace", "name");
         ClusterSegments = factory.CreateGauge("redoubt_cluster_segments", "Segments of a cluster by state.", "namespace", "name", "state");
         ClusterBranches = factory.CreateGauge("redoubt_cluster_branches", "DatabaseBranches of a cluster by phase.", "namespace", "name", "phase");
         StreamReady = factory.CreateGauge(
@@ -39,6 +42,10 @@ public sealed class OperatorMetrics
     public Gauge ClusterReady { get; }
     public Gauge VolumesCanGrow { get; }
     public Gauge ClusterSegments { get; }
+
+    public Gauge DataLost { get; }
+
+    public Gauge DataAtRisk { get; }
     public Gauge ClusterBranches { get; }
     public Gauge StreamReady { get; }
     public Gauge Leader { get; }
@@ -48,7 +55,7 @@ public sealed class OperatorMetrics
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()
     {
-        foreach (var gauge in (Gauge[])[ClusterReady, VolumesCanGrow, ClusterSegments, ClusterBranches, StreamReady, .. Verify.Gauges, .. Gateways.Gauges])
+        foreach (var gauge in (Gauge[])[ClusterReady, VolumesCanGrow, ClusterSegments, DataLost, DataAtRisk, ClusterBranches, StreamReady, .. Verify.Gauges, .. Gateways.Gauges])
         {
             foreach (var labels in gauge.GetAllLabelValues().ToList())
             {

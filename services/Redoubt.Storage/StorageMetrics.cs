@@ -170,15 +170,15 @@ public sealed class StorageMetrics
     });
 
     /// <summary>Every look at the metrics asks which shards are current here. A volume of full copies has no such series.</summary>
-    internal void Shards(Func<(ShardsReport? Report, bool IsHydrating)> look) => Registry.AddBeforeCollectCallback(() =>
+    internal void Shards(Func<(ShardsReport? Report, bool LacksData)> look) => Registry.AddBeforeCollectCallback(() =>
     {
-        var (report, isHydrating) = look();
+        var (report, lacksData) = look();
         foreach (var (shard, holders) in (report?.Holders ?? []).Index())
         {
             string label = shard.ToString(System.Globalization.CultureInfo.InvariantCulture);
             if (holders.Count < PageLayouts.Copies)
             {
-                _shardCurrent.WithLabels(label).Set(report!.IsIntact && !isHydrating && report.Held.Contains(shard) ? 1 : 0);
+                _shardCurrent.WithLabels(label).Set(report!.IsIntact && !lacksData && report.Held.Contains(shard) ? 1 : 0);
             }
             else
             {

@@ -4,7 +4,7 @@ metadata:
   name: databaseclusters.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "2"
+    redoubt.dev/revision: "3"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -2346,9 +2346,22 @@ spec:
                   properties:
                     pageCopies: {description: Copies of each page that are in force., type: integer, format: int32}
                     pageShards: {description: Shards that are in force., type: integer, format: int32}
-                    currentHolders: {description: "Fewest holders of any shard that are not down, stale, being rebuilt or being restored.", type: integer, format: int32}
+                    currentHolders: {description: "Fewest holders of any shard that are not down, stale, being rebuilt or being restored, and that have every branch and snapshot.", type: integer, format: int32}
                     change: {description: "Layout that the cluster changes to, and what the change waits for. Absent when there is no change.", type: string}
                     message: {description: "The same as a sentence, with a warning if the zones do not protect the pages.", type: string}
+                incomplete:
+                  description: Branches, snapshots and unarchived WAL that a running storage copy lacks, the worst first. It has all that are lost, and at most 20 others.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    properties:
+                      kind: {description: "One of branch, snapshot and wal.", type: string}
+                      id: {description: "Pin of the snapshot, or volume id of the branch.", type: string}
+                      name: {description: Name of the snapshot or branch., type: string}
+                      holders: {description: "Copies that have all of it, in the shard that has fewest.", type: integer, format: int32}
+                      lost: {description: "True if every copy answers, and some of its pages are on none.", type: boolean}
+                      message: {description: "Which copies lack it, or what to do.", type: string}
                 segmentsReady:
                   description: Complete and total segments, such as 6/6.
                   type: string

@@ -72,6 +72,20 @@ groups:
         annotations:
           summary: "Some pages of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} have {{ $value }} current holders of 3"
           runbook_url: RUNBOOKS/RedoubtPageHoldersLow.md
+      - alert: RedoubtDataAtRisk
+        expr: redoubt_cluster_data_at_risk > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A branch, a snapshot or unarchived WAL of {{ $labels.namespace }}/{{ $labels.name }} has fewer than two holders"
+          runbook_url: RUNBOOKS/RedoubtDataAtRisk.md
+      - alert: RedoubtDataLost
+        expr: redoubt_cluster_data_lost > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} branches or snapshots of {{ $labels.namespace }}/{{ $labels.name }} are lost"
+          runbook_url: RUNBOOKS/RedoubtDataLost.md
       - alert: RedoubtCopySlow
         expr: |
           sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))

@@ -70,10 +70,10 @@ public static class BranchHostPlan
         return "the operator has not listed its branches yet";
     }
 
-    /// <summary>Whether a copy that serves has to stay, because another one lacks a branch.</summary>
+    /// <summary>Whether a copy that serves has to stay, because another one lacks a branch or a snapshot.</summary>
     internal static bool AwaitsOthers(PlanDraft draft, CopyState copy)
     {
-        if (draft.Copies.FirstOrDefault(c => c != copy && c.Report?.Storage?.Branches?.Incomplete > 0) is not { } lacking)
+        if (draft.Copies.FirstOrDefault(c => c != copy && draft.Inventory.Lacks(c.Index)) is not { } lacking)
         {
             return false;
         }

@@ -126,7 +126,11 @@ internal static class BranchVolumePlan
                 new Problem("SizeLimit", $"The branch has reached its size limit of {draft.Spec.MaxSize}: raise spec.maxSize"));
         }
 
-        if (stored.Message.Length > 0)
+        if (InventoryPlan.LossOf(draft.Cluster, stored.Volume) is { } loss)
+        {
+            draft.Fail(BranchPhases.Lost, InventoryPlan.Lost, loss);
+        }
+        else if (stored.Message.Length > 0)
         {
             draft.Problems.Add(new Problem("StorageDegraded", PlannedEvent.Capital(stored.Message)));
         }

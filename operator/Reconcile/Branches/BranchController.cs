@@ -55,7 +55,7 @@ internal sealed class BranchController
 
     /// <summary>What the plans of its branches depend on. The rest of a busy cluster's status changes every few seconds.</summary>
     private static object Facts(DatabaseCluster? cluster) => (
-        cluster?.Metadata.Uid, cluster?.Metadata.Generation, cluster?.Metadata.DeletionTimestamp,
+        cluster?.Metadata.Uid, cluster?.Metadata.Generation, cluster?.Metadata.DeletionTimestamp, InventoryPlan.Losses(cluster),
         cluster is null ? null : OperatorClaim.On(cluster)?.Operator, cluster?.Status?.VolumeId, cluster?.Status?.Restoring is null,
         cluster?.Status?.LastGoodComputeImage, cluster?.Status?.LastGoodAgentImage, cluster?.Status?.Restore?.Copied);
 

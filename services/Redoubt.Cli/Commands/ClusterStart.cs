@@ -147,7 +147,8 @@ internal static class ClusterStart
 
     /// <summary>Whether some processes have failed or lack a standby, and all others are ready: waiting longer changes nothing.</summary>
     private static bool IsSettled(ClusterStatus status) =>
-        status.Processes.Any(p => p.State == ProcessStates.Failed || p.StandbyProblem is not null)
+        (status.Processes.Any(p => p.State == ProcessStates.Failed || p.StandbyProblem is not null)
+            || status.Incomplete is [{ Lost: true }, ..])
         && status.Processes.All(p => p.State is ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed);
 
     private static string ReadFrom(string file, long offset)

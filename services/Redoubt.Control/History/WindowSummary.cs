@@ -2,6 +2,7 @@ using System.Globalization;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Wal;
 
 namespace Redoubt.Control.History;
@@ -22,7 +23,16 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
     /// <param name="window">The length that is asked for.</param>
     /// <param name="writeQuorum">Of the volume.</param>
     /// <param name="copies">What each copy reports; null for one that does not answer or keeps no window.</param>
-    public static WindowSummary Of(TimeSpan window, int writeQuorum, IEnumerable<HistoryReport?> copies)
+    public static WindowSummary Of(TimeSpan window, int writeQuorum, IEnumerable<HistoryReport?> copies) =>
+        Of(window, writeQuorum, copies, []);
+
+    /// <summary>The window of a volume with three page copies. Two holders of each shard must be able to pin a point too.</summary>
+    /// <param name="window">The length that is asked for.</param>
+    /// <param name="writeQuorum">Of the volume.</param>
+    /// <param name="copies">What each copy reports; null for one that does not answer or keeps no window.</param>
+    /// <param name="holders">By shard, what its current holders report. A last holder counts alone.</param>
+    public static WindowSummary Of(
+        TimeSpan window, int writeQuorum, IEnumerable<HistoryReport?> copies, IEnumerable<IEnumerable<HistoryReport?>> holders)
     {
         var reports = copies.OfType<HistoryReport>().ToList();
         var status = new HistoryStatus
@@ -32,14 +42,18 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
             MaxBytes = reports.Min(r => (long?)r.MaxBytes),
         };
         var counting = reports.Where(r => r.FromLsn is not null).OrderBy(r => Lsn.Parse(r.FromLsn!).Value).ToList();
-        if (counting.Count < writeQuorum)
+        var sets = holders.Select(shard => shard.OfType<HistoryReport>().Where(r => r.FromLsn is not null).ToList())
+            .Select(shard => (Reports: shard, Needed: Math.Clamp(shard.Count, 1, PageLayouts.Holders - 1)))
+            .Append((Reports: counting, Needed: writeQuorum)).ToList();
+        if (sets.Exists(set => set.Reports.Count < set.Needed))
         {
             status.Message = "too few storage copies report the history window";
             return new WindowSummary(status, null, TooFewCopies, status.Message);
         }
 
-        status.FromLsn = counting[writeQuorum - 1].FromLsn;
-        var from = counting.Select(r => r.FromTime).OrderBy(time => time ?? DateTimeOffset.MaxValue).ElementAt(writeQuorum - 1);
+        status.FromLsn = sets.Max(set => set.Reports.Select(r => Lsn.Parse(r.FromLsn!)).Order().ElementAt(set.Needed - 1)).ToString();
+        var latest = sets.Max(set => set.Reports.Select(r => r.FromTime ?? DateTimeOffset.MaxValue).Order().ElementAt(set.Needed - 1));
+        DateTimeOffset? from = latest == DateTimeOffset.MaxValue ? null : latest;
 
         // Rounded up: the time that is shown can be used.
         status.FromTime = from?.AddTicks(TimeSpan.TicksPerSecond - 1).UtcDateTime

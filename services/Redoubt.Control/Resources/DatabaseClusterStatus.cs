@@ -106,6 +106,9 @@ public sealed class DatabaseClusterStatus
     /// <summary>Null while every copy holds every page, and shall.</summary>
     [JsonPropertyName("pageLayout")] public PageLayoutStatus? PageLayout { get; set; }
 
+    /// <summary>The branches, snapshots and unarchived WAL that are lost, or that a running copy lacks; null: none.</summary>
+    [JsonPropertyName("incomplete")] public IList<HoldingStatus>? Incomplete { get; set; }
+
     /// <summary>Complete segments of all, for example <c>6/6</c>.</summary>
     [JsonPropertyName("segmentsReady")] public string? SegmentsReady { get; set; }
     [JsonPropertyName("segments")] public IList<SegmentStatus>? Segments { get; set; }

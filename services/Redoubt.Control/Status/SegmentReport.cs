@@ -20,6 +20,14 @@ public sealed record SegmentReport
     /// <summary>Volume durable LSN, as far as the segment knows it.</summary>
     public string? Vdl { get; init; }
 
+    /// <summary>Where the WAL that it keeps begins; null from release 0.3.0 and older.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LogStart { get; init; }
+
+    /// <summary>Below this LSN it has only the page versions of pins; null from release 0.3.0 and older.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Horizon { get; init; }
+
     /// <summary>One of <see cref="SegmentStates"/>.</summary>
     public string? State { get; init; }
 

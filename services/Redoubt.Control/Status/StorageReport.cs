@@ -31,6 +31,10 @@ public sealed record StorageReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BranchesReport? Branches { get; init; }
 
+    /// <summary>What it has of each snapshot and branch that it knows; null from release 0.3.0 and older.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<HoldingReport>? Holdings { get; init; }
+
     /// <summary>Its history window; null, and left out, while it keeps none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryReport? History { get; init; }

@@ -11,11 +11,21 @@ namespace Redoubt.Local.Branches;
 /// <summary>Branches as people are shown them: storage's entry, the record, and the state of the compute.</summary>
 internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, BranchComputes computes)
 {
+    /// <summary>A copy that hangs must not hold up every command on branches.</summary>
+    private static readonly TimeSpan InventoryTimeout = TimeSpan.FromSeconds(1);
+
     public async Task<IReadOnlyList<ListedBranch>> DescribeAsync(IEnumerable<Branch> branches)
     {
         var stored = host.Stored;
         int port = host.Gateway() is { } gateway ? new Uri(GatewayStatus.UriOf(gateway)).Port : stored.Gateway?.Port ?? 0;
-        return await Task.WhenAll(branches.Select(branch => DescribeAsync(branch, port, stored.AppDatabase)));
+        var listed = await Task.WhenAll(branches.Select(branch => DescribeAsync(branch, port, stored.AppDatabase)));
+        var inventory = await host.Status.InventoryAsync(host.Storage, host.Spec.WriteQuorum, InventoryTimeout);
+        return Array.ConvertAll(listed, branch => inventory.Find(branch.Volume) switch
+        {
+            { IsLost: true } lost => branch with { State = ListedBranch.Lost, Copies = 0, Message = lost.Message },
+            { Lacking.Count: > 0 } incomplete => branch with { Message = branch.Message ?? incomplete.Message },
+            _ => branch,
+        });
     }
 
     /// <summary>Null while there is no branch.</summary>

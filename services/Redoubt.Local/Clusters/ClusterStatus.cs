@@ -64,6 +64,9 @@ public sealed record ClusterStatus
     /// <summary>Bytes between compute and storage since compute started.</summary>
     public Traffic? Network { get; init; }
 
+    /// <summary>The branches, snapshots and unarchived WAL that are lost, or that a running copy lacks; null: none.</summary>
+    public IReadOnlyList<Control.Resources.HoldingStatus>? Incomplete { get; init; }
+
     /// <summary>Null: the cluster has no history window.</summary>
     public Control.Resources.HistoryStatus? History { get; init; }
 

@@ -17,7 +17,15 @@ internal static class PageStatus
             : report;
 
     /// <summary>Adds a shortage of holders to the phase and the message.</summary>
-    public static (string Phase, string? Message) Judge((string Phase, string? Message) rest, PagePlacement? pages) =>
+    public static (string Phase, string? Message) Judge((string Phase, string? Message) rest, Inventory inventory)
+    {
+        var (phase, message) = Judge(rest, inventory.Pages);
+        return inventory.Shortage is { } shortage && phase is ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Degraded
+            ? (ClusterPhases.Degraded, message is null ? shortage : $"{message}; {shortage}")
+            : (phase, message);
+    }
+
+    private static (string Phase, string? Message) Judge((string Phase, string? Message) rest, PagePlacement? pages) =>
         pages?.Shortage is not { } shortage ? rest : rest.Phase switch
         {
             ClusterPhases.Starting when pages.FewestServing > 0 || !pages.AllAnswer => rest,

@@ -87,6 +87,14 @@ internal sealed class StatusReader : IDisposable
     /// <summary>A storage process's status; null: it does not answer.</summary>
     public Task<StorageReport?> AskStorageAsync(ManagedProcess process) => AskAsync(process, StatusJson.Storage);
 
+    /// <summary>What the storage processes of one volume hold now.</summary>
+    public async Task<Inventory> InventoryAsync(IEnumerable<ManagedProcess> copies, int writeQuorum, TimeSpan? timeout = null)
+    {
+        using var limit = new CancellationTokenSource(timeout ?? Patience);
+        var asked = copies.Select(async copy => new InventoryCopy(copy.Is.Name, copy.Is.Zone, await AskAsync(copy, StatusJson.Storage, limit.Token)));
+        return new Inventory(await Task.WhenAll(asked), writeQuorum);
+    }
+
     /// <summary>A process that has no part in the cluster's phase.</summary>
     public async Task<ClusterStatus.Member> DescribeAsync(ManagedProcess process) => Describe(await ObserveAsync(process), []);
 
@@ -116,10 +124,10 @@ internal sealed class StatusReader : IDisposable
     {
         var compute = observed[^1].Compute;
         var cutOff = CutOff(compute);
-        var pages = PagePlacement.Of([.. observed[..^1].Select(o => new PagePlacement.Copy(
-            o.Process.Is.Name, o.Process.Is.Zone, o.Storage?.Segments is [var only] ? only : null, o.Storage?.Branches?.Incomplete > 0))]);
+        var inventory = new Inventory([.. observed[..^1].Select(o => new InventoryCopy(o.Process.Is.Name, o.Process.Is.Zone, o.Storage))], spec.WriteQuorum);
+        var pages = inventory.Pages;
         var members = observed.Select(o => Describe(o with { Storage = PageStatus.Shown(o.Storage, pages) }, cutOff)).ToList();
-        var (phase, message) = PageStatus.Judge(Judge(spec, members, IsNewVolume(observed[..^1])), pages);
+        var (phase, message) = PageStatus.Judge(Judge(spec, members, IsNewVolume(observed[..^1])), inventory);
         var rollbacks = observed.SelectMany(o => o.Storage?.Segments ?? []).Select(s => s.Rollback).Distinct();
         return new ClusterStatus
         {
@@ -135,11 +143,12 @@ internal sealed class StatusReader : IDisposable
             ReadQuorum = spec.ReadQuorum,
             Groups = spec.Groups,
             PageLayout = pages?.Describe(spec.Layout),
+            Incomplete = inventory.Incomplete.Count == 0 ? null : [.. inventory.Incomplete.Select(holding => holding.ToStatus())],
             Endpoints = new ClusterStatus.Addresses(LocalDatabase.Uri($"{port}"), []),
             Processes = [members[^1], .. members[..^1]],
             Network = new ClusterStatus.Traffic(compute?.LogBytesSent ?? 0, compute?.PageBytesReceived ?? 0),
-            History = observed.Select(o => o.Storage?.History).OfType<HistoryReport>().ToList() is [var first, ..] reports
-                ? Control.History.WindowSummary.Of(TimeSpan.FromMilliseconds(first.WindowMs), spec.WriteQuorum, reports).Status
+            History = observed.Select(o => o.Storage?.History).OfType<HistoryReport>().FirstOrDefault() is { } first
+                ? inventory.History(TimeSpan.FromMilliseconds(first.WindowMs)).Status
                 : null,
         };
     }

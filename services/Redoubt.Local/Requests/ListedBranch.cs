@@ -9,6 +9,9 @@ internal sealed record ListedBranch
     /// <summary>The state of a branch that is being copied into a cluster of its own. The others are those of a process.</summary>
     public const string Detaching = "detaching";
 
+    /// <summary>The state of a branch of which no storage copy has all pages.</summary>
+    public const string Lost = "lost";
+
     public required string Name { get; init; }
 
     /// <summary>The branch that it was made from, or the cluster's name.</summary>

@@ -66,9 +66,12 @@ internal sealed class PagePlacement
             ? new(copies, newest.Shards!.Holders)
             : null;
 
+    /// <summary>True when a shard is assigned to a copy, or the copy still serves it.</summary>
+    public bool MayHold(int copy, int shard) => _holders[shard].Contains(copy) || _copies[copy].Serves(shard);
+
     /// <summary>True when a copy holds no shard that has fewer than so many other holders which serve it.</summary>
     public bool CanSpare(int copy, int others = PageLayouts.Holders - 1) => !IsDivided
-        || Shards.Where(shard => _holders[shard].Contains(copy) || _copies[copy].Serves(shard))
+        || Shards.Where(shard => MayHold(copy, shard))
             .All(shard => _copies.Index().Count(other => other.Index != copy && other.Item.Serves(shard)) >= others);
 
     /// <summary>True when a segment only copies pages for a change of the layout, and no shard lacks a holder.</summary>
@@ -88,7 +91,7 @@ internal sealed class PagePlacement
         bool isChanging = Assigned != wanted || inForce != wanted
             || _copies.Any(c => c.Shards is { IsIntact: true } own && (own.HasLeftovers || own.Held.Except(own.Assigned).Any()));
         string? change = isChanging ? $"changing to {wanted.Describe()}: {hold ?? Awaited()}" : null;
-        int current = Shards.Min(shard => _copies.Count(c => c.Serves(shard) && c.Segment!.Hydrating is null));
+        int current = Shards.Min(shard => _copies.Count(c => c.Serves(shard) && c.HasEverything(shard) && c.Segment!.Hydrating is null));
         string?[] parts = [$"{inForce.Describe()}, {Plural.Of(current, "current holder")}", change, ZoneWarning()];
         return new PageLayoutStatus
         {
@@ -118,9 +121,12 @@ internal sealed class PagePlacement
     /// <param name="Name">Of its process.</param>
     /// <param name="Zone">Null: unknown.</param>
     /// <param name="Segment">Null: it does not answer.</param>
-    /// <param name="LacksBranches">It has yet to join or repair some.</param>
+    /// <param name="LacksBranches">It has yet to get a branch or a snapshot.</param>
     public sealed record Copy(string Name, string? Zone, SegmentReport? Segment, bool LacksBranches = false)
     {
+        /// <summary>Whether it has a shard of every branch and snapshot that is not lost.</summary>
+        public required Func<int, bool> HasEverything { get; init; }
+
         public ShardsReport? Shards => Segment?.Shards;
 
         /// <summary>Why it does not serve what it should.</summary>

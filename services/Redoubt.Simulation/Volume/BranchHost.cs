@@ -262,20 +262,11 @@ internal sealed class BranchHost
         }
     }
 
-    /// <summary>As <c>ParentSegment.AwaitReadableAsync</c> and <c>PinRepair.Regain</c>.</summary>
-    private void Prompt(GroupCopy parent, string child)
+    /// <summary>As <c>ParentSegment.AwaitReadableAsync</c>.</summary>
+    private static void Prompt(GroupCopy parent, string child)
     {
         var pin = parent.Ledger.FindPin(child);
         (pin is null ? parent.Ledger.PinsWanted : parent.Ledger.PeersWanted).Set();
-        if (pin is { DeletedUnixMs: 0, IsHeld: false })
-        {
-            string volume = parent.Context.Options.Volume;
-            var states = _processes.Configured.Select(n => n.CopiesOf(volume).ElementAtOrDefault(parent.Group)?.State());
-            if (states.Any(s => s is { Joined: true } && s.PinsHeld == s.Pins && s.Pins > parent.State().PinsHeld))
-            {
-                parent.Ledger.SuspectStore();
-            }
-        }
     }
 
     private void Close(OpenBranch branch)

@@ -52,6 +52,7 @@ internal sealed class GroupCopy
             Time = clock,
             Random = random,
             Wait = time.Wait,
+            IsArchived = () => archive is not null,
             Seat = seat,
             Parent = parent,
         };

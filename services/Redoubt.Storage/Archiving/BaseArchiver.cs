@@ -19,7 +19,7 @@ internal sealed class BaseArchiver(
     ArchiveOptions options)
 {
     /// <summary>What the pins of bases say that they are needed by.</summary>
-    public const string NeededBy = "the archive, until a base is written";
+    public const string NeededBy = SnapshotPin.NeededByArchive;
 
     /// <summary>With a retention a base is made this often within it, also when there is little log: older log can go only behind one.</summary>
     private const int BasesInRetention = 4;

@@ -108,7 +108,8 @@ internal sealed class SegmentHost : IDisposable
         Load = new LoadStore(options, Branches.Catalog);
         LoadKeeper = new LoadKeeper(Load, Branches.Catalog, _peers, Budget, options.Time, logger);
         metrics.Branches(() => Branches.Report);
-        metrics.Shards(() => (Root.Segments[0].Core.Ledger.ReportShards(), Root.Segments[0].State().Hydrating));
+        metrics.Shards(() => (Root.Segments[0].Core.Ledger.ReportShards(), Root.Segments[0].State().Hydrating
+            || Branches.Members.Incomplete > 0 || Root.Segments[0].Core.Ledger.PinIndex.Lacking.Count > 0));
         Disk.RefillBallast();
     }
 

@@ -125,6 +125,7 @@ internal static class StatusEndpoints
                 HeldForArchive = host.Segments.Sum(s => s.HeldForArchive),
             },
             Branches = host.Branches.Report,
+            Holdings = host.Branches.Holdings,
             History = HistoryOf(host),
         };
     }
@@ -149,6 +150,8 @@ internal static class StatusEndpoints
             Scl = new Lsn(s.Scl).ToString(),
             AppliedLsn = new Lsn(s.Applied).ToString(),
             Vdl = new Lsn(s.Vdl).ToString(),
+            LogStart = new Lsn(s.LogStart).ToString(),
+            Horizon = new Lsn(s.Horizon).ToString(),
             State = s.State,
             Message = s.Message,
             Quarantined = segment.IsQuarantined,

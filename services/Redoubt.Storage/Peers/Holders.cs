@@ -30,6 +30,10 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
 
     private IEnumerable<SegmentState> Answers => Others.Select(report).OfType<SegmentState>();
 
+    /// <summary>True when another copy holds as many pins as this one, and lacks no more.</summary>
+    public static bool HoldsPinsOf(SegmentState other, SegmentState mine) =>
+        other.PinsHeld >= mine.PinsHeld && other.Pins - other.PinsHeld <= mine.Pins - mine.PinsHeld;
+
     /// <summary>Up to where all holders, and two holders, of each shard that this copy lacks have flushed their pages.</summary>
     /// <param name="held">By this copy's store.</param>
     public (ulong All, ulong Two) Flushed(Partitions held)
@@ -56,7 +60,7 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
             string? why = Counted(copy, shard) is not { Joined: true } state || state.State == SegmentStates.Failed ? "is not complete"
                 : state.Hydrating && !mine.Hydrating ? "is still being restored"
                 : state.Flushed < Math.Max(logStart, state.LogStart) ? "has not caught up"
-                : state.PinsHeld < mine.PinsHeld || state.Pins - state.PinsHeld > mine.Pins - mine.PinsHeld ? "lacks a snapshot"
+                : !HoldsPinsOf(state, mine) ? "lacks a snapshot"
                 : null;
             if (why is not null)
             {
@@ -95,6 +99,10 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
     /// <summary>True when each shard of this copy is complete on two others, so that it can leave or discard its store.</summary>
     public bool CanSpare() => Partitions.Shards.All(shard => !configuration.IsDivided() || !configuration.AssignedTo(own).Covers(shard)
         || Of(shard).Count(s => s is { Joined: true, Hydrating: false, State: SegmentStates.Complete }) >= PageLayouts.Holders - 1);
+
+    /// <summary>True when two other copies have the pins that this one holds, in each of its shards.</summary>
+    public bool CanSparePins(SegmentState mine) => mine.PinsHeld == 0 || configuration is null || Partitions.Shards.All(shard =>
+        !mine.Pages().Covers(shard) || Answers.Count(s => s.Pages().Covers(shard) && HoldsPinsOf(s, mine)) >= PageLayouts.Holders - 1);
 
     /// <summary>The other copies that have a shard's pages, and can bring them up to date.</summary>
     private IEnumerable<SegmentState> Current(Partitions shard, SegmentState mine) =>

@@ -56,11 +56,6 @@ internal sealed class ParentSegment(
             return pin;
         }
 
-        if (pin?.IsInForce() == true)
-        {
-            repair?.Regain(pin);
-        }
-
         throw Refusal(pin is null ? "does not know the pin" : pin.IsInForce() ? "lacks page versions at the pin" : "has deleted the pin");
     }
 

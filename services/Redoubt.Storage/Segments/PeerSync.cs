@@ -137,13 +137,28 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         // Nobody votes yet in a volume of an older release, and its first configuration may need this copy.
         var others = states.Where(s => s.State.Joined && s.State.State != SegmentStates.Failed).Select(s => s.State.Vote).ToList();
         bool canLeave = (quorum.Generation == 0 ? others.Count : quorum.Count(others)) >= quorum.Needed(QuorumKind.Write)
-            && HoldersOf(states).CanSpare();
+            && HoldersOf(states).CanSpare()
+            && (ledger.IsQuarantined || await AreOthersWholeAsync(states, cancellation).ConfigureAwait(false));
         if (canLeave != ledger.IsQuarantined)
         {
             ledger.Quarantine(canLeave ? context.Trust.Message : null);
         }
 
         return canLeave;
+    }
+
+    /// <summary>A copy that has left is no source for a rebuild, so the others must have its snapshots, and its shards of the branches.</summary>
+    private async Task<bool> AreOthersWholeAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
+    {
+        foreach (var shard in ledger.Configuration.IsDivided() ? Partitions.Shards.Where(ledger.Assigned.Covers) : [])
+        {
+            if (ledger.AskBranches is { } ask && await ask(shard, cancellation).ConfigureAwait(false) is not null)
+            {
+                return false;
+            }
+        }
+
+        return HoldersOf(states).CanSparePins(ledger.State());
     }
 
     /// <summary>Behind, and the writer's stream does not bring what is missing: under load every copy is behind the quorum's for moments.</summary>
@@ -320,6 +335,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
         try
         {
+            plan = context.IsArchived() ? plan with { Archived = states.Max(s => s.State.Archived) } : plan;
             await rebuilding.RunAsync(source, () => LearnAsync(source, cancellation), plan, cancellation).ConfigureAwait(false);
             Array.Clear(_failedSources);
         }

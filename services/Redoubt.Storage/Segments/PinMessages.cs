@@ -47,6 +47,7 @@ internal static class PinMessages
             ? ledger.VoteOnBranch(pin, request.Generation).ToMessage()
             : ledger.Put(request.Epoch, pin, request.Generation).ToMessage());
         reply.Vote = vote;
+        reply.AbsentPartitions = ledger.Pages.Held.Absent;
         return reply;
     }
 

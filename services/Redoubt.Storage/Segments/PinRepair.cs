@@ -11,16 +11,13 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>Restores from peers what snapshots and branches read at their pins: one corrupt page, or all versions of a pin.</summary>
+/// <summary>Restores from peers a corrupt page that snapshots and branches read at their pins.</summary>
 internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan RegainEvery = TimeSpan.FromSeconds(5);
 
     /// <summary>Two copies with the same corrupt page ask each other. Each then waits for its own repair, and begins no other.</summary>
     private readonly ConcurrentDictionary<(PageKey Key, ulong At), Task<byte[]?>> _running = [];
-    private readonly Lock _gate = new();
-    private long? _regainedAt;
 
     /// <summary>Fetches a page at a pin from a peer, and stores it at the pin's LSN. Never throws.</summary>
     /// <returns>The page; null when no peer has served it.</returns>
@@ -53,44 +50,6 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
             {
                 return;
             }
-        }
-    }
-
-    /// <summary>
-    /// A branch needs a pin whose versions this copy lacks, because its store was copied from a peer after the pin's LSN. The store is
-    /// copied again if a peer holds more pins.
-    /// </summary>
-    public void Regain(SnapshotPin pin)
-    {
-        lock (_gate)
-        {
-            if (_regainedAt is { } last && context.Time.GetElapsedTime(last) < RegainEvery)
-            {
-                return;
-            }
-
-            _regainedAt = context.Time.GetTimestamp();
-        }
-
-        _ = Task.Run(() => RegainAsync(pin));
-    }
-
-    private async Task RegainAsync(SnapshotPin pin)
-    {
-        try
-        {
-            var states = await peers.StatesAsync(context.Group, CancellationToken.None).ConfigureAwait(false);
-            uint held = ledger.State().PinsHeld;
-            if (states.Exists(s => s.State is { Joined: true, Hydrating: false } && s.State.PinsHeld == s.State.Pins && s.State.Pins > held
-                    && s.State.Pages().Covers(ledger.Assigned))
-                && ledger.FindPin(pin.Id) is { DeletedUnixMs: 0, IsHeld: false } && ledger.SuspectStore())
-            {
-                context.BackgroundFailed($"the page store lacks versions at {new Lsn(pin.At)} that branch {pin.Id} reads; it is rebuilt");
-            }
-        }
-        catch (Exception e)
-        {
-            context.BackgroundFailed(e.Message);
         }
     }
 

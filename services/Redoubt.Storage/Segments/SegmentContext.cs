@@ -55,6 +55,9 @@ internal sealed record SegmentContext(
     /// <summary>The root's history window; null: there is none, or this is a branch's segment.</summary>
     public Window.HistoryWindow? Window { get; init; }
 
+    /// <summary>Whether the volume's WAL goes to an archive now.</summary>
+    public Func<bool> IsArchived { get; init; } = static () => false;
+
     /// <summary>How much background work the volume may do.</summary>
     public WorkBudget Budget
     {

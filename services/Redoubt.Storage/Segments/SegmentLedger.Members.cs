@@ -305,6 +305,8 @@ internal sealed partial class SegmentLedger
         GroupVdl = _core.GroupVdl,
         Pins = BranchStates.DigestOf(_file.Pins),
         PinsLost = (uint)(PinIndex.InForce - PinIndex.Held),
+        LackingPins = { PinIndex.Lacking.Select(pin => pin.Id) },
+        ListsPins = true,
         AbsentPartitions = Pages.Held.Absent,
         LogStart = _core.Chain.Base,
         Sound = !_core.LacksLog && _damage.Count == 0 && NeedLocked() != PeerNeed.Pages,

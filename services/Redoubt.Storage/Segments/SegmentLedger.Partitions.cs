@@ -20,6 +20,9 @@ internal sealed partial class SegmentLedger
     /// <summary>Why this copy does not have the partitions that it should yet, for people; null: nothing is in the way.</summary>
     public string? PartitionProblem { get; set; }
 
+    /// <summary>True while it copies a store for the versions of pins that it lacks.</summary>
+    public bool IsRegainingPins { get; set; }
+
     /// <summary>Of a root: says why its branches cannot give up a shard yet, or null.</summary>
     public Func<Partitions, CancellationToken, Task<string?>>? AskBranches { get; set; }
 
@@ -74,7 +77,10 @@ internal sealed partial class SegmentLedger
         {
             oldest = Math.Max(oldest, _file.Horizon);
             var pins = _file.Pins.ConvertAll(p => p with { IsHeld = p.IsInForce() && (p.At >= oldest || keeps(p)) });
-            if (generation != _file.StoreGeneration || at < _file.BaseEnd
+
+            // A store that brings no missing partition must cost no pin, also none that was taken while it was copied.
+            bool losesPin = !LacksPartitions && _file.Pins.Zip(pins).Any(p => p.First.IsHeld && !p.Second.IsHeld && p.First.HoldsData());
+            if (generation != _file.StoreGeneration || at < _file.BaseEnd || losesPin
                 || _pins.InProgress.Any(read => read < oldest && !pins.Exists(p => p.At == read && p.IsHeld)))
             {
                 return false;

@@ -154,6 +154,10 @@ internal sealed partial class SegmentLedger
     /// <summary>The pin of an id, deleted or not; null: none is known.</summary>
     public SnapshotPin? FindPin(string id) => PinIndex.Find(id);
 
+    /// <summary>True when this copy holds a pin, or will when it learns of it.</summary>
+    public bool KeepsVersionsOf(string id, ulong at) =>
+        FindPin(id) is { DeletedUnixMs: 0 } pin ? pin.IsHeld : at >= Volatile.Read(ref _file).Horizon || HeldAt(at) is not null;
+
     /// <summary>Logs the pins that were taken since this was called last. Not while somebody waits for one: the first line of a kind takes longer than the pin.</summary>
     public void TellPins()
     {
@@ -334,7 +338,11 @@ internal sealed partial class SegmentLedger
         Persist(_file.With(pins));
 
         // Here, so that nobody builds it under the lock that acknowledgements take.
-        _ = PinIndex;
+        if (PinIndex.Lacking.Count > 0)
+        {
+            PartitionsWanted.Set();
+        }
+
         PinsChanged?.Invoke();
     }
 

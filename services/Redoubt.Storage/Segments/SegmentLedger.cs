@@ -122,7 +122,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     }
 
     /// <summary>True while there is a writer, or WAL to apply, or anything to repair.</summary>
-    public bool HasWork => HasLogWork || HasPartitionWork;
+    public bool HasWork => HasLogWork || HasPartitionWork || IsRegainingPins;
 
     /// <summary>As <see cref="HasWork"/>, without shards to copy or delete, which may wait for other copies for long.</summary>
     public bool HasLogWork => Locked(() => _writers.Count > 0 || _applied < _core.GroupVdl || NeedLocked() != PeerNeed.None || !_heardOfOthers || _lags

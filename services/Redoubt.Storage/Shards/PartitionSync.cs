@@ -10,7 +10,7 @@ namespace Redoubt.Storage.Shards;
 
 /// <summary>
 /// Makes a segment's page store hold the partitions that are assigned to it (docs/decisions/0176), and polls the holders of the others
-/// while its log is long. In a volume of full copies it does nothing.
+/// while its log is long. It also has the store regain pins that it lacks, in a volume of full copies too.
 /// </summary>
 /// <remarks>The polls have their own loop: the gossip waits in an append while the disk is full, and copying pages takes long.</remarks>
 internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, Widening widening)
@@ -18,9 +18,10 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
     /// <summary>Rounds come so many times as often as those of the gossip.</summary>
     private const int Haste = 6;
     private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(2);
+    private readonly PinRecovery _pins = new(context, ledger, peers, widening);
     private Task _work = Task.CompletedTask;
 
-    private bool IsNeeded => ledger.Configuration.IsDivided() || ledger.HasPartitionWork;
+    private bool IsNeeded => ledger.Configuration.IsDivided() || ledger.HasPartitionWork || _pins.IsWanted;
 
     /// <summary>A poll opens a branch on the peers, so copies without a writer would keep each other open.</summary>
     private bool WaitsToTrim => (context.Seat is null || ledger.HasWriter) && (ledger.Assigned & ledger.Pages.Held) != Partitions.All
@@ -46,6 +47,8 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
     {
         if (!IsNeeded || ledger.IsQuarantined)
         {
+            // A pin may have been deleted while it was being regained.
+            widening.Abandon();
             return;
         }
 
@@ -66,6 +69,11 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         else if (ledger.LacksPartitions)
         {
             _work = SafelyAsync(() => widening.RunAsync(states, cancellation), cancellation);
+        }
+        else if (_pins.IsWanted)
+        {
+            ledger.PartitionProblem = keeps;
+            _work = _pins.IsDue ? SafelyAsync(() => _pins.RunAsync(cancellation), cancellation) : _work;
         }
         else
         {

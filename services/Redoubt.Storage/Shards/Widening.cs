@@ -72,6 +72,24 @@ internal sealed class Widening(
         }
     }
 
+    /// <summary>Takes the store of a peer that has all of this copy's partitions, for the sake of its pins.</summary>
+    public async Task RegainAsync(Peer source, SegmentState state, CancellationToken cancellation)
+    {
+        if (ledger.Need() == PeerNeed.Pages || context.Hydration.Own is not null || !ledger.RebuildFolder.Wait(0, cancellation))
+        {
+            return;
+        }
+
+        try
+        {
+            await FromPeerAsync(source, state, ledger.Pages.Held, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            ledger.RebuildFolder.Release();
+        }
+    }
+
     /// <summary>Frees the space of an attempt that is not wanted any more.</summary>
     public void Abandon()
     {

@@ -32,6 +32,9 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
     /// <summary>Of the configuration that is counted under; 0: none is known.</summary>
     public ulong Generation => _configuration?.Generation ?? 0;
 
+    /// <summary>The newest that it has heard; null: none.</summary>
+    public VolumeConfiguration? Configuration => _configuration;
+
     /// <summary>All copies, first those that answered the last poll: a call to one that is away may take its whole timeout.</summary>
     public IEnumerable<Peer> Copies => copies.OrderBy(p => (_answered & (1 << p.Index)) == 0);
 
@@ -57,20 +60,22 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
         kind,
         null,
         StragglerWait,
+        null,
         cancellation);
 
     /// <summary>Waits for all copies; once every group has the quorum, only for <paramref name="stragglerWait"/>.</summary>
     public Task<Answers<T>> AskAsync<T>(
-        Call<T> call, Func<T, Vote?> voteOf, QuorumKind kind, CancellationToken cancellation, TimeSpan? stragglerWait = null) =>
-        PollAsync(call, voteOf, kind, null, stragglerWait ?? StragglerWait, cancellation);
+        Call<T> call, Func<T, Vote?> voteOf, QuorumKind kind, CancellationToken cancellation, TimeSpan? stragglerWait = null,
+        ShardQuorum<T>? shards = null) =>
+        PollAsync(call, voteOf, kind, null, stragglerWait ?? StragglerWait, shards, cancellation);
 
     /// <summary>Stores something on a write quorum. The call is repeated when the configuration changes under it.</summary>
     public async Task<Answers<T>> WriteAsync<T>(
-        Call<T> call, Func<T, Vote?> voteOf, Action<RpcException>? failed, CancellationToken cancellation)
+        Call<T> call, Func<T, Vote?> voteOf, Action<RpcException>? failed, CancellationToken cancellation, ShardQuorum<T>? shards = null)
     {
         for (long begun = time.GetTimestamp(); ;)
         {
-            var answers = await PollAsync(call, voteOf, QuorumKind.Write, failed, StragglerWait, cancellation).ConfigureAwait(false);
+            var answers = await PollAsync(call, voteOf, QuorumKind.Write, failed, StragglerWait, shards, cancellation).ConfigureAwait(false);
             if (answers.IsQuorum || !answers.MetOtherGeneration || time.GetElapsedTime(begun) > CallTimeout)
             {
                 return answers;
@@ -88,14 +93,14 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
     }
 
     private async Task<Answers<T>> PollAsync<T>(
-        Call<T> call, Func<T, Vote?> voteOf, QuorumKind kind, Action<RpcException>? failed, TimeSpan stragglerWait,
+        Call<T> call, Func<T, Vote?> voteOf, QuorumKind kind, Action<RpcException>? failed, TimeSpan stragglerWait, ShardQuorum<T>? shards,
         CancellationToken cancellation)
     {
         using var soon = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         ulong generation = _configuration?.Generation ?? 0;
         var calls = (from g in Enumerable.Range(0, shape.Groups) from peer in copies select OneAsync(peer, (uint)g)).ToList();
         var answers = new List<(int Copy, uint Group, T Value)>();
-        var tally = Count(answers, voteOf, kind);
+        var tally = Count(answers, voteOf, kind, shards);
         string? problem = null;
         bool wasRefused = false;
         Task? over = null;
@@ -112,7 +117,7 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
             try
             {
                 answers.Add(await one.ConfigureAwait(false));
-                tally = Count(answers, voteOf, kind);
+                tally = Count(answers, voteOf, kind, shards);
                 over ??= tally.IsQuorum ? Pause.ForAsync(stragglerWait, time, soon.Token) : null;
             }
             catch (RpcException e)
@@ -133,19 +138,22 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
 
         soon.Cancel();
         _answered = answers.Aggregate(0, (bits, a) => bits | (1 << a.Copy));
-        return tally with { Problem = problem, MetOtherGeneration = tally.MetOtherGeneration || wasRefused };
+        return tally with { Problem = tally.Problem ?? problem, MetOtherGeneration = tally.MetOtherGeneration || wasRefused };
 
         async Task<(int, uint, T)> OneAsync(Peer peer, uint group) =>
             (peer.Index, group, await call(peer, new SegmentId { Volume = volume, Group = group }, generation).ConfigureAwait(false));
     }
 
-    private Answers<T> Count<T>(List<(int Copy, uint Group, T Value)> answers, Func<T, Vote?> voteOf, QuorumKind kind)
+    private Answers<T> Count<T>(
+        List<(int Copy, uint Group, T Value)> answers, Func<T, Vote?> voteOf, QuorumKind kind, ShardQuorum<T>? shards)
     {
         var configuration = _configuration;
         Quorum[] quorums = [.. Enumerable.Range(0, shape.Groups).Select(g => new Quorum(configuration, shape, g))];
         var counted = answers.FindAll(a => quorums[a.Group].SeatOf(voteOf(a.Value)).Counts);
         int fewest = quorums.Select((quorum, g) => quorum.Count(counted.Where(a => a.Group == g).Select(a => voteOf(a.Value)))).Min();
         bool metOther = answers.Exists(a => voteOf(a.Value) is { } vote && vote.Generation != quorums[0].Generation);
-        return new Answers<T>(counted, fewest >= quorums[0].Needed(kind), fewest, null, metOther);
+        bool hasVotes = fewest >= quorums[0].Needed(kind);
+        string? shortage = hasVotes ? shards?.Shortage(configuration, counted.Select(a => (a.Copy, a.Value))) : null;
+        return new Answers<T>(counted, hasVotes && shortage is null, fewest, shortage, metOther);
     }
 }

@@ -44,6 +44,9 @@ internal sealed class KnownPins(
     public int Holders(string id) => Enumerable.Range(0, groups).Min(g => Partitions.Shards.Min(
         shard => _byId[id].Count(p => p.Group == g && p.Pin.DeletedUnixMs == 0 && p.Pin.Held && p.Pages.Covers(shard))));
 
+    /// <summary>Copies that have the versions of a pin for their own pages, and so take another one there; of the group that has fewest.</summary>
+    public int Keepers(string id) => Enumerable.Range(0, groups).Min(g => _byId[id].Count(p => p.Group == g && p.Pin is { DeletedUnixMs: 0, Held: true }));
+
     private IEnumerable<Pin> Distinct(Func<Pin, bool> which) =>
         _byId.SelectMany(same => same, (_, p) => p.Pin).Where(p => p.DeletedUnixMs == 0 && which(p)).DistinctBy(p => p.Id);
 

@@ -12,6 +12,7 @@ internal sealed class PinIndex
     public PinIndex(IReadOnlyList<SnapshotPin> pins)
     {
         All = pins;
+        Lacking = [.. pins.Where(p => !p.IsHeld && p.HoldsData() && p.Branch is not { IsEntry: true, Stage: BranchStage.Proposed })];
         _byId = new Dictionary<string, SnapshotPin>(pins.Count);
         foreach (var pin in pins)
         {
@@ -33,6 +34,9 @@ internal sealed class PinIndex
 
     /// <summary>How many of them can be read here.</summary>
     public int Held { get; }
+
+    /// <summary>The pins of snapshots and branches whose versions this copy has to get from another.</summary>
+    public IReadOnlyList<SnapshotPin> Lacking { get; }
 
     public PinDigest Digest => field ??= new PinDigest(All);
 

@@ -123,13 +123,39 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         return [.. named.Select(p => ToSnapshot(p, 0))];
     }
 
-    /// <summary>Puts each group's pin on a write quorum. A copy that drops the data of a branch does not count.</summary>
-    public Task<Answers<Pin>> PutAsync(ulong epoch, Pin[] pins, Action<RpcException>? failed, CancellationToken cancellation) => _poll.WriteAsync(
-        (peer, id, generation) => peer.Snapshots.PutPinAsync(
-            new PutPinRequest { Segment = id, Epoch = epoch, Pin = pins[id.Group], Generation = generation }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync,
-        pin => SnapshotPin.BranchOf(pins[0]) is null || SnapshotPin.BranchOf(pin) is not null ? pin.Vote : null,
-        failed,
-        cancellation);
+    /// <summary>So many holders of each shard must have the versions of a pin.</summary>
+    public static ShardQuorum<Pin> HeldBy(int holders) => new(holders, pin => pin.Held ? Partitions.AllBut(pin.AbsentPartitions) : Partitions.None);
+
+    /// <summary>Puts each group's pin on a write quorum, with so many holders of each shard. A copy that drops the data of a branch does not count.</summary>
+    public async Task<Answers<Pin>> PutAsync(ulong epoch, Pin[] pins, Action<RpcException>? failed, CancellationToken cancellation, int holders = 1)
+    {
+        var calls = new Dictionary<(int Copy, uint Group), Task<Pin>>();
+        var answers = await _poll.WriteAsync(
+            (peer, id, generation) => calls[(peer.Index, id.Group)] = peer.Snapshots.PutPinAsync(
+                new PutPinRequest { Segment = id, Epoch = epoch, Pin = pins[id.Group], Generation = generation }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync,
+            pin => SnapshotPin.BranchOf(pins[0]) is null || SnapshotPin.BranchOf(pin) is not null ? pin.Vote : null,
+            failed,
+            cancellation,
+            HeldBy(holders)).ConfigureAwait(false);
+        foreach (var ((copy, group), call) in answers.IsQuorum ? calls : [])
+        {
+            _ = TellIfTooOldAsync(call, copies.First(p => p.Index == copy), group, answers.Values.Find(v => v.Group == group).Value);
+        }
+
+        return answers;
+    }
+
+    /// <summary>A copy that lacks the versions of a new pin hears of it at once, and not by gossip: only then does it report and fetch them.</summary>
+    private async Task TellIfTooOldAsync(Task<Pin> put, Peer peer, uint group, Pin pin)
+    {
+        await ((Task)put).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (put.Exception?.InnerException is RpcException refused && refused.Refusal() == Refusal.Horizon)
+        {
+            var request = new SyncPinsRequest { Segment = new SegmentId { Volume = volume, Group = group }, SnapshotsOnly = true, Pins = { pin } };
+            Task told = CallAsync(() => peer.Snapshots.SyncPinsAsync(request, null, DateTime.UtcNow + CallTimeout).ResponseAsync);
+            await told.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     /// <summary>Where a new snapshot is, as pins of all groups.</summary>
     public async Task<(ulong Epoch, Pin[] Pins)> PinsOfNowAsync(long begun, Pin pin, CancellationToken cancellation)

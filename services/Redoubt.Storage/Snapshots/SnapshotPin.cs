@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Google.Protobuf;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Storage.Snapshots;
@@ -15,6 +16,9 @@ internal sealed record SnapshotPin
 
     /// <summary>The id of the pin with which a snapshot is rehearsed. No copy may keep that pin.</summary>
     public const string RehearsalId = "";
+
+    /// <summary>What <see cref="NeededBy"/> says of the pin from which a base backup is written.</summary>
+    public const string NeededByArchive = "the archive, until a base is written";
 
     /// <summary>UUID; the pins of all groups and copies that are one snapshot have the same.</summary>
     public required string Id { get; init; }
@@ -56,6 +60,10 @@ internal sealed record SnapshotPin
 
     /// <summary>In force, and readable here.</summary>
     public bool Holds() => DeletedUnixMs == 0 && IsHeld;
+
+    /// <summary>In force, and a user's. The pin of a base backup, a stream or a history command can be taken anew.</summary>
+    public bool HoldsData() => IsInForce() && !IsOfStream() && NeededBy != NeededByArchive && Id != RehearsalId
+        && !(IsOfBranch() && Name == BranchPrefix + TemporaryBranch.NameOf(Id));
 
     public SnapshotPin Deleted(long unixMs) => this with { DeletedUnixMs = unixMs, IsHeld = false, Control = [], Branch = Branch?.Tombstone() };
 

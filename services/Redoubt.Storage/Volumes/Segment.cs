@@ -81,6 +81,7 @@ internal sealed partial class Segment : IDisposable
             Disk = volume.Disk,
             Hot = volume.Hot,
             Window = volume.Window,
+            IsArchived = () => archive is not null || volume.IsBackedUp?.Invoke() == true,
             Seat = volume.Seats?[group],
             Parent = volume.Parents?[group],
         };

@@ -68,6 +68,45 @@ public sealed class LostHolderTests : IAsyncDisposable
         Assert.Equal(PostgresErrorCodes.IoError, failure.SqlState);
     }
 
+    [Fact]
+    public async Task A_branch_outlives_new_disks_that_wait_for_ready_and_is_listed_as_lost_when_all_its_holders_lose_it()
+    {
+        var status = await StartAsync(spec => spec with
+        {
+            Settings = new Dictionary<string, int>(spec.Settings!) { ["REDOUBT_REBUILD_MB_PER_S"] = 8 },
+        });
+        await _clusters.OnAsync(Name, "up", "--gateway-port", FreePort(), "--detach");
+        await _clusters.OnAsync(Name, "branch", "create", "dev", "--start");
+        string branch = (await _clusters.OnAsync(Name, "uri", "--branch", "dev")).Trim();
+        await ExecuteAsync(branch, "INSERT INTO wide SELECT * FROM wide");
+        await Wait.UntilAsync("every copy to trim the branch's log", async () =>
+        {
+            await ExecuteAsync(branch, "SELECT pg_logical_emit_message(true, 'x', repeat('y', 1000000))");
+            return Enumerable.Range(0, 6).All(copy => Layouts.HasLogged(Dir, $"storage-{copy}", "'dev': group 0: removed log up to"));
+        });
+        await DrillAsync(Dir, "stop", "branch-dev");
+        var holders = Layouts.Holders(status, 0);
+        foreach (var holder in holders)
+        {
+            await DrillAsync(Dir, "wipe", holder.Name);
+            Assert.DoesNotContain((await Layouts.ReachedAsync(Dir, 3, 2)).Processes, process => process.Branches?.Incomplete > 0);
+        }
+
+        await DrillAsync(Dir, "wipe", "branch-dev");
+        await Layouts.AssertRowsAsync(branch, 2 * Layouts.Rows);
+
+        await StopAsync(Dir);
+        Array.ForEach(holders, holder => Directory.Delete(Path.Combine(holder.DataDir, "volumes"), recursive: true));
+        await _clusters.OnAsync(Name, "up", "--detach");
+        status = await Layouts.UntilAsync(Dir, "the loss to be known", s => s.Incomplete is [{ Name: "dev", Lost: true }]);
+        Assert.Equal(ClusterPhases.Degraded, status.Phase);
+        Assert.Contains("branch dev is lost", await _clusters.OnAsync(Name, "branch", "list", "-o", "json"));
+
+        await _clusters.OnAsync(Name, "branch", "reset", "dev");
+        await Layouts.ReachedAsync(Dir, 3, 2);
+        await Layouts.AssertRowsAsync(branch);
+    }
+
     private async Task<ClusterStatus> StartAsync(Func<ClusterSpec, ClusterSpec>? change = null)
     {
         await Layouts.PlaceAsync(Dir, change);

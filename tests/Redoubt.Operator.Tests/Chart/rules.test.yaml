@@ -19,6 +19,10 @@ tests:
       - {series: 'redoubt_cluster_segments{namespace="n", name="bad", state="behind"}', values: '0x9 1x200'}
       - {series: 'redoubt_cluster_segments{namespace="n", name="good", state="behind"}', values: '0x9 1x9 0x200'}
       - {series: 'redoubt_cluster_segments{namespace="n", name="good", state="complete"}', values: '6x210'}
+      - {series: 'redoubt_cluster_data_at_risk{namespace="n", name="bad"}', values: '0x9 1x200'}
+      - {series: 'redoubt_cluster_data_at_risk{namespace="n", name="good"}', values: '0x9 1x2 0x200'}
+      - {series: 'redoubt_cluster_data_lost{namespace="n", name="bad"}', values: '0x9 1x200'}
+      - {series: 'redoubt_cluster_data_lost{namespace="n", name="good"}', values: '0x210'}
       - {series: 'redoubt_storage_disk_state{namespace="n", cluster="bad"}', values: '0x9 1x200'}
       - {series: 'redoubt_storage_disk_state{namespace="n", cluster="good"}', values: '0x210'}
       - {series: 'redoubt_cluster_volumes_can_grow{namespace="n", name="bad"}', values: '1x9 0x200'}
@@ -90,6 +94,8 @@ tests:
           - {labels: '{alertname="RedoubtDiskLies"}', value: 1}
           - {labels: '{alertname="RedoubtBranchesIncomplete"}', value: 1}
           - {labels: '{alertname="RedoubtPageHoldersLow"}', value: 1}
+          - {labels: '{alertname="RedoubtDataAtRisk"}', value: 1}
+          - {labels: '{alertname="RedoubtDataLost"}', value: 1}
           - {labels: '{alertname="RedoubtCopySlow"}', value: 1}
           - {labels: '{alertname="RedoubtReplicaLags"}', value: 1}
           - {labels: '{alertname="RedoubtConnectionsRunOut"}', value: 1}

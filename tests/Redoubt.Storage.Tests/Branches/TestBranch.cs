@@ -66,6 +66,15 @@ internal sealed class TestBranch : IAsyncDisposable
         return new TestBranch(Volume.Of(made.Volume), End, new(_pages), _noise.Next());
     }
 
+    /// <summary>Makes a branch of this one at an LSN, where it had the pages of a model.</summary>
+    public async Task<TestBranch> BranchAtAsync(string name, ulong lsn, Dictionary<uint, byte[]> model)
+    {
+        string id = Guid.NewGuid().ToString("D");
+        var request = new CreateBranchRequest { Root = Volume.Root, Name = name, Volume = id, ParentVolume = Id, Lsn = lsn };
+        Assert.Equal(lsn, (await RetryAsync(() => Volume.Branches(Running[0]).CreateAsync(request).ResponseAsync)).Lsn);
+        return new TestBranch(Volume.Of(id), lsn, model, _noise.Next());
+    }
+
     public Task DeleteAsync() => RetryAsync(() => Volume.Branches(Running[0])
         .DeleteAsync(new DeleteBranchRequest { Root = Volume.Root, Volume = Id }).ResponseAsync);
 

@@ -16,6 +16,9 @@ internal sealed record BranchEntry
     /// <summary>Where the branch's own WAL begins. Above the parent's pin, the WAL between is applied when a copy first opens it.</summary>
     public required ulong At { get; init; }
 
+    /// <summary>The LSN of its pin in the parent.</summary>
+    public ulong PinnedAt { get; init; }
+
     /// <summary>Null: the root's.</summary>
     public PgVersion? PgVersion { get; init; }
 

@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
@@ -138,6 +139,7 @@ internal sealed class BranchMaker(
         CreateBranchRequest request, CatalogView view, SnapshotPin? known, CancellationToken cancellation)
     {
         var pin = known;
+        int holders = HoldersFor(request);
         if (pin is null || pin.Branch!.Stage == BranchStage.Proposed)
         {
             var point = pin is null
@@ -145,14 +147,14 @@ internal sealed class BranchMaker(
                 : await points.RefindAsync(pin.Branch!, cancellation).ConfigureAwait(false)
                     ?? throw Spent(request, "was proposed at a point that storage no longer keeps");
             pin = pin is null ? Propose(request, view, point) : Request(pin, BranchStage.Proposed);
-            var votes = await quorum.VoteAsync(pin, point.Epoch, cancellation).ConfigureAwait(false);
+            var votes = await quorum.VoteAsync(pin, point.Epoch, cancellation, holders).ConfigureAwait(false);
             if (!votes.IsQuorum)
             {
                 return (votes, pin);
             }
 
             pin = pin with { RecordStart = votes.Values.Max(v => v.Value.RecordStart) };
-            if (await points.PinAsync(pin, point, cancellation).ConfigureAwait(false) is { IsQuorum: false } pinned)
+            if (await points.PinAsync(pin, point, holders, cancellation).ConfigureAwait(false) is { IsQuorum: false } pinned)
             {
                 return (pinned, pin);
             }
@@ -167,7 +169,7 @@ internal sealed class BranchMaker(
                 return (chosen, pin);
             }
 
-            await points.SeedAsync(pin, cancellation).ConfigureAwait(false);
+            await points.SeedAsync(pin, holders, cancellation).ConfigureAwait(false);
         }
 
         // A copy that learns of the confirmation hides the branch that is replaced, so nobody may be able to give this one up by then.
@@ -181,6 +183,13 @@ internal sealed class BranchMaker(
         var confirmed = Request(pin, BranchStage.Confirmed, BranchVerdict.Keep);
         return (await quorum.VoteAsync(confirmed, 0, cancellation).ConfigureAwait(false), pin);
     }
+
+    /// <summary>
+    /// Every holder has the present, also one that is away, so one answer proves that it can be read. A past point may be left on a single
+    /// disk. A temporary branch takes no commit that would be lost with that.
+    /// </summary>
+    private static int HoldersFor(CreateBranchRequest request) =>
+        request.AtCase == CreateBranchRequest.AtOneofCase.None || request.Owner == TemporaryBranch.Owner ? 1 : PageLayouts.Holders - 1;
 
     private static SnapshotPin Request(SnapshotPin pin, BranchStage stage, BranchVerdict verdict = BranchVerdict.None) =>
         pin with { Branch = pin.Branch! with { Stage = stage, IsAbandoned = false, Ballot = BranchBallot.For(0, verdict) } };

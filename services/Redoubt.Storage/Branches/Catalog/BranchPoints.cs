@@ -61,9 +61,9 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         }
     }
 
-    /// <summary>Pins a proposed branch in all groups of its parent.</summary>
+    /// <summary>Pins a proposed branch in all groups of its parent, with so many holders of each shard.</summary>
     /// <returns>Null when the entry is its only pin.</returns>
-    public async Task<Answers<Pin>?> PinAsync(SnapshotPin entry, BranchPoint point, CancellationToken cancellation)
+    public async Task<Answers<Pin>?> PinAsync(SnapshotPin entry, BranchPoint point, int holders, CancellationToken cancellation)
     {
         bool isOfRoot = entry.Branch!.Parent == context.Options.Volume;
         if (isOfRoot && point.Pins.Length == 1)
@@ -72,12 +72,12 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         }
 
         Pin[] pins = [.. point.Pins.Select((pin, group) => (isOfRoot && group == 0 ? entry : Holder(entry, pin)).ToMessage())];
-        return await SnapshotsOf(entry.Branch.Parent).PutAsync(point.Epoch, pins, null, cancellation).ConfigureAwait(false);
+        return await SnapshotsOf(entry.Branch.Parent).PutAsync(point.Epoch, pins, null, cancellation, holders).ConfigureAwait(false);
     }
 
     /// <summary>Opens a branch that begins above its pin, and waits until a write quorum has applied the WAL between.</summary>
     /// <exception cref="SnapshotException">That takes too long. It goes on, and the request can be repeated.</exception>
-    public async Task SeedAsync(SnapshotPin entry, CancellationToken cancellation)
+    public async Task SeedAsync(SnapshotPin entry, int holders, CancellationToken cancellation)
     {
         var poll = SnapshotsOf(entry.Id).Poll;
         for (long begun = context.Time.GetTimestamp(); ledger.FindPin(entry.Id) is not { Branch.IsHidden: true };)
@@ -87,7 +87,8 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
                 (peer, id, _) => peer.Client.GetStateAsync(id, CatalogQuorum.Options(cancellation)).ResponseAsync,
                 state => state.Vdl >= entry.Branch!.At && state.Scl >= state.GroupVdl ? state.Vote : null,
                 QuorumKind.Write,
-                cancellation).ConfigureAwait(false);
+                cancellation,
+                shards: new(holders, state => state.Pages())).ConfigureAwait(false);
             if (states.IsQuorum)
             {
                 return;

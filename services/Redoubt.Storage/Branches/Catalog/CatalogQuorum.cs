@@ -130,7 +130,8 @@ internal sealed class CatalogQuorum
     /// <param name="pin">The entry as it shall be.</param>
     /// <param name="epoch">Of the root, for a proposal that pins the root's own LSN.</param>
     /// <param name="cancellation">Ends it.</param>
-    public async Task<Answers<Pin>> VoteAsync(SnapshotPin pin, ulong epoch, CancellationToken cancellation)
+    /// <param name="holders">Of each shard, that must have the versions of such a proposal.</param>
+    public async Task<Answers<Pin>> VoteAsync(SnapshotPin pin, ulong epoch, CancellationToken cancellation, int holders = 0)
     {
         var votes = await _poll.WriteAsync(
             (peer, id, generation) => peer.Snapshots.PutPinAsync(
@@ -138,7 +139,8 @@ internal sealed class CatalogQuorum
                 .ResponseAsync,
             answer => SnapshotPin.BranchOf(answer)?.BackupVersion >= pin.Branch!.Backup.Version ? answer.Vote : null,
             null,
-            cancellation).ConfigureAwait(false);
+            cancellation,
+            SnapshotMaker.HeldBy(holders)).ConfigureAwait(false);
 
         // The next read may miss a minority that has voted for it, and the proposal must be continued or given up.
         if (!votes.IsQuorum && votes.Values.Count > 0)

@@ -31,6 +31,7 @@ internal sealed class CatalogView
                     Name = NameOf(pin),
                     Parent = branch.Parent,
                     At = branch.At,
+                    PinnedAt = branch.PinnedAt,
                     PgVersion = branch.PgVersion,
                     ExpiresUnixMs = branch.ExpiresUnixMs,
                     MaxBytes = branch.MaxBytes,

@@ -28,6 +28,9 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LogTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>The copies that answer last may be those that reach furthest back.</summary>
+    private static readonly TimeSpan StragglerWait = TimeSpan.FromMilliseconds(250);
+
     /// <summary>True when the copies keep summaries of the volume's WAL, in which a time is found without reading the WAL.</summary>
     public bool HasSummaries { get; init; }
 
@@ -164,7 +167,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
     /// <summary>The entry of a branch of a branch has no counters, and one that release 0.2.0 made may have stale ones.</summary>
     private bool IsUsable(KnownPins known, Pin pin) =>
-        known.Holders(pin.Id) >= shape.WriteQuorum && known.Of(0, pin.Id) is { } first
+        known.Keepers(pin.Id) >= shape.WriteQuorum && known.Holders(pin.Id) > 0 && known.Of(0, pin.Id) is { } first
         && (SnapshotPin.BranchOf(first)?.Parent is not [_, ..] parent || parent == volume)
         && !Counters.AreStale(first.Control.Span, first.GroupEnd);
 
@@ -174,14 +177,21 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         var located = await LocateAsync(epoch, pins[0].At, QuorumKind.Write, cancellation).ConfigureAwait(false);
         ulong earliest = located.Values.GroupBy(v => v.Group, v => Math.Max(v.Value.Oldest, v.Value.LogStart))
             .Max(group => group.Order().ElementAt(shape.WriteQuorum - 1));
+        var configuration = snapshots.Poll.Configuration;
+        foreach (var shard in configuration.IsDivided() ? Partitions.Shards : [])
+        {
+            earliest = located.Values.Where(v => configuration.AssignedTo(v.Copy).Covers(shard)).Select(v => v.Value.Oldest)
+                .Order().Take(PageLayouts.Holders - 1).Append(earliest).Max();
+        }
+
         return new Reach(epoch, Math.Min(earliest, pins[0].At), pins[0].At, pins[0].GroupEnd);
     }
 
     private async Task<Answers<LocateLsnReply>> LocateAsync(ulong epoch, ulong lsn, QuorumKind kind, CancellationToken cancellation)
     {
         var located = await snapshots.Poll.AskAsync(
-            (peer, id, _) => SnapshotMaker.LocateAsync(peer, id, epoch, lsn, control: false, cancellation), r => r.Vote, kind, cancellation)
-            .ConfigureAwait(false);
+            (peer, id, _) => SnapshotMaker.LocateAsync(peer, id, epoch, lsn, control: false, cancellation), r => r.Vote, kind, cancellation,
+            kind == QuorumKind.Write ? StragglerWait : null).ConfigureAwait(false);
         return located.IsQuorum ? located : throw TooFew(located.Problem);
     }
 
@@ -264,7 +274,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
     /// <summary>What can be pinned.</summary>
     /// <param name="Epoch">In which it was seen.</param>
-    /// <param name="Earliest">A write quorum of every group has versions, WAL and counters from here on.</param>
+    /// <param name="Earliest">A write quorum of each group, and two holders of each shard, can pin from here on.</param>
     /// <param name="End">All that was acknowledged ends at or below.</param>
     /// <param name="GroupEnd">Of group 0 there.</param>
     private sealed record Reach(ulong Epoch, ulong Earliest, ulong End, ulong GroupEnd);

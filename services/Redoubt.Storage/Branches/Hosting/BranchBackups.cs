@@ -38,8 +38,11 @@ internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, Bra
         && _jobs.GetValueOrDefault(volume)?.AwaitsScripts != true;
 
     /// <summary>True while a hidden branch is kept to complete its archive. The cluster's need for space comes first.</summary>
-    public bool IsAwaited(string volume) => _options.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true } entry
-        && _jobs.GetValueOrDefault(volume)?.IsFinished(entry) != true && !root.Budget.MustFreeSpace;
+    public bool IsAwaited(string volume) => IsUnfinished(volume) && !root.Budget.MustFreeSpace;
+
+    /// <summary>True while the archive of a branch may lack some of its WAL.</summary>
+    public bool IsUnfinished(string volume) => _options.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true } entry
+        && _jobs.GetValueOrDefault(volume)?.IsFinished(entry) != true;
 
     /// <summary>By group; none when the branch is not backed up, or this copy has not looked yet.</summary>
     public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => !entry.Backup.IsOn ? []

@@ -63,6 +63,10 @@ internal sealed class BranchHost : IDisposable
         }
     }
 
+    /// <inheritdoc cref="HoldingReports"/>
+    public IReadOnlyList<HoldingReport> Holdings =>
+        [.. Members.Holdings.Select(h => h.IsBackedUp ? h with { AwaitsBackup = _backups.IsUnfinished(h.Id) } : h)];
+
     /// <summary>What a branch takes on this disk.</summary>
     public long BytesOf(string volume) =>
         Open.Find(volume)?.Volume?.Parts.Space is BranchSpace space ? space.Used : _folders.BytesOf(volume);

@@ -1,3 +1,4 @@
+using Redoubt.Control.Status;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Peers;
@@ -47,6 +48,9 @@ internal sealed class BranchMembers
 
     /// <summary>Branches in whose quorums this copy does not count yet, or that it has to repair.</summary>
     public int Incomplete => _catalog.Entries.Count(e => !Counts(e)) + _groups[0].Root.Pins.Count(IsOlderProposal);
+
+    /// <inheritdoc cref="HoldingReports"/>
+    public IEnumerable<HoldingReport> Holdings => HoldingReports.Of(_groups, _catalog);
 
     /// <summary>True when this copy counts in the quorums of all groups of a branch.</summary>
     public bool Counts(BranchEntry entry) => Array.TrueForAll(_groups, g => g.IsComplete(entry));

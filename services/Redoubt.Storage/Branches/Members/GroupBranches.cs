@@ -43,17 +43,32 @@ internal sealed class GroupBranches
     public BranchVoice VoiceIn(BranchEntry entry) => VoiceIn(entry.Volume, entry.Generation);
 
     /// <summary>Its state; not <c>Sound</c> where that is unknown.</summary>
-    public BranchState StateOf(string volume) => _open.TryGetValue(volume, out var ledger) ? ledger.Summary()
-        : StandingIn(volume).Folder is null ? Unopened
-        : _closed.GetValueOrDefault(volume) ?? new BranchState { Volume = volume };
+    public BranchState StateOf(string volume) =>
+        KnownStateOf(volume) ?? (StandingIn(volume).Folder is null ? Unopened : new BranchState { Volume = volume });
+
+    /// <summary>Null: this disk has never opened the branch, or not since a crash.</summary>
+    public BranchState? KnownStateOf(string volume) => _open.GetValueOrDefault(volume)?.Summary()
+        ?? (StandingIn(volume).Folder is null ? null : _closed.GetValueOrDefault(volume));
+
+    /// <summary>Keeps branches from opening and closing. In the middle of that, a branch looks as it does after a crash.</summary>
+    public Lock.Scope Freeze() => _doors.EnterScope();
+
+    public bool HasWriter(string volume) => _open.GetValueOrDefault(volume)?.HasWriter == true;
+
+    /// <summary>True unless the parent of a branch lacks page versions at its pin on this disk.</summary>
+    public bool HasPinOf(BranchEntry entry) => entry.Parent == _context.Options.Volume
+        ? Root.KeepsVersionsOf(entry.Volume, entry.PinnedAt)
+        : _open.GetValueOrDefault(entry.Parent)?.KeepsVersionsOf(entry.Volume, entry.PinnedAt)
+            ?? !StateOf(entry.Parent).LackingPins.Contains(entry.Volume);
 
     /// <summary>True when this disk votes in a branch, and has nothing to repair there.</summary>
     public bool IsComplete(BranchEntry entry) => VoiceIn(entry).Votes && StateOf(entry.Volume) is { Sound: true } state
-        && Partitions.AllBut(state.AbsentPartitions).Covers(Root.Assigned);
+        && Partitions.AllBut(state.AbsentPartitions).Covers(Root.Assigned) && (entry.IsTemporary || HasPinOf(entry));
 
     /// <summary>True when a closed branch has to be opened: to join, to catch up, to be repaired, or after a crash.</summary>
     public bool IsWanted(BranchEntry entry) => !_open.ContainsKey(entry.Volume) && Root.Seat is { Votes: true, Quarantine: "" }
-        && (_behind.ContainsKey(entry.Volume) || !StateOf(entry.Volume).Sound || HasOtherPartitions(entry.Volume));
+        && (_behind.ContainsKey(entry.Volume) || StateOf(entry.Volume) is not { Sound: true, LackingPins.Count: 0 }
+            || HasOtherPartitions(entry.Volume));
 
     /// <summary>The ledger has read its folder, and has not voted yet. A first opening is durable when this returns.</summary>
     /// <param name="volume">The branch's.</param>
@@ -243,7 +258,8 @@ internal sealed class GroupBranches
                 return true;
             });
         }
-        else if (!_closed.ContainsKey(volume) && BranchStates.Read(_context.Disk, folder) is { } state)
+        else if (!_closed.ContainsKey(volume) && BranchStates.Read(_context.Disk, folder)
+            is ({ ListsPins: true } or { PinsLost: 0 }) and var state)
         {
             _closed[volume] = state;
         }

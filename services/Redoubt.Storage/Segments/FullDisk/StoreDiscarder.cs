@@ -72,7 +72,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
         // A write quorum may have a single holder of its shard.
         var holders = new Holders(ledger.Configuration, context.Options.Index, states.FindAll(s => replacements.Contains(s.State)));
         replacements = [.. replacements.Where(s => s.Pages().Covers(ledger.Assigned))];
-        if (replacements.Count == 0 || !holders.CanSpare() || !LacksSpace())
+        if (replacements.Count == 0 || !holders.CanSpare() || !holders.CanSparePins(own) || !LacksSpace())
         {
             return;
         }

@@ -1,0 +1,57 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Orchestration.Storage;
+
+namespace Redoubt.Operator.Planning;
+
+/// <summary>Reports the branches, snapshots and unarchived WAL that are lost, or that a copy lacks.</summary>
+internal static class InventoryPlan
+{
+    public const string Incomplete = "DataIncomplete", Lost = "DataLost";
+
+    /// <summary>A new disk lacks every branch at first. Those that are lost are all listed, because their objects go by that.</summary>
+    private const int MostListed = 20;
+    private static readonly TimeSpan CheckEvery = TimeSpan.FromSeconds(2);
+
+    /// <returns><c>status.incomplete</c>.</returns>
+    public static IList<HoldingStatus>? Report(PlanDraft draft)
+    {
+        // An operator that has just started has not asked every pod yet.
+        var listed = draft.Copies.Any(c => draft.Remembered(c, 0) is not null)
+            ? draft.OldStatus.Incomplete
+            : [.. draft.Inventory.Incomplete.Where((h, rank) => h.IsLost || rank < MostListed).Select(h => Named(draft, h).ToStatus())];
+        if (listed is not [var worst, ..])
+        {
+            return null;
+        }
+
+        // Without a write quorum, the first problem would be given as the cause of that.
+        if (draft.Copies.Count(c => c.IsReady) >= draft.Shape.WriteQuorum)
+        {
+            string message = PlannedEvent.Capital(worst.Message!) + (listed.Count > 1 ? "; status.incomplete lists more" : "");
+            draft.Problems.Add(new Problem(worst.Lost ? Lost : Incomplete, message) { IsTransient = !worst.Lost });
+        }
+
+        if (listed.Any(holding => !holding.Lost))
+        {
+            draft.CheckAgain(CheckEvery);
+        }
+
+        return listed;
+    }
+
+    /// <summary>Why the snapshot or branch with an id is lost; null: it is not.</summary>
+    public static string? LossOf(DatabaseCluster? cluster, string? id) =>
+        cluster?.Status?.Incomplete?.FirstOrDefault(h => h.Lost && h.Id == id)?.Message is { } why ? PlannedEvent.Capital(why) : null;
+
+    /// <summary>Changes when <see cref="LossOf"/> does for any id.</summary>
+    public static string Losses(DatabaseCluster? cluster) =>
+        string.Join(' ', (cluster?.Status?.Incomplete ?? []).Where(h => h.Lost).Select(h => h.Id));
+
+    /// <summary>Storage knows a snapshot by another name than its object's.</summary>
+    private static Holding Named(PlanDraft draft, Holding holding) =>
+        holding.Kind == HoldingKinds.Snapshot && draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Status?.Pin == holding.Id) is { } snapshot
+            ? holding with { Name = snapshot.Name() }
+            : holding;
+}

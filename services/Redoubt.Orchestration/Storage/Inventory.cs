@@ -1,0 +1,112 @@
+using Redoubt.Control.History;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Wal;
+
+namespace Redoubt.Orchestration.Storage;
+
+/// <summary>
+/// Everything of one volume that holds data, and by shard the copies that have it (docs/decisions/0227). The status, the alerts, and
+/// whatever gives up a disk or a volume ask this. No I/O.
+/// </summary>
+internal sealed class Inventory
+{
+    private readonly IReadOnlyList<InventoryCopy> _copies;
+    private readonly int _writeQuorum;
+
+    /// <param name="copies">All, by index.</param>
+    /// <param name="writeQuorum">Of the volume.</param>
+    public Inventory(IReadOnlyList<InventoryCopy> copies, int writeQuorum)
+    {
+        (_copies, _writeQuorum) = (copies, writeQuorum);
+        var count = new HolderCount(copies);
+        Root = count.Root;
+        Others = [.. count.Pinned(writeQuorum), .. count.UnnamedBranches(), .. count.UnarchivedWal()];
+        Incomplete =
+        [
+            .. Others.Where(h => h.IsLost || h.Lacking.Count > 0)
+                .OrderByDescending(h => h.IsLost).ThenBy(h => h.Holders).ThenBy(h => h.Name, StringComparer.Ordinal),
+        ];
+        Pages = PagePlacement.Of(
+        [
+            .. copies.Select((c, i) => new PagePlacement.Copy(c.Name, c.Zone, c.Segments is [var only] ? only : null, Lacks(i))
+            {
+                HasEverything = shard => Others.All(h => h.IsLost || h.Kind == HoldingKinds.Wal || h.Current[shard].Contains(i)),
+            }),
+        ]);
+    }
+
+    /// <summary>The volume's present state.</summary>
+    public Holding Root { get; }
+
+    /// <summary>Its snapshots, its branches, and its WAL that is not archived yet.</summary>
+    public IReadOnlyList<Holding> Others { get; }
+
+    /// <summary>Those of <see cref="Others"/> that are lost, or that a copy which serves the volume lacks. The worst is first.</summary>
+    public IReadOnlyList<Holding> Incomplete { get; }
+
+    /// <summary>The layout of its pages. Null: the volume cannot be divided, or no copy says what it holds.</summary>
+    public PagePlacement? Pages { get; }
+
+    /// <summary>False while a copy of release 0.3.0 or older answers. It is taken to have what the others list.</summary>
+    public bool IsExact => _copies.All(copy => !copy.Answers || copy.Report!.Holdings is not null);
+
+    /// <summary>True when every copy has its own part of everything that is not lost.</summary>
+    public bool IsWhole => _copies.Index().All(copy => copy.Item.Answers && !Lacks(copy.Index)
+        && copy.Item.Segments.All(s => s is { State: SegmentStates.Complete, Hydrating: null }));
+
+    /// <summary>The names of the branches whose backups may lack WAL that a copy has.</summary>
+    public IEnumerable<string> UnarchivedBranches =>
+        _copies.SelectMany(copy => copy.Report?.Holdings ?? []).Where(h => h.AwaitsBackup).Select(h => h.Name).Distinct();
+
+    /// <summary>The worst of <see cref="Incomplete"/>, as a clause; null: there is none.</summary>
+    public string? Shortage => Incomplete switch
+    {
+        [] => null,
+        [var only] => only.Message,
+        [var first, var second] => $"{first.Message}; {second.Message}",
+        _ => $"{Incomplete[0].Message}; {Incomplete.Count - 1} more are incomplete or lost",
+    };
+
+    /// <summary>A snapshot by its id, or a branch by its volume id; null: too few copies know it.</summary>
+    public Holding? Find(string id) => Others.FirstOrDefault(holding => holding.Id.Length > 0 && holding.Id == id);
+
+    /// <summary>True while a copy has yet to get a branch or a snapshot that can be had.</summary>
+    /// <remarks>Its own count also has the branches that are temporary, or are being created.</remarks>
+    public bool Lacks(int copy) =>
+        Incomplete.Any(h => h is { IsLost: false, Kind: not HoldingKinds.Wal } && h.Lacking.Contains(_copies[copy].Name))
+        || (_copies[copy].HasIncompleteBranches && !Incomplete.Any(h => h.IsLost));
+
+    /// <summary>True when a copy's disk can go, and all that it may have keeps so many current holders in each shard.</summary>
+    /// <remarks>The caller sees to the write quorum, which is enough for the present state of a volume of full copies.</remarks>
+    public bool CanSpare(int copy, int others = PageLayouts.Holders - 1) =>
+        Pages?.CanSpare(copy, others) != false && Needing(copy, others) is null;
+
+    /// <summary>The first of <see cref="Others"/> that would have too few holders without a copy; null: none.</summary>
+    public Holding? Needing(int copy, int others = PageLayouts.Holders - 1) => Others.FirstOrDefault(holding => !holding.IsLost
+        && holding.Possible.Index().Any(shard => shard.Item.Contains(copy)
+            && (holding.Kind == HoldingKinds.Wal || Pages?.MayHold(copy, shard.Index) != false)
+            && holding.Current[shard.Index].Count(holder => holder != copy) < others));
+
+    /// <summary>True when the archive can be restored, and has all WAL that a write quorum has, of branches too.</summary>
+    /// <param name="last">
+    /// The volume's last state, if it is known. A primary that was killed can leave WAL on a write quorum that never becomes durable.
+    /// </param>
+    public bool IsArchived(Lsn? last = null) => _copies.Any(copy => copy.Answers) && !UnarchivedBranches.Any()
+        && _copies.SelectMany(copy => copy.Segments).GroupBy(segment => segment.Group).All(group =>
+        {
+            // A copy that does not answer, or that has a new disk, may have had more.
+            List<Lsn> ends = [.. _copies.Where(copy => copy.IsIntact).SelectMany(copy => copy.Segments).Where(s => s.Group == group.Key)
+                .Select(s => Lsn.Parse(s.Scl ?? "0/0")).Order()];
+            int rank = _copies.Count - _writeQuorum;
+            return group.Any(s => s.Archive is { IsWriter: true, LagMs: 0, Window.To: not null } archive
+                && ((rank < ends.Count && Lsn.Parse(archive.End ?? "0/0") >= ends[rank]) || Lsn.Parse(archive.At ?? "0/0") >= last));
+        });
+
+    /// <summary>The history window that a write quorum, and two holders of each shard, can pin.</summary>
+    /// <param name="window">The length that is asked for.</param>
+    public WindowSummary History(TimeSpan window) => WindowSummary.Of(
+        window, _writeQuorum, _copies.Select(copy => copy.Report?.History),
+        Pages is { IsDivided: true } ? Root.Current.Select(holders => holders.Select(copy => _copies[copy].Report!.History)) : []);
+}

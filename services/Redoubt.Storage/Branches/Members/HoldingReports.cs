@@ -1,0 +1,66 @@
+using Redoubt.Control.Status;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Branches.Members;
+
+/// <summary>This copy's part of the inventory: what it has of each snapshot and branch (docs/decisions/0227). It opens none.</summary>
+internal static class HoldingReports
+{
+    /// <param name="groups">All of the root's.</param>
+    /// <param name="catalog">The root's branches.</param>
+    public static IEnumerable<HoldingReport> Of(GroupBranches[] groups, IBranchCatalog catalog)
+    {
+        foreach (var pin in groups[0].Root.Pins.Where(pin => pin.HoldsData()))
+        {
+            if (!pin.IsOfBranch())
+            {
+                yield return new HoldingReport(HoldingKinds.Snapshot, pin.Id, pin.Name, new Lsn(pin.At).ToString())
+                {
+                    LacksPin = !Array.TrueForAll(groups, group => group.Root.KeepsVersionsOf(pin.Id, pin.At)),
+                };
+            }
+            else if (pin.Branch?.Stage == BranchStage.Confirmed && catalog.Find(pin.Id) is { } entry)
+            {
+                var parts = Array.ConvertAll(groups, group => Look(group, entry));
+                yield return new HoldingReport(HoldingKinds.Branch, pin.Id, entry.Name, new Lsn(pin.At).ToString())
+                {
+                    LacksPin = !Array.TrueForAll(groups, group => group.HasPinOf(entry)),
+                    Parent = catalog.Find(entry.Parent)?.Volume,
+                    IsHidden = entry.IsHidden,
+                    IsBackedUp = entry.Backup.IsOn,
+                    IsRepairing = !Array.TrueForAll(parts, part => part.IsSound),
+                    Store = StoreOf(parts.Select(part => part.State), entry, Array.Exists(groups, group => group.HasWriter(entry.Volume))),
+                };
+            }
+        }
+    }
+
+    private static (bool IsSound, BranchState? State) Look(GroupBranches group, BranchEntry entry)
+    {
+        using var frozen = group.Freeze();
+        return (group.VoiceIn(entry).Votes && group.StateOf(entry.Volume).Sound, group.KnownStateOf(entry.Volume));
+    }
+
+    private static BranchStoreReport? StoreOf(IEnumerable<BranchState?> states, BranchEntry entry, bool hasWriter)
+    {
+        var (shards, start, end, durable) = (Partitions.All, 0L, 0L, 0L);
+        foreach (var state in states)
+        {
+            if (state is null)
+            {
+                return null;
+            }
+
+            shards &= Partitions.AllBut(state.AbsentPartitions);
+            (start, end, durable) = (start + AfterPin(state.LogStart), end + AfterPin(state.Scl), durable + AfterPin(state.GroupVdl));
+        }
+
+        return new BranchStoreReport(shards.ShardNumbers(), start, end, durable, hasWriter);
+
+        long AfterPin(ulong lsn) => (long)(Math.Max(lsn, entry.PinnedAt) - entry.PinnedAt);
+    }
+}
