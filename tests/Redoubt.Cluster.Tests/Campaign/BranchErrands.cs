@@ -6,12 +6,14 @@ namespace Redoubt.Cluster.Tests.Campaign;
 /// <summary>What users do with branches during a campaign. Each branch has a ledger of its own, forked from what it showed first.</summary>
 internal sealed class BranchErrands(Subject subject)
 {
-    private const int MostBranches = 3, CommitsOfAVisit = 20;
+    private const int MostBranches = 3, CommitsOfAVisit = 20, SmallMegabytes = 3, LargeMegabytes = 80;
     private readonly List<Branch> _branches = [];
 
     /// <summary>Names whose creation or deletion failed: each may exist or not.</summary>
     private readonly HashSet<string> _doubtful = [];
     private int _made;
+
+    public bool HasLarge => _branches.Exists(branch => branch.Tables.Exists(table => table.Megabytes == LargeMegabytes));
 
     /// <summary>Branches the present of the cluster, or of a branch.</summary>
     public async Task CreateAsync(Random random)
@@ -33,17 +35,20 @@ internal sealed class BranchErrands(Subject subject)
         await AdoptAsync(name, parent: null, database, mark.Judge);
     }
 
-    /// <summary>Takes a snapshot, branches it, and deletes the snapshot.</summary>
-    public async Task CreateAtSnapshotAsync(Random random)
+    public async Task CreateAtSnapshotAsync(string snapshot, Mark mark, Random random)
     {
         await MakeRoomAsync();
-        string snapshot = $"s{_made++}";
-        long[] least = subject.Ledger.Acknowledged;
-        await subject.RunAsync("snapshot", "create", snapshot, "--dir", subject.Cluster.Paths.Folder);
-        long[] most = subject.Ledger.Attempted;
         var (name, database) = await AskToCreateAsync(parent: null, new BranchPoint(Snapshot: snapshot), random);
-        await subject.TryAsync(() => subject.RunAsync("snapshot", "delete", snapshot, "--dir", subject.Cluster.Paths.Folder));
-        await AdoptAsync(name, parent: null, database, seen => subject.Ledger.Judge(seen, least, most));
+        await AdoptAsync(name, parent: null, database, mark.Judge);
+    }
+
+    /// <summary>Judges a snapshot through a temporary branch.</summary>
+    public async Task ReadSnapshotAsync(string snapshot, Mark mark)
+    {
+        string name = $"of-{snapshot}";
+        var answer = await AskAsync(new BranchRequest(BranchVerb.Create, name) { At = new BranchPoint(Snapshot: snapshot) });
+        mark.Judge(await new LedgerDatabase($"snapshot {snapshot}", answer.Branches[0].Uri).ObserveAsync());
+        await AskAsync(new BranchRequest(BranchVerb.Delete, name));
     }
 
     /// <summary>Checks a branch and commits to it.</summary>
@@ -62,7 +67,7 @@ internal sealed class BranchErrands(Subject subject)
     {
         if (!_branches.Exists(CanReset))
         {
-            await CreateAtAsync(await Mark.TakeAsync(subject.Gateway, subject.Ledger), random);
+            await CreateAtAsync(await Mark.TakeAsync(subject), random);
         }
 
         var branch = _branches.Find(b => b.ResetFrom is not null) ?? random.GetItems(_branches.FindAll(CanReset).ToArray(), 1)[0];
@@ -84,6 +89,7 @@ internal sealed class BranchErrands(Subject subject)
         var seen = await branch.Database.ObserveAsync();
         parent.Judge(seen, least, most);
         (branch.Ledger, branch.ResetFrom) = (new Ledger(seen), null);
+        await LoadAsync(branch);
         await VisitAsync(branch);
     }
 
@@ -106,8 +112,22 @@ internal sealed class BranchErrands(Subject subject)
         {
             await subject.TryAsync(() => subject.AskAsync("wipe", BranchCompute.NameOf(branch.Name)));
             await CheckAsync(branch);
+            foreach (var table in branch.Tables)
+            {
+                await table.CheckAsync(branch.Database);
+            }
         }
     }
+
+    public Task DeleteAllAsync()
+    {
+        _doubtful.UnionWith(_branches.Select(branch => branch.Name));
+        _branches.Clear();
+        return subject.InsistAsync("the branches to be deleted", CheckListAsync);
+    }
+
+    /// <summary>An upgrade has ended them.</summary>
+    public void ForgetAll() => _branches.Clear();
 
     private static async Task CheckAsync(Branch branch)
     {
@@ -163,7 +183,17 @@ internal sealed class BranchErrands(Subject subject)
         judge(seen);
         _doubtful.Remove(name);
         _branches.Add(new Branch(name, parent, database) { Ledger = new Ledger(seen) });
+        await LoadAsync(_branches[^1]);
         await VisitAsync(_branches[^1]);
+    }
+
+    /// <summary>A new or reset branch has its parent's tables, and gets one of its own.</summary>
+    private async Task LoadAsync(Branch branch)
+    {
+        branch.Tables = [.. branch.Parent?.Tables ?? []];
+        bool isLarge = subject.Plan.Has(Feature.LargeBranch) && !HasLarge;
+        branch.Tables.Add(new BulkTable($"bulk_{branch.Name}", isLarge ? LargeMegabytes : SmallMegabytes));
+        await branch.Tables[^1].LoadAsync(branch.Database);
     }
 
     private Task<BranchAnswer> AskAsync(BranchRequest request)
@@ -182,6 +212,8 @@ internal sealed class BranchErrands(Subject subject)
         public LedgerDatabase Database => database;
 
         public required Ledger Ledger { get; set; }
+
+        public List<BulkTable> Tables { get; set; } = [];
 
         /// <summary>While a reset is in doubt: what the parent had when it was asked for.</summary>
         public long[]? ResetFrom { get; set; }

@@ -2,24 +2,39 @@ using System.Diagnostics;
 
 namespace Redoubt.Cluster.Tests.Campaign;
 
-/// <summary>Clients, replicas, branches, a stream and restores under random drills.</summary>
+/// <summary>Clients, replicas, branches, snapshots, a stream and restores under random drills and operations.</summary>
 public sealed class CampaignTests
 {
-    private const int ShortSeed = 2, LongestShortFaultMs = 3000, LongestFaultMs = 15_000;
+    private const int ShortSeed = 2, LongestShortFaultMs = 3000, LongestFaultMs = 15_000, UsualRounds = 16;
 
     [Fact]
-    public async Task Each_errand_meets_a_fault_and_no_answer_is_wrong() =>
-        TestContext.Current.TestOutputHelper!.WriteLine(await Episode.RunAsync(Seeds.Choose(ShortSeed), rounds: 8, LongestShortFaultMs));
+    public async Task Each_errand_meets_a_fault_and_no_answer_is_wrong()
+    {
+        Feature[] costly = [Feature.Shards, Feature.LayoutChange, Feature.LargeBranch, Feature.Upgrade, Feature.Rollback];
+        var features = Enum.GetValues<Feature>().Except([.. costly, Feature.FreedVolume]).ToHashSet();
+        var plan = new EpisodePlan(Seeds.Choose(ShortSeed), features, Rounds: 8, LongestShortFaultMs) { Groups = 2, OperationEvery = 8 };
+        var crossings = new Crossings();
+        TestContext.Current.TestOutputHelper!.WriteLine($"{await Episode.RunAsync(plan, crossings)}\n{crossings}");
+    }
 
     [Fact, Soak]
     public async Task An_hour_of_random_drills_gives_no_wrong_answer()
     {
-        var clock = Stopwatch.StartNew();
-        int seed = Seeds.Choose(ShortSeed);
-        do
+        var (clock, crossings, seed) = (Stopwatch.StartNew(), new Crossings(), Seeds.Choose(ShortSeed));
+        string? only = Environment.GetEnvironmentVariable("REDOUBT_CAMPAIGN");
+        int rounds = int.TryParse(Environment.GetEnvironmentVariable("REDOUBT_CAMPAIGN_ROUNDS"), out int asked) ? asked : UsualRounds;
+        try
         {
-            TestContext.Current.SendDiagnosticMessage(await Episode.RunAsync(seed++, rounds: 28, LongestFaultMs));
+            do
+            {
+                var plan = EpisodePlan.Draw(seed++, only, rounds, LongestFaultMs);
+                TestContext.Current.SendDiagnosticMessage(await Episode.RunAsync(plan, crossings));
+            }
+            while (clock.Elapsed < Tier.SoakLength(minutes: 60));
         }
-        while (clock.Elapsed < Tier.SoakLength(minutes: 60));
+        finally
+        {
+            TestContext.Current.SendDiagnosticMessage($"{crossings}");
+        }
     }
 }

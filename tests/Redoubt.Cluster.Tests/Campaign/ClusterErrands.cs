@@ -3,7 +3,7 @@ using Redoubt.Control.Status;
 namespace Redoubt.Cluster.Tests.Campaign;
 
 /// <summary>What users do with the cluster itself during a campaign.</summary>
-internal sealed class ClusterErrands(Subject subject, int postgres)
+internal sealed class ClusterErrands(Subject subject)
 {
     private int _restores;
 
@@ -17,29 +17,16 @@ internal sealed class ClusterErrands(Subject subject, int postgres)
         await RemovePastReplicasAsync();
     }
 
-    /// <summary>Restores the archive into a cluster of one copy, and commits to that.</summary>
+    /// <summary>Restores a point from the archive.</summary>
     public async Task RestoreAsync(Mark mark)
     {
-        var clusters = subject.Cluster.Clusters;
-        string name = $"restored-{_restores++}", manifest = clusters.Dir($"{name}.yaml");
-        await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, "
-            + $"metadata: {{name: {name}}}, spec: {{postgres: {{version: {postgres}}}, storage: {{copies: 1}}}}}}");
-        await Archives.ReachedAsync(subject.Cluster.Paths.Folder, mark.Lsn);
-        await subject.RunAsync(
-            "restore", "-f", manifest, "--from", clusters.Archive, "--to-lsn", $"{mark.Lsn}", "--as-dir", clusters.Dir(name),
-            "--port", Commands.FreePort(), "--detach");
-
-        var database = new LedgerDatabase($"{name} at {mark.Lsn}", await Commands.UriAsync(clusters.Dir(name)));
-        var seen = await database.ObserveAsync();
-        mark.Judge(seen);
-        await using (var writer = new LedgerWriter(database, new Ledger(seen), client: 0))
-        {
-            await Wait.UntilAsync($"a commit on {name}", writer.TryCommitAsync);
-        }
-
-        await Commands.StopAsync(clusters.Dir(name));
-        Directory.Delete(clusters.Dir(name), recursive: true);
+        await (mark.Volume == subject.Spec.Volume ? Archives.ReachedAsync(subject.Cluster.Paths.Folder, mark.Lsn) : Task.CompletedTask);
+        await CopyAsync($"{mark.Lsn}", mark, "restore", "--from", $"{subject.Archive.Url}/{mark.Volume}", "--to-lsn", $"{mark.Lsn}");
     }
+
+    /// <summary>Restores a snapshot.</summary>
+    public Task CloneAsync(string snapshot, Mark mark) =>
+        CopyAsync(snapshot, mark, "snapshot", "restore", snapshot, "--dir", subject.Cluster.Paths.Folder);
 
     /// <summary>Rewrites a table or its index, and writes enough WAL for storage to move its horizon.</summary>
     public async Task MaintainAsync(Random random)
@@ -64,6 +51,28 @@ internal sealed class ClusterErrands(Subject subject, int postgres)
                 shown => shown.Counts.Zip(least).All(pair => pair.First >= pair.Second), shown => shown.Counts.Sum());
             subject.Ledger.Judge(seen, least, subject.Ledger.Attempted);
         }
+    }
+
+    /// <summary>Has a command make a cluster of one copy, judges it, commits to it, and lets it fetch all its pages.</summary>
+    private async Task CopyAsync(string point, Mark mark, params string[] command)
+    {
+        var clusters = subject.Cluster.Clusters;
+        string name = $"restored-{_restores++}", manifest = clusters.Dir($"{name}.yaml");
+        await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, "
+            + $"metadata: {{name: {name}}}, spec: {{postgres: {{version: {mark.Postgres}}}, storage: {{copies: 1}}}}}}");
+        await subject.RunAsync([.. command, "-f", manifest, .. clusters.As(name)]);
+
+        var database = new LedgerDatabase($"{name} at {point}", await Commands.UriAsync(clusters.Dir(name)));
+        var seen = await database.ObserveAsync();
+        mark.Judge(seen);
+        await using (var writer = new LedgerWriter(database, new Ledger(seen), client: 0))
+        {
+            await Wait.UntilAsync($"a commit on {name}", writer.TryCommitAsync);
+        }
+
+        await Commands.HydratedAsync(clusters.Dir(name));
+        await Commands.StopAsync(clusters.Dir(name));
+        Directory.Delete(clusters.Dir(name), recursive: true);
     }
 
     private async Task RemovePastReplicasAsync()

@@ -1,66 +1,51 @@
-using Redoubt.Cluster.Tests.Branches;
 using Redoubt.Cluster.Tests.Streams;
 using Redoubt.Control.Status;
 using Redoubt.Local.Branches;
-using Redoubt.Local.Children;
-using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 
 namespace Redoubt.Cluster.Tests.Campaign;
 
 /// <summary>
 /// The drills of a campaign. Any number of processes may be away for a while. No more disks are lost, damaged or put back between two
-/// healthy states than the durability promise allows.
+/// phases Ready than the durability promise allows.
 /// </summary>
-internal sealed class Faults(Subject subject, LedgerClients clients, TestStream stream, ClusterStatus start)
+internal sealed class Faults(Subject subject, Disks disks, Func<TestStream> stream)
 {
-    private const int OlderCopy = 1;
-    private readonly string _olderDisk = subject.Cluster.Clusters.Dir("older-disk");
-
-    /// <summary>One fault, which draws its targets from the generator.</summary>
-    public delegate Task Fault(Random random);
+    private static readonly string[] OfStore = ["slow", "down", "busy", "lost", "torn", "old"];
 
     /// <summary>Faults of storage. Each is in force when its task ends, and until <see cref="CureAsync"/>.</summary>
-    public Fault[] OfStorage =>
+    public Step[] OfStorage =>
     [
-        random => subject.AskAsync("kill", Copy(random)),
-        random => subject.AskAsync("wipe", Zone(random)),
-        random => subject.AskAsync("stop", Zone(random)),
-        random => OnZonesAsync("stop", first: random.Next(3), count: 2),
-        _ => OnZonesAsync("kill", first: 0, count: 3),
-        random => subject.AskAsync("partition", Zone(random)),
-        _ => OnZonesAsync("partition", first: 0, count: 3),
-        random => subject.AskAsync("slow", Copy(random), random.Next(20, 500)),
-        random => subject.AskAsync("flap", Copy(random), random.Next(50, 500)),
-        random => subject.AskAsync("fill", Copy(random)),
-        random => subject.AskAsync("corrupt", Copy(random), amount: 1),
-        random => subject.AskAsync("archive", random.GetItems(["slow", "down", "busy", "lost", "torn", "old"], 1)[0]),
-        LoseZoneAndOneAsync,
-        _ => PutDiskBackAsync(),
+        new(random => subject.AskAsync("kill", Copy(random)), Feature.Outage),
+        new(random => subject.AskAsync("wipe", Zone(random)), Feature.LostDisk),
+        new(random => subject.AskAsync("stop", Zone(random)), Feature.Outage),
+        new(random => OnZonesAsync("stop", first: random.Next(3), count: 2), Feature.Outage),
+        new(_ => OnZonesAsync("kill", first: 0, count: 3), Feature.Outage),
+        new(random => subject.AskAsync("partition", Zone(random)), Feature.Outage),
+        new(_ => OnZonesAsync("partition", first: 0, count: 3), Feature.Outage),
+        new(random => subject.AskAsync("slow", Copy(random), random.Next(20, 500)), Feature.Outage),
+        new(random => subject.AskAsync("flap", Copy(random), random.Next(50, 500)), Feature.Outage),
+        new(random => subject.AskAsync("fill", Copy(random)), Feature.Outage),
+        new(random => subject.AskAsync("corrupt", Copy(random), amount: 1), Feature.Corruption),
+        new(random => subject.AskAsync("archive", random.GetItems(OfStore, 1)[0]), Feature.ArchiveAway),
+        new(LoseZoneAndOneAsync, Feature.LostDisk, Feature.Outage),
+        new(_ => disks.PutOlderBackAsync(), Feature.OlderDisk),
     ];
 
     /// <summary>Faults and changes of the other processes. Some end only after the cure.</summary>
-    public Fault[] OfProcesses =>
+    public Step[] OfProcesses =>
     [
-        random => OnRoleAsync("kill", ProcessRoles.Primary, random),
-        random => OnRoleAsync("wipe", ProcessRoles.Primary, random),
-        random => OnRoleAsync(KillOrWipe(random), ProcessRoles.Replica, random),
-        _ => subject.AskAsync("failover"),
-        _ => subject.AskAsync("switchover"),
-        _ => subject.AskAsync("kill", "gateway"),
-        _ => subject.AskAsync("kill", stream.Process),
-        random => subject.AskAsync(KillOrWipe(random), stream.Reader),
-        OnBranchAsync,
-        _ => clients.IdleDuringAsync(() => subject.AskAsync("sleep")),
+        new(random => OnRoleAsync("kill", ProcessRoles.Primary, random), Feature.Failover),
+        new(random => OnRoleAsync("wipe", ProcessRoles.Primary, random), Feature.Failover),
+        new(random => OnRoleAsync(KillOrWipe(random), ProcessRoles.Replica, random), Feature.Failover),
+        new(_ => subject.AskAsync("failover"), Feature.Failover),
+        new(_ => subject.AskAsync("switchover"), Feature.Failover),
+        new(_ => subject.AskAsync("kill", "gateway"), Feature.Failover),
+        new(_ => subject.AskAsync("kill", stream().Process), Feature.Stream),
+        new(random => subject.AskAsync(KillOrWipe(random), stream().Reader), Feature.Stream),
+        new(OnBranchAsync, Feature.Branch, Feature.Failover),
+        new(_ => subject.Clients.IdleDuringAsync(() => subject.AskAsync("sleep")), Feature.Failover),
     ];
-
-    /// <summary>Keeps a copy of one disk as it is now, as a volume snapshot would.</summary>
-    public async Task KeepDiskAsync()
-    {
-        await subject.AskAsync("stop", $"storage-{OlderCopy}");
-        SharedFolders.Copy(await DiskAsync(), _olderDisk);
-        await subject.AskAsync("start", $"storage-{OlderCopy}");
-    }
 
     /// <summary>Ends all faults. A copy that is starting does not take a drill yet.</summary>
     public async Task CureAsync()
@@ -76,18 +61,13 @@ internal sealed class Faults(Subject subject, LedgerClients clients, TestStream 
         }
     }
 
-    /// <summary>Waits until every process is ready and every copy has all branches.</summary>
-    public Task HealedAsync() => Wait.ForAsync(
-        "the cluster to heal", subject.Cluster.StatusAsync, BranchCluster.IsHealed, status => (status.Phase, status.Message),
-        describe: async () => $"{(await subject.Cluster.StatusAsync()).Message}");
-
     private static string KillOrWipe(Random random) => random.Next(2) == 0 ? "kill" : "wipe";
 
     private static string Zone(Random random) => Zone(random.Next(3));
 
     private static string Zone(int index) => $"zone-{(char)('a' + (index % 3))}";
 
-    private string Copy(Random random) => $"storage-{random.Next(start.Copies)}";
+    private string Copy(Random random) => $"storage-{random.Next(subject.Plan.Copies)}";
 
     private Task OnZonesAsync(string drill, int first, int count) =>
         Task.WhenAll(Enumerable.Range(first, count).Select(zone => subject.AskAsync(drill, Zone(zone))));
@@ -97,21 +77,8 @@ internal sealed class Faults(Subject subject, LedgerClients clients, TestStream 
     {
         int zone = random.Next(3);
         await subject.AskAsync("wipe", Zone(zone));
-        await subject.AskAsync(start.Copies == 6 ? "wipe" : "stop", $"storage-{(zone + 1) % 3}");
+        await subject.AskAsync(subject.Plan.Copies == 6 ? "wipe" : "stop", $"storage-{(zone + 1) % 3}");
     }
-
-    private async Task PutDiskBackAsync()
-    {
-        await subject.AskAsync("stop", $"storage-{OlderCopy}");
-        string disk = await DiskAsync();
-        subject.Note("put its older disk back");
-        Folders.Empty(disk);
-        SharedFolders.Copy(_olderDisk, disk);
-        await subject.AskAsync("start", $"storage-{OlderCopy}");
-    }
-
-    private async Task<string> DiskAsync() =>
-        (await subject.Cluster.StatusAsync()).Processes.Single(p => p.Name == $"storage-{OlderCopy}").DataDir;
 
     private async Task OnRoleAsync(string drill, string role, Random random)
     {

@@ -13,6 +13,8 @@ internal sealed class StreamConsumer(TestStream stream, Ledger ledger)
     private readonly SortedList<long, long>[] _entries =
         [.. Enumerable.Range(0, LedgerDatabase.Clients).Select(_ => new SortedList<long, long>())];
 
+    public TestStream Stream => stream;
+
     public long Events { get; private set; }
 
     /// <summary>Waits until the stream says that it has all commits so far, and demands that it has.</summary>

@@ -18,6 +18,9 @@ public sealed class StreamCluster : IAsyncLifetime
     /// <summary>Its number of protection groups.</summary>
     public int Groups { get; init; } = 1;
 
+    /// <summary>Its <c>spec.settings</c>, as the entries of a YAML flow mapping.</summary>
+    public string Settings { get; init; } = "";
+
     public ClusterPaths Paths => new(Clusters.Dir(Name));
 
     public async ValueTask InitializeAsync() => await UpAsync(TestMajor.Or(18), "wal_level: logical", copies: 1);
@@ -26,9 +29,9 @@ public sealed class StreamCluster : IAsyncLifetime
     public async Task UpAsync(int version, string parameters, int copies, params string[] options)
     {
         await ClusterTemplate.PlaceAsync(Paths.Folder, Name, copies, Groups, version);
-        string manifest = Clusters.Dir("source.yaml");
+        string manifest = Clusters.Dir("source.yaml"), settings = Settings.Length == 0 ? "" : $"settings: {{{Settings}}}, ";
         await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: source}, "
-            + $"spec: {{postgres: {{version: {version}, parameters: {{{parameters}}}}}}}}}");
+            + $"spec: {{{settings}postgres: {{version: {version}, parameters: {{{parameters}}}}}}}}}");
         await RestartAsync(["up", "-f", manifest, "--port", FreePort(), .. options]);
     }
 
