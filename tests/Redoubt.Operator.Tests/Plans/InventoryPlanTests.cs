@@ -3,6 +3,7 @@ using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Tests.Branches;
+using Redoubt.Operator.Tests.Gateways;
 
 namespace Redoubt.Operator.Tests.Plans;
 
