@@ -35,6 +35,11 @@ internal static class StatusCommand
             }
 
             Print(status, json);
+            if (Directory.Exists(paths.Volumes) && ClusterSpec.Load(paths.Spec) is { } spec)
+            {
+                VolumeFolders.Orphans(paths, spec).ToList().ForEach(Console.Error.WriteLine);
+            }
+
             while (parsed.GetValue(watch))
             {
                 await Task.Delay(1000, cancellation);

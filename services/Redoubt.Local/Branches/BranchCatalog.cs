@@ -17,7 +17,7 @@ internal sealed class BranchCatalog(BranchHost host)
     /// <summary>Why a branch refuses clients while <see cref="IsUndecided"/>.</summary>
     public const string OpenReset = "the outcome of its reset is open until a write quorum of storage answers";
 
-    /// <summary>A record that storage does not list is kept so long: a creation that was interrupted may still take effect.</summary>
+    /// <summary>A record that storage does not list counts so long: a creation that was interrupted may still take effect.</summary>
     private static readonly TimeSpan OrphanAge = TimeSpan.FromHours(1);
 
     private readonly SemaphoreSlim _gate = new(1);
@@ -152,6 +152,7 @@ internal sealed class BranchCatalog(BranchHost host)
         var reply = await host.AskAsync(host.Client.ListBranchesAsync(host.Root, unlisted, host.Stopping));
         List<Branch> all =
             [.. reply.Branches.Where(branch => !branch.Hidden && !HasExpired(branch) && branch.Owner != BranchRecord.UpgradeOwner)];
+        recorded.UnionWith([.. all.Select(branch => branch.Volume).Except(recorded).Where(host.Folder.TryBringBack)]);
         foreach (var branch in all.Where(b => b.Owner == BranchRecord.PlainOwner && !recorded.Contains(b.Volume)))
         {
             host.Folder.Write(branch.Volume, BranchRecord.New(branch.Name, branch.Volume) with { ExpiresUnixMs = branch.ExpiresUnixMs });
@@ -167,14 +168,17 @@ internal sealed class BranchCatalog(BranchHost host)
         foreach (string volume in recorded.Except(all.Concat(reply.Undecided).Select(branch => branch.Volume)))
         {
             var record = host.Folder.TryRead(volume);
-            if (gone.Contains(volume) || IsPast(record?.ExpiresUnixMs ?? 0)
-                || DateTime.UtcNow - File.GetLastWriteTimeUtc(host.Folder.RecordFile(volume)) > OrphanAge)
+            if (gone.Contains(volume) || IsPast(record?.ExpiresUnixMs ?? 0))
             {
                 host.Folder.Delete(volume);
                 if (record is not null && Find(record.Name) is null)
                 {
                     BranchCompute.DeleteLog(host.Paths, record.Name);
                 }
+            }
+            else if (DateTime.UtcNow - File.GetLastWriteTimeUtc(host.Folder.RecordFile(volume)) > OrphanAge)
+            {
+                host.Folder.SetAside(volume);
             }
         }
     }

@@ -13,6 +13,7 @@ namespace Redoubt.Local.Clusters;
 /// </summary>
 internal sealed class BranchFolder(ClusterPaths paths)
 {
+    private const string Unlisted = "unlisted";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>False for a cluster that has never had a branch.</summary>
@@ -56,6 +57,23 @@ internal sealed class BranchFolder(ClusterPaths paths)
     }
 
     public void Delete(string volume) => File.Delete(RecordFile(volume));
+
+    /// <summary>Keeps the record of a branch that storage does not list: its scripts and passwords exist nowhere else.</summary>
+    public void SetAside(string volume) =>
+        File.Move(RecordFile(volume), Path.ChangeExtension(RecordFile(volume), Unlisted), overwrite: true);
+
+    /// <summary>Undoes <see cref="SetAside"/>; false when there is no such record.</summary>
+    public bool TryBringBack(string volume)
+    {
+        string aside = Path.ChangeExtension(RecordFile(volume), Unlisted);
+        if (!File.Exists(aside))
+        {
+            return false;
+        }
+
+        File.Move(aside, RecordFile(volume));
+        return true;
+    }
 
     /// <summary>Deletes the records that failed resets of a deleted branch have left.</summary>
     public void DeleteNamed(string name) => Volumes.Where(volume => TryRead(volume)?.Name == name).ToList().ForEach(Delete);

@@ -130,7 +130,7 @@ internal static partial class ClusterFolder
         + @"|certificates|gateway|membership|restore|supervisor|upgrade)\.log(\.1)?\z")]
     private static partial Regex LogFileName();
 
-    [GeneratedRegex(@"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.(json|detach)(\.new)?)?\z")]
+    [GeneratedRegex(@"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.(json|detach|unlisted)(\.new)?)?\z")]
     private static partial Regex BranchEntry();
 
     [GeneratedRegex(@"^volume-[0-9a-f]{8}\z")]
@@ -141,6 +141,6 @@ internal static partial class ClusterFolder
 
     [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
         + @"|import-(uri|(order|status)\.json)(\.new)?"
-        + @"|supervisor\.lock|control\.sock|volume-created|" + SecretFolder.Name + @")\z")]
+        + @"|supervisor\.lock|control\.sock|volume-(created|released(\.new)?)|" + SecretFolder.Name + @")\z")]
     private static partial Regex ClusterFile();
 }

@@ -1,4 +1,5 @@
 using Redoubt.Local.Children;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
@@ -13,11 +14,23 @@ internal static class VolumeFolders
     public static string NameOf(Guid volume) => Prefix + volume.ToString("N")[..8];
 
     /// <summary>Lets <see cref="Sweep"/> delete a volume once <c>cluster.json</c> no longer names it.</summary>
-    public static void Release(ClusterPaths volume) => File.Delete(volume.VolumeMarker);
+    public static void Release(ClusterPaths volume)
+    {
+        BranchFolder.WritePrivate(OrderOf(volume), "", isDurable: true);
+        File.Delete(volume.VolumeMarker);
+        NativeIo.SyncDirectory(volume.VolumeFiles);
+    }
+
+    /// <summary>A sentence for each volume that neither the spec nor an order names, with the command that deletes it.</summary>
+    public static IEnumerable<string> Orphans(ClusterPaths paths, ClusterSpec spec) => All(paths)
+        .Where(volume => !IsNamed(volume, spec) && !IsReleased(volume)
+            && (File.Exists(volume.Membership) || File.Exists(volume.VolumeMarker)))
+        .Select(volume => $"{paths.Spec} does not name the volume {volume.VolumeFolder ?? "that the cluster began with"}, which is kept. "
+            + $"To have it deleted at the next start: rm -f '{volume.VolumeMarker}' && touch '{OrderOf(volume)}'");
 
     /// <summary>
-    /// Deletes the caches of earlier volumes, and the volumes that the spec does not name. One that has had a database goes only after
-    /// <see cref="Release"/>, so that an outdated <c>cluster.json</c> destroys nothing.
+    /// Deletes the caches of earlier volumes, and the volumes that the spec does not name after their <see cref="Release"/>. A file
+    /// that is missing or outdated destroys nothing.
     /// </summary>
     /// <param name="paths">The cluster.</param>
     /// <param name="spec">What it is.</param>
@@ -31,16 +44,21 @@ internal static class VolumeFolders
         }
 
         string[] processes = [.. Directory.GetDirectories(paths.Folder).Where(f => ClusterFolder.IsOfProcess(Path.GetFileName(f)))];
-        string?[] named = [spec.VolumeFolder, .. spec.Kept?.Select(kept => kept.VolumeFolder) ?? []];
-        foreach (string? name in Directory.GetDirectories(paths.Volumes, Prefix + "*").Select(Path.GetFileName).Prepend(null))
+        foreach (var volume in All(paths))
         {
-            var volume = paths with { VolumeFolder = name };
+            string? name = volume.VolumeFolder;
+            if (name == spec.VolumeFolder)
+            {
+                // The upgrade that made it has switched to it.
+                File.Delete(OrderOf(volume));
+            }
+
             if (name == spec.VolumeFolder || (name is not null && name == spared))
             {
                 continue;
             }
 
-            bool isUnused = !named.Contains(name) && !File.Exists(volume.VolumeMarker);
+            bool isUnused = !IsNamed(volume, spec) && IsReleased(volume);
             foreach (string process in processes.Where(folder => isUnused || IsOfCompute(Path.GetFileName(folder))))
             {
                 DeleteData(process, name);
@@ -52,6 +70,18 @@ internal static class VolumeFolders
             }
         }
     }
+
+    private static IEnumerable<ClusterPaths> All(ClusterPaths paths) => !Directory.Exists(paths.Volumes) ? []
+        : Directory.GetDirectories(paths.Volumes, Prefix + "*").Select(Path.GetFileName).Prepend(null)
+            .Select(name => paths with { VolumeFolder = name });
+
+    private static string OrderOf(ClusterPaths volume) => Path.Combine(volume.VolumeFiles, "volume-released");
+
+    /// <summary>A database that came after the order withdraws it.</summary>
+    private static bool IsReleased(ClusterPaths volume) => File.Exists(OrderOf(volume)) && !File.Exists(volume.VolumeMarker);
+
+    private static bool IsNamed(ClusterPaths volume, ClusterSpec spec) =>
+        volume.VolumeFolder == spec.VolumeFolder || spec.Kept?.Any(kept => kept.VolumeFolder == volume.VolumeFolder) == true;
 
     private static bool IsOfCompute(string name) =>
         name != ClusterPaths.GatewayRole && !name.StartsWith("storage-", StringComparison.Ordinal);
@@ -86,6 +116,11 @@ internal static class VolumeFolders
         foreach (string folder in folders.Where(Directory.Exists))
         {
             _ = Folders.Delete(folder);
+        }
+
+        if (volume.VolumeFolder is null)
+        {
+            File.Delete(OrderOf(volume));
         }
     }
 }

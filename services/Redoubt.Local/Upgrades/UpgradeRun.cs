@@ -184,6 +184,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
                 Begin(Phase.Preparing);
                 await _pause.PrepareAsync(cancellation);
                 VolumeSwitch.Prepare(host.Paths, Upgraded(_old));
+                VolumeFolders.Release(host.Paths.For(Upgraded(_old))); // unless the cluster switches to it
                 VolumeSwitch.Certify(host.Paths, Upgraded(_old), _old);
                 _next = await host.StartVolumeAsync(Upgraded(_old), _request.Bin!);
                 break;

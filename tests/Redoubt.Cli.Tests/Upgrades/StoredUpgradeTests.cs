@@ -42,7 +42,7 @@ public sealed class StoredUpgradeTests : IDisposable
     }
 
     [Fact]
-    public void The_sweep_deletes_only_a_volume_that_is_neither_named_nor_marked()
+    public void The_sweep_deletes_only_a_volume_that_is_released_and_neither_named_nor_marked()
     {
         string?[] volumes = [null, _spec.VolumeFolder, "volume-00000001", "volume-00000002", "volume-00000003"];
         foreach (var volume in volumes.Select(name => _paths with { VolumeFolder = name }))
@@ -52,6 +52,12 @@ public sealed class StoredUpgradeTests : IDisposable
             Directory.CreateDirectory(Path.Combine(volume.DataOf("compute"), "pgdata"));
         }
 
+        File.WriteAllText((_paths with { VolumeFolder = volumes[4] }).Membership, "");
+        VolumeFolders.Sweep(_paths, _spec with { Kept = null }, spared: volumes[3]);
+        Assert.DoesNotContain(false, Has("storage-0", "group-0"));
+        Assert.EndsWith($"{volumes[4]}/volume-released'", Assert.Single(VolumeFolders.Orphans(_paths, _spec)));
+
+        Array.ForEach(volumes, name => VolumeFolders.Release(_paths with { VolumeFolder = name }));
         File.WriteAllText((_paths with { VolumeFolder = volumes[2] }).VolumeMarker, "");
 
         VolumeFolders.Sweep(_paths, _spec, spared: volumes[3]);
