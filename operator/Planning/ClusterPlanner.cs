@@ -1,3 +1,4 @@
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
@@ -16,7 +17,8 @@ namespace Redoubt.Operator.Planning;
 /// </summary>
 public static class ClusterPlanner
 {
-    public static ClusterPlan Plan(ClusterSnapshot snapshot) => HistoryPodPlan.AddTo(PlanCluster(snapshot), snapshot);
+    public static ClusterPlan Plan(ClusterSnapshot snapshot) =>
+        ClusterAdoption.Plan(snapshot) ?? HistoryPodPlan.AddTo(PlanCluster(snapshot), snapshot);
 
     private static ClusterPlan PlanCluster(ClusterSnapshot snapshot)
     {
@@ -40,7 +42,7 @@ public static class ClusterPlanner
             return PausePlan.Plan(draft);
         }
 
-        if (RetainedVolumesPlan.Refuses(draft))
+        if (ClusterAdoption.IsOvertaken(draft) || RetainedVolumesPlan.Refuses(draft))
         {
             return StatusPlan.Finish(draft);
         }

@@ -76,6 +76,9 @@ public sealed record ClusterSnapshot
     /// <summary>Snapshots of this cluster, of any of its volumes, from which other clusters still copy pages.</summary>
     public IReadOnlyList<RestoreStatus> CopiedByOthers { get; init; } = [];
 
+    /// <summary>Kept volumes whose storage has to run, because it has not listed its snapshots yet.</summary>
+    public IReadOnlyList<(string Id, int? StorageGeneration)> UnlistedVolumes { get; init; } = [];
+
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 
     /// <summary>The pods of its branches and streams; listed only while the spec has <c>pageCopies</c>.</summary>

@@ -12,7 +12,8 @@ internal static class EarlierVolumesPlan
         RestoreStatus[] own = draft is { Origin: VolumeOrigin.Snapshot { IsInPlace: true }, Restore: { } restore }
             && (!restore.Copied || draft.Upgrade?.Phase == UpgradePhases.Switched) ? [restore] : [];
         var sources = draft.Snapshot.CopiedByOthers.Concat(own)
-            .Select(r => (Id: r.RootVolumeId ?? r.VolumeId, r.StorageGeneration)).Where(v => v.Id != draft.VolumeId).DistinctBy(v => v.Id)
+            .Select(r => (Id: r.RootVolumeId ?? r.VolumeId, r.StorageGeneration)).Concat(draft.Snapshot.UnlistedVolumes)
+            .Where(v => v.Id != draft.VolumeId).DistinctBy(v => v.Id)
             .Select(v => VolumeView.Earlier(draft.Snapshot, v.Id, v.StorageGeneration)).ToList();
         var running = sources.Select(s => Names.StorageGeneration(s)).ToHashSet();
         foreach (var pod in draft.OtherStoragePods.Where(p => !running.Contains(Generation(draft, p.Metadata))))

@@ -56,6 +56,7 @@ public static class Names
     /// <summary>How many compute pods before this one were replaced for their silence, in a row.</summary>
     public const string SilenceAnnotation = "redoubt.dev/silences";
     public const string Finalizer = "redoubt.dev/cluster";
+    public const string SnapshotFinalizer = "redoubt.dev/snapshot";
 
     /// <summary>On a primary: its number; of a replica that became it, the number that a new pod would have had in its place.</summary>
     public const string TurnAnnotation = "redoubt.dev/turn";

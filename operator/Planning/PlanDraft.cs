@@ -68,6 +68,9 @@ public sealed class PlanDraft
         // A follower that an earlier release made has not run any subscription yet.
         CopyId = OldStatus.CopyId ?? (IsFollowing ? VolumeId : null);
         Upgrade = OldStatus.Upgrade;
+
+        // Here, because the first plan may end early: a request in the manifest of a cluster without a status is not for this volume.
+        RestoredTo = OldStatus.VolumeId is null ? Spec.RestoreTo?.Id : null;
     }
 
     public ClusterSnapshot Snapshot { get; }

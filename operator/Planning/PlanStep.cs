@@ -61,6 +61,9 @@ public abstract record PlanStep(string Why)
     /// <summary>Set annotations of an object that is not applied.</summary>
     public sealed record Annotate(ResourceType Type, ObjectKey Key, IReadOnlyDictionary<string, string> Annotations, string Why) : PlanStep(Why);
 
+    /// <summary>Become the owner of an object that a backup has restored without one.</summary>
+    public sealed record Own(ResourceType Type, V1ObjectMeta Read) : PlanStep("it has no owner");
+
     /// <summary>Remove the cluster from the owners of an object. An apply cannot: it does not own the fields that a create has set.</summary>
     public sealed record Disown(ResourceType Type, ObjectKey Key, string Why) : PlanStep(Why);
 

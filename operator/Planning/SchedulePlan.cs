@@ -56,6 +56,7 @@ public sealed record SchedulePlan(
                     {
                         Name = $"{name}-{time.ToString("yyyyMMdd-HHmm", CultureInfo.InvariantCulture)}",
                         NamespaceProperty = view.Namespace,
+                        Annotations = RecordAnnotation.OfNewObject(),
                         Labels = new Dictionary<string, string> { [Names.ScheduleLabel] = Names.LabelValue(name) },
                     },
                     Spec = new DatabaseSnapshotSpec { Cluster = view.ClusterName },

@@ -15,7 +15,7 @@ public static class SnapshotPhases
     public const string Gone = "Gone";
 
     /// <summary>Whether it exists and is still to be made.</summary>
-    public static bool IsAwaited(DatabaseSnapshot? snapshot) => snapshot is not null && snapshot.Status?.Lsn is null;
+    public static bool IsAwaited(DatabaseSnapshot? snapshot) => snapshot is { Status: null or { Lsn: null, Phase: not Gone } };
 
     /// <summary>Storage keeps it.</summary>
     public static DatabaseSnapshotStatus Taken(DatabaseSnapshot of, Snapshot snapshot, string volumeId, DateTime now) => Status(
@@ -30,6 +30,10 @@ public static class SnapshotPhases
 
     /// <summary>It is not made yet.</summary>
     public static DatabaseSnapshotStatus WaitsFor(DatabaseSnapshot of, string why, DateTime now) => Status(of, Waiting, "NotMade", why, now, new DatabaseSnapshotStatus());
+
+    /// <summary>It comes from a backup, and storage does not have it. It is adopted when its volume comes back.</summary>
+    public static DatabaseSnapshotStatus NotStored(DatabaseSnapshot of, string why, DateTime now) =>
+        Status(of, Gone, "NotStored", why, now, new DatabaseSnapshotStatus());
 
     /// <summary>
     /// The status of a snapshot that was made, by what is left of its cluster. The pin stays in it, so that the snapshot is ready again when the cluster or its

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Reconcile.Branches;
+using Redoubt.Operator.Reconcile.Snapshots;
 using Redoubt.Operator.Reconcile.Streams;
 using Redoubt.Operator.Runtime;
 
@@ -13,9 +15,10 @@ namespace Redoubt.Operator.Reconcile;
 /// <param name="logs">Logs.</param>
 /// <param name="pods">How requests reach pods; null: over the network.</param>
 /// <param name="branchStorage">How calls about branches reach storage; null: over the network.</param>
+/// <param name="snapshotStorage">The same for snapshots.</param>
 public sealed class ClusterController(
     OperatorOptions options, KubeApi api, OperatorMetrics metrics, TimeProvider time, ILoggerFactory logs, HttpMessageHandler? pods = null,
-    IBranchStorage? branchStorage = null)
+    IBranchStorage? branchStorage = null, ISnapshotStorage? snapshotStorage = null)
 {
     private const int Workers = 4;
     private readonly ILogger log = logs.CreateLogger("Redoubt.Operator");
@@ -45,7 +48,7 @@ public sealed class ClusterController(
         var upgrades = new UpgradeCalls(storage, time, stop.Token);
         var reconciler = new ClusterReconciler(
             options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, repeats, log), refusals, new StatusWriter(api, time),
-            events, monitor, gateways, upgrades, expectations, metrics, time, log);
+            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), metrics, time, log);
         caches.OnChange(queue.Add);
         monitor.Changed += queue.Add;
         gateways.Changed += queue.Add;
@@ -61,11 +64,12 @@ public sealed class ClusterController(
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));
             var branches = new BranchServices(options, api, caches, http, monitor, events, metrics, time, log);
             tasks.Add(branches.RunAsync(storage, stop.Token));
-            var streams = new StreamObserver(options, api, caches, http, time);
+            var streams = new StreamObserver(options, api, caches, monitor, http, time);
             tasks.Add(new StreamController(api, caches, streams, orders, events, metrics, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
-            tasks.Add(new SnapshotController(options, api, caches, metrics, time, log).RunAsync(stop.Token));
+            var snapshots = snapshotStorage ?? new SnapshotStorage(caches);
+            tasks.Add(new SnapshotController(options, api, caches, snapshots, events, metrics, time, log).RunAsync(stop.Token));
             tasks.Add(new VerifyController(options, api, caches, events, metrics.Verify, time, log).RunAsync(stop.Token));
             tasks.AddRange(Enumerable.Range(0, Workers).Select(_ => WorkAsync(reconciler, caches, stop.Token)));
 

@@ -7,9 +7,11 @@ using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Reconcile.Branches;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
@@ -19,7 +21,8 @@ namespace Redoubt.Operator.Reconcile;
 /// <summary>Brings one cluster a step further: observe, plan, do, tell.</summary>
 public sealed class ClusterReconciler(
     OperatorOptions options, ObjectCaches caches, PlanExecutor executor, Refusals refusals, StatusWriter statusWriter, EventRecorder events,
-    DataPlaneMonitor monitor, GatewayWatcher gateways, UpgradeCalls upgrades, Expectations expectations, OperatorMetrics metrics, TimeProvider time, ILogger log)
+    DataPlaneMonitor monitor, GatewayWatcher gateways, UpgradeCalls upgrades, Expectations expectations, RecordKeeper records,
+    OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
     public static readonly ActivitySource Tracing = new("Redoubt.Operator");
 
@@ -53,6 +56,8 @@ public sealed class ClusterReconciler(
         standing.TryRemove(key, out _);
         using var activity = Tracing.StartActivity("reconcile");
         activity?.SetTag("redoubt.cluster", key.ToString());
+        cluster = await records.KeepAsync(cluster, caches.Clusters, key, cancel);
+        bool knowsSnapshots = caches.Snapshots.Synced.IsCompletedSuccessfully;
         var pods = caches.Pods.OwnedBy(key);
         var source = VolumeOrigin.Of(cluster) is VolumeOrigin.Snapshot { IsInPlace: false, IsOfBranch: false } from ? caches.Snapshots.Get(new ObjectKey(key.Namespace, from.Name)) : null;
         bool knowsBranches = caches.Branches.Synced.IsCompletedSuccessfully;
@@ -69,7 +74,12 @@ public sealed class ClusterReconciler(
                 && caches.ConfigMaps.Get(key with { Name = Names.PostgresConfig(key.Name) })?.Metadata.Annotation(StreamNames.LogicalAnnotation) is not null,
             Streams = caches.Streams.OwnedBy(key),
             HadStreams = caches.NetworkPolicies.Get(key with { Name = StreamNames.Shared(key.Name) }) is not null,
-            Snapshots = caches.Snapshots.Synced.IsCompletedSuccessfully ? caches.Snapshots.OwnedBy(key) : null,
+            Snapshots = knowsSnapshots ? [.. caches.Snapshots.OwnedBy(key).Where(s => s.DeletionTimestamp() is null)] : null,
+            UnlistedVolumes =
+            [
+                .. VolumeLedger.Of(key.Name, caches.Claims.OwnedBy(key)).Where(v => v.IsUnlisted(cluster) && v.HasQuorum(cluster))
+                    .Select(v => (v.Id, (int?)v.Generation)),
+            ],
             CopiedByOthers = [.. caches.Clusters.All.Where(c => ObjectCaches.CopiesFrom(c) == key).Select(c => c.Status!.Restore!)],
             Standbys = cluster.Spec.Postgres.Version == cluster.Status?.PostgresVersion ? [] : [.. StandbysOf(cluster)],
             StorageResults = upgrades.Results(key),
@@ -116,7 +126,8 @@ public sealed class ClusterReconciler(
             key, pods, busy, asleep, plan.Draining, isPausing: plan.Status?.Upgrade?.Phase == UpgradePhases.Pausing,
             readsGateways: Planning.Gateways.GatewayUsePlan.IsAskedFor(cluster.Spec));
         gateways.Track(key, plan.WatchesGateways ? pods : []);
-        var done = await executor.DoAsync(cluster, plan.Steps, cancel);
+        var done = await executor.DoAsync(
+            cluster, [.. plan.Steps, .. ClusterAdoption.Own(snapshot, caches.ConfigMaps.OwnedBy(key))], cancel);
         var refused = refusals.Of(key);
         if (!SameFacts(refused, snapshot.Refusals))
         {
@@ -124,6 +135,7 @@ public sealed class ClusterReconciler(
             plan = ClusterPlanner.Plan(snapshot with { Refusals = refused });
         }
 
+        plan = caches.Orphans.AddTo(plan, snapshot, caches.Streams.Synced.IsCompletedSuccessfully);
         if (plan.Status is { } status)
         {
             try
@@ -242,6 +254,7 @@ public sealed class ClusterReconciler(
         statusWriter.Forget(key);
         expectations.Forget(key);
         caches.ForgetSecrets(key);
+        caches.Orphans.Forget(key);
         metrics.ClusterReady.RemoveLabelled(key.Namespace, key.Name);
         metrics.VolumesCanGrow.RemoveLabelled(key.Namespace, key.Name);
         metrics.Gateways.Set(key, status: null);

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol;
@@ -39,7 +40,7 @@ public sealed class MembershipController(
         monitor.Changed += _queue.Add;
         caches.Clusters.Changed += (old, now) =>
         {
-            if (old is not null && now is not null && old.Metadata.Generation != now.Metadata.Generation)
+            if (old is not null && now is not null && (old.Generation(), old.Status?.VolumeId) != (now.Generation(), now.Status?.VolumeId))
             {
                 _queue.Add(ObjectKey.Of(now));
             }
@@ -68,7 +69,7 @@ public sealed class MembershipController(
 
     private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
     {
-        if (caches.Clusters.Get(key) is not { Metadata.DeletionTimestamp: null } cluster
+        if (caches.Clusters.Get(key) is not { Metadata.DeletionTimestamp: null } cluster || ClusterAdoption.IsPending(cluster)
             || OperatorClaim.OfAnother(cluster, options.Name, time.GetUtcNow().UtcDateTime) is not null)
         {
             return null;

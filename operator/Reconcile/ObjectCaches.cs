@@ -7,6 +7,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -89,6 +90,9 @@ public sealed class ObjectCaches
     public Informer<V1Node> Nodes { get; }
     public Informer<V1StorageClass> StorageClasses { get; }
 
+    /// <summary>What storage holds beyond these objects.</summary>
+    internal OrphanReports Orphans { get; } = new();
+
     public IReadOnlyList<IInformer> All =>
         [Clusters, Pods, Claims, Secrets, ConfigMaps, Services, ServiceAccounts, DisruptionBudgets, NetworkPolicies, Nodes, StorageClasses];
 
@@ -104,6 +108,7 @@ public sealed class ObjectCaches
                 lost[ObjectKey.Of(old!)] = password;
             }
         };
+        Orphans.Changed += clusterChanged;
         Hook(Clusters);
         Hook(Pods);
         Hook(Claims);
@@ -147,7 +152,7 @@ public sealed class ObjectCaches
         };
         Streams.Changed += (old, now) =>
         {
-            if (old?.HasBegun() != now?.HasBegun() || old?.Spec.Cluster != now?.Spec.Cluster)
+            if (old?.HasBegun() != now?.HasBegun() || old?.Spec.Cluster != now?.Spec.Cluster || old?.Status?.Slot != now?.Status?.Slot)
             {
                 foreach (var stream in new[] { old, now }.OfType<ChangeStream>())
                 {

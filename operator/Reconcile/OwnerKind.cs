@@ -17,6 +17,7 @@ internal sealed record OwnerKind(string Label, string Finalizer, string NameTake
     {
         DatabaseBranch => new(
             BranchNames.BranchLabel, BranchNames.Finalizer, "does not belong to this branch: choose another name for the branch"),
+        DatabaseSnapshot => new(Names.ClusterLabel, Names.SnapshotFinalizer, "does not belong to this snapshot"),
         ChangeStream => new(
             StreamNames.StreamLabel, StreamNames.Finalizer,
             "does not belong to this stream: delete it, or choose another name for the stream"),

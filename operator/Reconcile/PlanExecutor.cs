@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
@@ -107,6 +108,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             PlanStep.CheckPod c => ($"changed Pod {c.Pod.Role()}", c.Pod.Metadata.Annotation(Names.SpecHashAnnotation) ?? ""),
             PlanStep.ResizePod r => (Refusal.ResizeOf(r.Key.Name), generation),
             PlanStep.Annotate a => ($"annotation of {a.Type.Kind} {a.Key.Name}", string.Join(',', a.Annotations.Values)),
+            PlanStep.Own o => ($"owners of {o.Type.Kind} {o.Read.Name}", generation),
             PlanStep.Disown d => ($"owners of {d.Type.Kind} {d.Key.Name}", generation),
             PlanStep.AnnotatePod a => ($"{string.Join(", ", a.Annotations.Keys)} of Pod {a.Key.Name}", generation),
             PlanStep.MarkPod m when m.Labels.ContainsKey(Names.RoleLabel) => (Refusal.Promotion, generation),
@@ -146,6 +148,14 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             case PlanStep.Annotate annotate:
                 var annotations = new JsonObject { ["annotations"] = JsonSerializer.SerializeToNode(annotate.Annotations) };
                 await PatchAsync(cluster, annotate.Type, annotate.Key, annotations, annotate.Why, cancel);
+                break;
+            case PlanStep.Own own:
+                var owners = new JsonObject
+                {
+                    ["ownerReferences"] = new JsonArray(JsonNode.Parse(KubernetesJson.Serialize(Owners.Reference(cluster)))),
+                    ["uid"] = own.Read.Uid,
+                };
+                await PatchAsync(cluster, own.Type, new ObjectKey(own.Read.NamespaceProperty, own.Read.Name), owners, own.Why, cancel);
                 break;
             case PlanStep.Disown disown:
                 await DisownAsync(cluster, disown, cancel);
@@ -253,6 +263,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
                 step.Object.Metadata.Annotations[Names.SpecHashAnnotation] = hash;
             }
 
+            (step.Object as DatabaseSnapshot)?.SetAnnotation(RecordAnnotation.Key, RecordAnnotation.New);
             var written = await api.CreateAsync(step.Object, cancel);
             expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(type, written.ResourceVersion));
             Log.Step(log, ObjectKey.Of(cluster).ToString(), $"created {type.Kind} {key.Name}: {step.Why}");

@@ -1,67 +1,62 @@
-using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Grpc.Core;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Reconcile.Adoption;
+using Redoubt.Operator.Reconcile.Snapshots;
 using Redoubt.Operator.Runtime;
-using Redoubt.Orchestration.Storage;
-using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// Keeps the snapshots in storage and the <see cref="DatabaseSnapshot"/>s the same. What storage has and no object asks for is deleted there, so no finalizer is needed: an object,
-/// a cluster and a namespace go at once, whatever storage does. A loop of its own: without the kinds (an older chart) clusters are looked after all the same.
+/// Runs the schedules, and keeps the snapshots in storage and the <see cref="DatabaseSnapshot"/>s the same. A loop of its own: without the
+/// kinds (an older chart) clusters are looked after all the same.
 /// </summary>
-public sealed class SnapshotController(OperatorOptions options, KubeApi api, ObjectCaches caches, OperatorMetrics metrics, TimeProvider time, ILogger log)
+public sealed class SnapshotController(
+    OperatorOptions options, KubeApi api, ObjectCaches caches, ISnapshotStorage storage, EventRecorder events, OperatorMetrics metrics,
+    TimeProvider time, ILogger log)
 {
     private const int Workers = 2;
+    private static readonly TimeSpan CachesBehind = TimeSpan.FromMilliseconds(50);
 
     private readonly Informer<DatabaseSnapshot> snapshots = caches.Snapshots;
     private readonly Informer<SnapshotSchedule> schedules = new(api, options.WatchNamespace, null, s => ClusterOf(s.Metadata, s.Spec.Cluster), log, metrics);
     private readonly WorkQueue<ObjectKey> queue = new(time, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
     private readonly Repeats repeats = new(time);
+    private readonly Expectations expectations = new(TimeProvider.System);
 
-    /// <summary>Volumes whose snapshots were compared with the objects since one of those went.</summary>
-    private readonly ConcurrentDictionary<ObjectKey, string> compared = new();
+    private RecordKeeper Records => field ??= new(api, expectations, time, log);
+
+    private SnapshotOrders Orders => field ??= new(api, caches, expectations);
+
+    private SnapshotKeeper Keeper => field ??= new(api, caches, storage, expectations, events, TellAsync);
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        snapshots.Changed += (old, now) =>
-        {
-            var key = ClusterOf((now ?? old)!.Metadata, (now ?? old)!.Spec.Cluster);
-            if (now is null)
-            {
-                compared.TryRemove(key, out _);
-            }
-
-            queue.Add(key);
-        };
+        snapshots.Changed += (old, now) => queue.Add(ClusterOf((now ?? old)!.Metadata, (now ?? old)!.Spec.Cluster));
         schedules.Changed += (old, now) => queue.Add(ClusterOf((now ?? old)!.Metadata, (now ?? old)!.Spec.Cluster));
         caches.Clusters.Changed += (old, now) =>
         {
             if (old?.Status?.SegmentsReady != now?.Status?.SegmentsReady || old?.Status?.VolumeId != now?.Status?.VolumeId || old?.Status?.Epoch != now?.Status?.Epoch
                 || InventoryPlan.Losses(old) != InventoryPlan.Losses(now)
-                || (old is { Metadata.DeletionTimestamp: null }) != (now is { Metadata.DeletionTimestamp: null }) || now is null)
+                || (old is { Metadata.DeletionTimestamp: null }) != (now is { Metadata.DeletionTimestamp: null }) || now is null
+                || (old is not null && OperatorClaim.On(old)?.Operator != OperatorClaim.On(now)?.Operator))
             {
                 queue.Add(ObjectKey.Of((now ?? old)!));
             }
 
-            // A cluster that was made from a snapshot needs it no more: it may go if its object has gone.
+            // A cluster that was made from a snapshot needs it no more: it may go if its object was deleted.
             if (old?.Status?.Restore is { Cluster: { } source, Copied: false } && now?.Status?.Restore?.Copied != false)
             {
-                var key = new ObjectKey(old.Metadata.NamespaceProperty, source);
-                compared.TryRemove(key, out _);
-                queue.Add(key);
+                queue.Add(new ObjectKey(old.Metadata.NamespaceProperty, source));
             }
         };
         caches.Claims.Changed += (old, now) =>
         {
-            if ((old is null || now is null) && (now ?? old)!.Metadata is var claim && claim.Label(Names.ClusterLabel) is { } cluster)
+            if ((now ?? old)!.Metadata is var claim && claim.Label(Names.ClusterLabel) is { } cluster)
             {
                 queue.Add(ClusterOf(claim, cluster));
             }
@@ -91,6 +86,12 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
     /// <returns>When to look again though nothing changes.</returns>
     private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
     {
+        // Before the caches are read, or they could catch up in between.
+        if (!expectations.AreMet(key))
+        {
+            return CachesBehind;
+        }
+
         var now = time.GetUtcNow().UtcDateTime;
         now = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerSecond), DateTimeKind.Utc);
         var cluster = caches.Clusters.Get(key);
@@ -116,7 +117,34 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
             await api.DeleteAsync(ResourceType.DatabaseSnapshots, ObjectKey.Of(old), old.Metadata.Uid, null, cancel);
         }
 
-        await KeepAsync(key, view, cancel);
+        // One object that the server refuses holds up no other.
+        List<DatabaseSnapshot> wanted = [];
+        KubeApiException? refusal = null;
+        foreach (var cached in view.Snapshots)
+        {
+            try
+            {
+                var snapshot = await Records.KeepAsync(cached, snapshots, key, cancel);
+                await Orders.KeepAsync(snapshot, view, cancel);
+                wanted.Add(snapshot);
+            }
+            catch (KubeApiException e) when (e.IsConflict || e.IsNotFound)
+            {
+                return CachesBehind;
+            }
+            catch (KubeApiException e)
+            {
+                refusal = e;
+                wanted.AddRange(cached.Status?.Lsn is null ? [] : [cached]);
+            }
+        }
+
+        await KeepAsync(key, view, wanted.FindAll(s => s.Metadata.DeletionTimestamp is null), cancel);
+        if (refusal is not null)
+        {
+            throw refusal;
+        }
+
         return plan.Next is { } next ? Durations.Max(next - time.GetUtcNow().UtcDateTime, TimeSpan.FromSeconds(1)) : null;
     }
 
@@ -137,80 +165,52 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         }
     }
 
-    /// <summary>Makes what is asked for and missing in storage, and deletes there what nobody asks for.</summary>
-    private async Task KeepAsync(ObjectKey key, SnapshotsView view, CancellationToken cancel)
+    private async Task KeepAsync(ObjectKey key, SnapshotsView view, List<DatabaseSnapshot> wanted, CancellationToken cancel)
     {
         var volume = view.Cluster is { Metadata.DeletionTimestamp: null } ? view.Cluster.Status?.VolumeId : null;
-        var wanted = view.Snapshots.Where(s => s.Metadata.DeletionTimestamp is null).ToList();
         foreach (var made in wanted.Where(s => s.Status?.Lsn is not null))
         {
-            await TellAsync<DatabaseSnapshot>(ObjectKey.Of(made), made.Status, SnapshotPhases.Made(made, view.Cluster, caches.Claims.OwnedBy(key), view.Now), cancel);
+            await TellAsync(made, SnapshotPhases.Made(made, view.Cluster, caches.Claims.OwnedBy(key), view.Now), cancel);
         }
 
         var missing = wanted.Where(s => s.Status?.Lsn is null).ToList();
         if (view.Cluster?.Status?.Epoch is null || volume is null)
         {
+            Keeper.Forget(key);
             foreach (var snapshot in missing)
             {
                 string why = view.Cluster is null ? $"There is no DatabaseCluster {key.Name} in this namespace: create it, or delete the snapshot"
                     : view.Cluster.Metadata.DeletionTimestamp is not null ? $"DatabaseCluster {key.Name} is being deleted" : $"{key.Name} has no database yet";
-                await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, why, view.Now), cancel);
+                await TellAsync(snapshot, SnapshotPhases.WaitsFor(snapshot, why, view.Now), cancel);
             }
 
             return;
         }
 
-        if (missing.Count == 0 && compared.GetValueOrDefault(key) == volume)
-        {
-            return;
-        }
-
-        var left = missing.ToList();
-        try
-        {
-            using var storage = StoragePods.Open(caches, view.Cluster);
-            foreach (var snapshot in missing)
-            {
-                var made = (await storage.CallAsync(volume, new StorageCall.TakeSnapshot(volume, Names.StoredSnapshot(snapshot), $"DatabaseSnapshot {snapshot.Metadata.Name}"), cancel)).Snapshot!;
-                await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.Taken(snapshot, made, volume, view.Now), cancel);
-                left.Remove(snapshot);
-            }
-
-            // Looked at before the list is asked for: what goes while this runs is compared again.
-            compared[key] = volume;
-            var names = snapshots.OwnedBy(key).Select(Names.StoredSnapshot).ToHashSet();
-            var needed = caches.Clusters.All.SelectMany(c => new[] { c.Status?.Restore, c.Status?.Restoring }).Where(r => r is { Copied: false, Pin: not null }).Select(r => r!.Pin).ToHashSet();
-            foreach (var orphan in (await storage.ListSnapshotsAsync(volume, cancel)).Where(s => s.Name.StartsWith(Names.StoredSnapshotPrefix, StringComparison.Ordinal) && !names.Contains(s.Name) && !needed.Contains(s.Id)))
-            {
-                await storage.DeleteSnapshotAsync(volume, orphan.Name, cancel);
-            }
-        }
-        catch (RpcException e)
-        {
-            compared.TryRemove(key, out _);
-            foreach (var snapshot in left)
-            {
-                await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, $"Storage of {key.Name} cannot take the snapshot yet: {e.Reason()}", view.Now), cancel);
-            }
-
-            throw;
-        }
+        await Keeper.KeepAsync(view.Cluster, wanted, view.Now, cancel);
     }
 
-    private async Task TellAsync<T>(ObjectKey key, object? before, object status, CancellationToken cancel)
+    private async Task TellAsync(DatabaseSnapshot snapshot, DatabaseSnapshotStatus status, CancellationToken cancel)
+    {
+        string? version = await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, status, cancel);
+        expectations.Expect(ClusterOf(snapshot.Metadata, snapshot.Spec.Cluster), () => snapshots.HasSeen(version));
+    }
+
+    /// <returns>The version that was written; null: none was.</returns>
+    private async Task<string?> TellAsync<T>(ObjectKey key, object? before, object status, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var wanted = JsonNode.Parse(KubernetesJson.Serialize(status))!.AsObject();
         if (before is not null && JsonNode.DeepEquals(wanted, JsonNode.Parse(KubernetesJson.Serialize(before))))
         {
-            return;
+            return null;
         }
 
         try
         {
             try
             {
-                await ApplyAsync();
+                return (await ApplyAsync()).ResourceVersion();
             }
             catch (KubeApiException e) when (Definitions.AreOldBy(e))
             {
@@ -221,14 +221,15 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
                     wanted.Remove("conditions");
                 }
 
-                await ApplyAsync();
+                return (await ApplyAsync()).ResourceVersion();
             }
         }
         catch (KubeApiException e) when (e.IsNotFound)
         {
             // Deleted meanwhile.
+            return null;
         }
 
-        Task ApplyAsync() => api.ApplyAsync<T>(key, new JsonObject { ["status"] = wanted.DeepClone() }, "status", cancel);
+        Task<T> ApplyAsync() => api.ApplyAsync<T>(key, new JsonObject { ["status"] = wanted.DeepClone() }, "status", cancel);
     }
 }

@@ -74,6 +74,7 @@ public static class Uninstall
         if (force)
         {
             await ReleaseAsync<DatabaseBranch>(api, clusters, b => b.Spec.Cluster);
+            await ReleaseAsync<DatabaseSnapshot>(api, clusters, s => s.Spec.Cluster);
             await ReleaseAsync<ChangeStream>(api, clusters, s => s.Spec.Cluster);
         }
 

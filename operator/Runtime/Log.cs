@@ -74,8 +74,8 @@ internal static partial class Log
     [LoggerMessage(72, LogLevel.Warning, "The branches of cluster {Cluster} cannot be compared with storage: {Error} (times: {Times})")]
     public static partial void BranchesFailed(ILogger log, string cluster, string error, int times);
 
-    [LoggerMessage(73, LogLevel.Information, "Cluster {Cluster}: deleted branch {Branch} in storage, because its DatabaseBranch is gone")]
-    public static partial void OrphanDeleted(ILogger log, ObjectKey cluster, string branch);
+    [LoggerMessage(73, LogLevel.Information, "Cluster {Cluster}: deleted branch {Branch} in storage, as an order on its claims asked")]
+    public static partial void OrderedBranchDeleted(ILogger log, ObjectKey cluster, string branch);
 
     [LoggerMessage(74, LogLevel.Warning, "Cluster {Cluster}: Pod {Pod} has not accepted the list of branches: {Error} (times: {Times})")]
     public static partial void RoutesFailed(ILogger log, ObjectKey cluster, string pod, string error, int times);

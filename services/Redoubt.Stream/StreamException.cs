@@ -13,6 +13,9 @@ internal sealed class StreamException(string reason, string message, Exception? 
     /// <inheritdoc cref="ChangeStreamReport.SupersededBy"/>
     public long? SupersededBy { get; init; }
 
+    /// <inheritdoc cref="ChangeStreamReport.DestinationOwner"/>
+    public Guid? DestinationOwner { get; init; }
+
     /// <summary>No person has to act.</summary>
     public bool IsTransient => reason is StreamReasons.DestinationUnavailable or StreamReasons.DatabaseUnavailable;
 }

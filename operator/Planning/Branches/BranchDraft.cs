@@ -59,7 +59,13 @@ internal sealed class BranchDraft(BranchView view)
         secret?.Data is { } data && data.TryGetValue(key, out byte[]? value) && value.Length > 0 ? Encoding.UTF8.GetString(value) : null;
 
     public V1Secret? Secret(string name) =>
-        view.Secrets.FirstOrDefault(s => s.Metadata.Name == name && Owners.Include(s.Metadata, Branch));
+        view.Secrets.FirstOrDefault(s => s.Metadata.Name == name && IsOwn(s));
+
+    /// <summary>Whether a Secret with the branch's label has come from a backup, which drops owners.</summary>
+    public bool IsRestored(V1Secret secret) =>
+        secret.Metadata.OwnerReferences is null or [] && secret.Metadata.Label(BranchNames.ClusterLabel) == Spec.Cluster;
+
+    public bool IsOwn(V1Secret secret) => Owners.Include(secret.Metadata, Branch) || (Old.CreatedAt is not null && IsRestored(secret));
 
     public V1Secret? ClusterSecret(string name) => view.ClusterSecrets.FirstOrDefault(s => s.Metadata.Name == name);
 

@@ -55,7 +55,8 @@ public static class BranchHostPlan
 
         // Storage knows of them while the objects cannot be listed.
         int stored = draft.Copies.Max(c => c.Report?.Storage?.Branches?.Count) ?? 0;
-        return stored > 0 ? $"its storage still holds {Plural.Of(stored, "branch volume")}; see kubectl get dbb" : null;
+        return stored == 0 ? null
+            : $"its storage still holds {Plural.Of(stored, "branch volume")}; see kubectl get dbb, and the condition Orphans";
     }
 
     /// <summary>Why it is too early to say that the cluster has no branches, as after the operator's start; null: it is not.</summary>

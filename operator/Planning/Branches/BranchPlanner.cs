@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Health;
 using Redoubt.Operator.Runtime;
@@ -13,7 +14,7 @@ namespace Redoubt.Operator.Planning.Branches;
 /// </summary>
 public static class BranchPlanner
 {
-    /// <summary>Then the object goes though storage has not answered; its volume is deleted as an orphan later.</summary>
+    /// <summary>Then the object goes though storage has not answered; an order on the claims deletes its volume later.</summary>
     private static readonly TimeSpan DeletionLimit = TimeSpan.FromMinutes(1);
 
     public static BranchPlan Plan(BranchView view)
@@ -24,7 +25,13 @@ public static class BranchPlanner
         if (view.Branch.Metadata.DeletionTimestamp is { } since)
         {
             StopAll(draft, "the branch is deleted");
-            return hasCluster && hasFinalizer && !IsReleased(draft, since) ? Finish(draft) : Finalize(draft, present: false, hasFinalizer);
+            if (hasCluster && hasFinalizer && !IsReleased(draft, since))
+            {
+                return Finish(draft);
+            }
+
+            LeaveOrder(draft, hasFinalizer);
+            return Finalize(draft, present: false, hasFinalizer);
         }
 
         // Without a cluster there may be no operator either when the branch is deleted.
@@ -39,6 +46,11 @@ public static class BranchPlanner
             draft.NotReady(BranchPhases.Waiting, "NoCluster", view.Cluster is null
                 ? $"There is no DatabaseCluster {draft.Spec.Cluster} in this namespace: create it, or delete the branch"
                 : $"DatabaseCluster {draft.Spec.Cluster} is being deleted");
+            return Finish(draft);
+        }
+
+        if (BranchAdoption.Plan(draft))
+        {
             return Finish(draft);
         }
 
@@ -67,6 +79,14 @@ public static class BranchPlanner
         DetachPlan.Plan(draft);
         BranchPodPlan.Plan(draft);
         BranchUpgradePlan.Tell(draft);
+
+        // After the applies, whose versions a patch would outdate.
+        if (draft.Old.VolumeId is { } volume && draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)) is { } files
+            && draft.IsRestored(files))
+        {
+            draft.Steps.Add(new PlanStep.Own(ResourceType.Secrets, files.Metadata));
+        }
+
         return Finish(draft);
     }
 
@@ -102,13 +122,25 @@ public static class BranchPlanner
         return draft.Old is { VolumeId: null, Next: null } && draft.View.Stored is null;
     }
 
+    private static void LeaveOrder(BranchDraft draft, bool hasFinalizer)
+    {
+        // Storage may still carry out a creation that it has not answered.
+        var volumes = draft.View.Stored?.Select(b => b.Volume).Append(draft.Old.Next?.VolumeId) ?? BranchAdoption.Volumes(draft.Branch);
+        var orders = volumes.OfType<string>().Distinct().ToDictionary(volume => VolumeLedger.BranchOrder + volume, _ => VolumeLedger.Yes);
+        if (hasFinalizer && orders.Count > 0 && (draft.Old.Detach?.Pin is null || DetachPlan.Reader(draft) is null))
+        {
+            draft.Steps.AddRange((draft.View.Root?.Claims ?? []).Select(
+                claim => new PlanStep.Annotate(ResourceType.Claims, ObjectKey.Of(claim), orders, "storage has yet to delete the branch")));
+        }
+    }
+
     /// <summary>What an earlier branch of this name has left is never taken over: its passwords and scripts are not this one's.</summary>
     private static void RemoveLeftovers(BranchDraft draft)
     {
         string?[] volumes = [null, draft.Old.VolumeId, draft.Old.Next?.VolumeId];
         var secrets = draft.View.Secrets.Where(s => Owners.Include(s.Metadata, draft.Branch)
             ? !volumes.Contains(s.Metadata.Label(Names.VolumeLabel))
-            : s.Metadata.Name == Names.AppSecret(draft.Name) || s.Metadata.Name == Names.SuperuserSecret(draft.Name));
+            : !draft.IsOwn(s) && (s.Name() == Names.AppSecret(draft.Name) || s.Name() == Names.SuperuserSecret(draft.Name)));
         foreach (var secret in secrets)
         {
             draft.Steps.Add(new PlanStep.Delete(ResourceType.Secrets, ObjectKey.Of(secret), secret.Metadata.Uid, null, "it is outdated"));

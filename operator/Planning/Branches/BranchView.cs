@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
@@ -51,6 +52,12 @@ public sealed record BranchView
 
     /// <summary>The branches in storage that it owns; null until storage has answered.</summary>
     public IReadOnlyList<Branch>? Stored { get; init; }
+
+    /// <summary>The branch of its name in storage that was made for another object; null: there is none.</summary>
+    public Branch? Namesake { get; init; }
+
+    /// <summary>The cluster's present volume; null: it has no claims.</summary>
+    public VolumeLedger? Root { get; init; }
 
     /// <summary>How its last call to storage ended.</summary>
     public CallResult? Result { get; init; }

@@ -42,7 +42,7 @@ internal static class BranchVolumePlan
 
     private static Branch? Find(BranchDraft draft, string volume) => draft.View.Stored?.FirstOrDefault(b => b.Volume == volume);
 
-    private static DateTime Time(long unixMs) => DateTime.UnixEpoch.AddSeconds(unixMs / 1000);
+    public static DateTime Time(long unixMs) => DateTime.UnixEpoch.AddSeconds(unixMs / 1000);
 
     private static void Adopt(BranchDraft draft, NextVolumeStatus next, Branch made)
     {

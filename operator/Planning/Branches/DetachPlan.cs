@@ -1,4 +1,5 @@
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Orchestration.Branches;
 using Redoubt.Orchestration.Storage;
 
@@ -64,7 +65,8 @@ internal static class DetachPlan
     }
 
     private static IEnumerable<DatabaseCluster> Copies(BranchDraft draft) => draft.View.Copies.Where(
-        c => c.Metadata.DeletionTimestamp is null && (c.Status?.Restore is not { } restore || restore.VolumeId == draft.Status.VolumeId));
+        c => c.Metadata.DeletionTimestamp is null && (c.Status?.Restore is not { } restore || restore.VolumeId == draft.Status.VolumeId)
+            && (draft.Status.Detach is not null || !ClusterAdoption.IsPending(c)));
 
     private static void Take(BranchDraft draft, DetachStatus detach, StorageCall.TakeSnapshot call)
     {

@@ -6,6 +6,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Protocol.Tls;
@@ -69,7 +70,7 @@ internal sealed class StreamBuilder
     public StreamDefinition Definition() => new()
     {
         Name = _stream.Name(),
-        Id = Guid.Parse(_stream.Uid()),
+        Id = StreamIdentity.Id(_stream),
         Database = _stream.Spec.Database ?? _cluster.Spec.Database.Name,
         Tables = Drops ? [] : [.. _stream.Spec.Tables ?? []],
         PublishViaPartitionRoot = !Drops && _stream.Spec.PublishViaPartitionRoot == true,

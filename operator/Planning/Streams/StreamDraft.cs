@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Streams;
@@ -32,10 +33,18 @@ internal sealed class StreamDraft(StreamView view)
 
     /// <summary>Number of the newest pod that there has been. After a restore of etcd, only the destination knows it.</summary>
     public long Generation { get; } = view.Pods.Select(StreamNames.GenerationOf)
-        .Append(view.Stream.Status?.PodGeneration ?? 0).Append(view.Report?.SupersededBy ?? 0).Max();
+        .Append(StreamIdentity.Known(view.Stream)?.PodGeneration ?? 0).Append(view.Report?.SupersededBy ?? 0).Max();
 
     /// <summary>What the process in <see cref="Pod"/> says.</summary>
     public ChangeStreamReport? Report => Pod is null ? null : view.Report;
+
+    /// <summary>
+    /// The slot that a stream without a record takes over; null: none. The destination has that slot's position, and a deletion of its
+    /// stream would have dropped it.
+    /// </summary>
+    public string? AdoptedSlot => Report?.DestinationOwner is { } owner && !Stream.HasBegun() && !IsDeleted
+        ? view.FreeSlots.FirstOrDefault(slot => slot == StreamIdentity.SlotOf(owner))
+        : null;
 
     public bool NeedsReferences { get; set; }
 

@@ -31,14 +31,24 @@ public static class StreamPlanner
         }
 
         StreamPodPlan.Plan(draft);
+        if (draft.AdoptedSlot is { } slot)
+        {
+            draft.Starting($"Adopting slot {slot}");
+        }
+
         return StreamLife.Plan(new(draft.IsDeleted, HasProcess: true, IsCurrent: true, draft.Report?.State)) is [StreamLife.Step.Forget]
             ? Release(draft, hasFinalizer, new PlannedEvent(false, "Dropped", "The stream's slot and publication are dropped"))
             : StreamStatusPlan.Finish(draft);
     }
 
-    /// <summary>Only a pod makes a slot, and only on a primary. A namespace that is being deleted takes the cluster along.</summary>
+    /// <summary>
+    /// Only a pod makes a slot, and only on a primary. A namespace that is being deleted takes the cluster along. A slot that another
+    /// stream has adopted is that one's.
+    /// </summary>
     private static bool MayHaveSlot(StreamDraft draft) => draft.Generation > 0 && !StreamHostPlan.IsStandby(draft.Cluster)
-        && !draft.View.Refusals.Any(r => r.ToProblem(draft.Cluster.Spec).Reason == "NamespaceTerminating");
+        && !draft.View.Refusals.Any(r => r.ToProblem(draft.Cluster.Spec).Reason == "NamespaceTerminating")
+        && !draft.View.Neighbours.Any(other => other is { Metadata.DeletionTimestamp: null, Status.Slot: { } slot }
+            && slot == draft.Old.Slot && other.Spec.Cluster == draft.Stream.Spec.Cluster);
 
     private static StreamPlan Release(StreamDraft draft, bool hasFinalizer, params PlannedEvent[] told)
     {

@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Health;
 
 namespace Redoubt.Operator.Planning.Streams;
@@ -24,7 +25,7 @@ public static class StreamStatusPlan
         return Facts(one).Equals(Facts(other));
 
         static object Facts(ChangeStreamStatus s) => (
-            s.Phase, s.ObservedGeneration, s.Pod, s.PodGeneration, s.Position is null, s.TableCount,
+            s.Phase, s.ObservedGeneration, s.Pod, s.PodGeneration, s.Position is null, s.TableCount, s.Slot,
             string.Join(',', (s.Conditions ?? []).Select(c => $"{c.Status} {c.Reason}")));
     }
 
@@ -56,7 +57,7 @@ public static class StreamStatusPlan
             message += ". The stream's options need a spec.images.storage that is later than 0.2.0";
         }
 
-        string slot = StreamDefinition.SlotPrefix + Guid.Parse(draft.Stream.Uid()).ToString("N");
+        string slot = draft.AdoptedSlot ?? StreamIdentity.Slot(draft.Stream);
         if (draft.IsDeleted)
         {
             (phase, reason) = (ChangeStreamStatus.Deleting, isStuck ? reason : ChangeStreamStatus.Deleting);
@@ -113,6 +114,12 @@ public static class StreamStatusPlan
     private static IEnumerable<PlannedEvent> Events(ChangeStreamStatus old, ChangeStreamStatus status, bool isStuck)
     {
         var ready = Ready(status)!;
+        if (old.Slot is not null && old.Slot != status.Slot)
+        {
+            yield return new PlannedEvent(
+                false, "Adopted", $"The stream has adopted slot {status.Slot}, and the position in its destination");
+        }
+
         if (ready.Reason != Ready(old)?.Reason && status.Phase != StreamStates.Starting)
         {
             yield return new PlannedEvent(isStuck, ready.Reason, ready.Message);

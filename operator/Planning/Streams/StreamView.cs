@@ -31,6 +31,9 @@ public sealed record StreamView
     /// <summary>What the process in <see cref="Current"/> has just answered; null: nothing.</summary>
     public ChangeStreamReport? Report { get; init; }
 
+    /// <summary>The slots of the cluster's primary that no stream has; listed only when the destination is another stream's.</summary>
+    public IReadOnlyList<string> FreeSlots { get; init; } = [];
+
     /// <summary>UTC: since when <see cref="Current"/> runs and does not answer.</summary>
     public DateTime? SilentSince { get; init; }
 

@@ -16,8 +16,8 @@ public sealed class BranchCatalogs
     /// <summary>Take it before asking for a list.</summary>
     public long Stamp() => Interlocked.Increment(ref _clock);
 
-    /// <summary>The branches of an owner; null until the storage of that root has been listed.</summary>
-    public IReadOnlyList<Branch>? Of(ObjectKey cluster, string? root, string owner)
+    /// <summary>The branches of a name; null until the storage of that root has been listed.</summary>
+    public IReadOnlyList<Branch>? Of(ObjectKey cluster, string? root, string name)
     {
         if (_clusters.GetValueOrDefault(cluster) is not { } catalog || catalog.Root != root)
         {
@@ -26,49 +26,49 @@ public sealed class BranchCatalogs
 
         lock (catalog.Gate)
         {
-            return catalog.Owners.GetValueOrDefault(owner).Branches ?? [];
+            return catalog.Names.GetValueOrDefault(name).Branches ?? [];
         }
     }
 
     /// <summary>Notes the answer to a call.</summary>
-    public void Set(ObjectKey cluster, string owner, Branch[] branches)
+    public void Set(ObjectKey cluster, string name, Branch[] branches)
     {
         if (_clusters.GetValueOrDefault(cluster) is { } catalog)
         {
             lock (catalog.Gate)
             {
-                catalog.Owners[owner] = (branches, Stamp());
+                catalog.Names[name] = (branches, Stamp());
             }
         }
     }
 
     /// <summary>Takes a list. One thread at a time for a cluster.</summary>
-    /// <returns>The owners whose branches have changed; null after the first list.</returns>
+    /// <returns>The names whose branches have changed; null after the first list.</returns>
     public IReadOnlySet<string>? Replace(ObjectKey cluster, string root, IEnumerable<Branch> branches, long asked)
     {
-        var listed = branches.ToLookup(b => b.Owner);
+        var listed = branches.ToLookup(b => b.Name);
         var known = _clusters.GetValueOrDefault(cluster);
         var catalog = known?.Root == root ? known : new Catalog(root);
         HashSet<string> changed = [];
         lock (catalog.Gate)
         {
-            foreach (string owner in catalog.Owners.Keys.Union(listed.Select(g => g.Key)).ToList())
+            foreach (string name in catalog.Names.Keys.Union(listed.Select(g => g.Key)).ToList())
             {
-                var (before, stamp) = catalog.Owners.GetValueOrDefault(owner);
+                var (before, stamp) = catalog.Names.GetValueOrDefault(name);
                 if (stamp > asked)
                 {
                     continue;
                 }
 
-                catalog.Owners.Remove(owner);
-                if (listed.Contains(owner))
+                catalog.Names.Remove(name);
+                if (listed.Contains(name))
                 {
-                    catalog.Owners[owner] = ([.. listed[owner]], asked);
+                    catalog.Names[name] = ([.. listed[name]], asked);
                 }
 
-                if (!listed[owner].SequenceEqual(before ?? []))
+                if (!listed[name].SequenceEqual(before ?? []))
                 {
-                    changed.Add(owner);
+                    changed.Add(name);
                 }
             }
         }
@@ -85,6 +85,6 @@ public sealed class BranchCatalogs
 
         public Lock Gate { get; } = new();
 
-        public Dictionary<string, (Branch[]? Branches, long Stamp)> Owners { get; } = [];
+        public Dictionary<string, (Branch[]? Branches, long Stamp)> Names { get; } = [];
     }
 }

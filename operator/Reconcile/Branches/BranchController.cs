@@ -4,6 +4,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Branches;
@@ -23,6 +24,7 @@ internal sealed class BranchController
     private readonly Expectations _expectations;
     private readonly Refusals _refusals;
     private readonly PlanExecutor _executor;
+    private readonly RecordKeeper _records;
 
     public BranchController(
         BranchServices services, BranchObserver observer, DataPlaneMonitor monitor, AgentOrders orders, StorageCalls calls)
@@ -30,6 +32,7 @@ internal sealed class BranchController
         (_services, _caches, _observer, _monitor, _calls) = (services, services.Caches, observer, monitor, calls);
         _queue = new WorkQueue<ObjectKey>(services.Time, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(10));
         (_expectations, _refusals) = (new Expectations(services.Time), new Refusals(services.Time));
+        _records = new RecordKeeper(services.Api, _expectations, services.Time, services.Log);
         _executor = new PlanExecutor(services.Api, _caches, _expectations, _refusals, orders, new Repeats(services.Time), services.Log);
     }
 
@@ -116,6 +119,7 @@ internal sealed class BranchController
             return null;
         }
 
+        branch = await _records.KeepAsync(branch, _caches.Branches, key, cancel);
         var view = _observer.Observe(branch, cluster) with { Refusals = _refusals.Of(key) };
         var plan = BranchPlanner.Plan(view);
         if (plan.NeedsScript)

@@ -4,6 +4,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
@@ -23,6 +24,7 @@ internal sealed class BranchObserver(
         var (key, host) = (ObjectKey.Of(branch), ObjectCaches.ClusterOf(branch));
         ObjectKey? parent = branch.Spec.Parent is { } name ? key with { Name = name } : null;
         var copies = caches.Clusters.All.Where(c => ObjectCaches.DetachedFrom(c) == key);
+        var stored = catalogs.Of(host, cluster?.Status?.VolumeId, key.Name);
         return new BranchView
         {
             Branch = branch,
@@ -53,7 +55,9 @@ internal sealed class BranchObserver(
             Pods = caches.Pods.OwnedBy(ObjectCaches.PartsKey(key)),
             Secrets = caches.Secrets.OwnedBy(ObjectCaches.PartsKey(key)),
             ClusterSecrets = caches.Secrets.OwnedBy(host),
-            Stored = catalogs.Of(host, cluster?.Status?.VolumeId, BranchNames.Owner(branch)),
+            Stored = stored?.Where(b => BranchAdoption.Owns(branch, b)).ToList(),
+            Namesake = stored?.FirstOrDefault(b => !BranchAdoption.Owns(branch, b)),
+            Root = VolumeLedger.Of(host.Name, caches.Claims.OwnedBy(host)).Find(v => v.Id == cluster?.Status?.VolumeId),
             Result = calls.ResultOf(branch),
             Reports = monitor.Reports(key),
             SilentNodes = [.. services.Clusters.SilentNodes().Union(monitor.SilentNodes())],

@@ -1,21 +1,24 @@
 using System.Collections.Concurrent;
+using Grpc.Core;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
-using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Reconcile.Branches;
 
 /// <summary>
-/// Lists the branches in the storage of each cluster that has any, once a minute, and deletes those whose object or whose
-/// major upgrade is gone. A cluster without branches is never asked.
+/// Lists the branches in the storage of each cluster that has any, once a minute. It deletes those that an order on the claims
+/// names, and reports those without an object as orphans. A cluster without branches is never asked.
 /// </summary>
 internal sealed class CatalogController(BranchServices services, IBranchStorage storage, BranchCatalogs catalogs)
 {
     private const int Workers = 2;
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
+    private static readonly ResourceType Kind = ResourceType.DatabaseBranches;
 
     private readonly WorkQueue<ObjectKey> _queue = new(services.Time, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
     private readonly ConcurrentDictionary<ObjectKey, bool> _listed = new();
@@ -29,7 +32,23 @@ internal sealed class CatalogController(BranchServices services, IBranchStorage 
 
     public Task RunAsync(CancellationToken cancel)
     {
-        _caches.Branches.Changed += (old, now) => Begin(ObjectCaches.ClusterOf((now ?? old)!));
+        _caches.Branches.Changed += (old, now) =>
+        {
+            var key = ObjectCaches.ClusterOf((now ?? old)!);
+            Begin(key);
+            if (now is null || (old?.Status?.VolumeId != now.Status?.VolumeId && _caches.Orphans.Of(key, Kind).Count > 0))
+            {
+                Refresh(key);
+            }
+        };
+        _caches.Claims.Changed += (_, now) =>
+        {
+            if (now?.Metadata.Label(Names.ClusterLabel) is { } cluster && VolumeLedger.Of(cluster, [now]) is [var volume]
+                && volume.Ordered(VolumeLedger.BranchOrder).Count > 0)
+            {
+                Refresh(ObjectKey.Of(now) with { Name = cluster });
+            }
+        };
         services.Clusters.Changed += Begin;
         _caches.Clusters.Changed += (old, now) =>
         {
@@ -64,9 +83,12 @@ internal sealed class CatalogController(BranchServices services, IBranchStorage 
         // Before the caches are read: a branch that comes later finds the cluster unlisted, or is seen here.
         _listed.TryRemove(key, out _);
         var cluster = _caches.Clusters.Get(key);
-        if (Root(cluster) is not { } root || (_caches.Branches.OwnedBy(key).Count == 0
+        var volume = VolumeLedger.Of(key.Name, _caches.Claims.OwnedBy(key)).Find(v => v.Id == Root(cluster));
+        var ordered = volume?.Ordered(VolumeLedger.BranchOrder) ?? [];
+        if (Root(cluster) is not { } root || (_caches.Branches.OwnedBy(key).Count + ordered.Count == 0
             && !services.Clusters.Reports(key).Values.Any(r => r.Storage?.Branches?.Count > 0)))
         {
+            _caches.Orphans.Set(key, Kind, []);
             catalogs.Forget(key);
             return null;
         }
@@ -78,35 +100,48 @@ internal sealed class CatalogController(BranchServices services, IBranchStorage 
             return Period;
         }
 
+        // An order ends when its branch is gone, or when an object has that again.
+        foreach (string id in ordered.Except(InUse(key)).Where(id => Guid.TryParseExact(id, "D", out _)).ToList())
+        {
+            try
+            {
+                await storage.CallAsync(cluster!, new StorageCall.Delete(id), cancel);
+                Log.OrderedBranchDeleted(services.Log, key, id);
+            }
+            catch (RpcException e) when (StorageClient.IsRefusal(e))
+            {
+                ordered.Remove(id);
+                Log.BranchesFailed(services.Log, key.ToString(), e.Status.Detail, 1);
+            }
+        }
+
+        var used = InUse(key);
         long asked = catalogs.Stamp();
-        var stored = await storage.ListAsync(cluster!, cancel);
-        var changed = catalogs.Replace(key, root, stored, asked);
-        var branches = _caches.Branches.OwnedBy(key);
-        foreach (var branch in branches.Where(b => changed?.Contains(BranchNames.Owner(b)) != false))
+        var stored = (await storage.ListAsync(cluster!, cancel))
+            .Where(b => !b.Hidden && b.Owner.StartsWith(BranchNames.OwnerPrefix, StringComparison.Ordinal)).ToList();
+        var changed = catalogs.Replace(key, root, stored.Where(b => b.Owner != UpgradeCall.Owner), asked);
+        foreach (var branch in _caches.Branches.OwnedBy(key).Where(b => changed?.Contains(b.Metadata.Name) != false))
         {
             Changed?.Invoke(ObjectKey.Of(branch));
         }
 
-        if (Orphans(stored, branches) is [_, ..] suspects)
+        if (volume is not null)
         {
-            // The API server decides, never the cache. It is asked after storage, and an object is older than its volume.
-            var (objects, _) = await services.Api.ListAsync<DatabaseBranch>(key.Namespace, null, cancel);
-            string? upgrading = suspects.Exists(b => b.Owner == UpgradeCall.Owner)
-                ? (await services.Api.GetAsync<DatabaseCluster>(key, cancel))?.Status?.Upgrade?.BranchVolumeId
-                : null;
-            foreach (var orphan in Orphans(suspects, objects).Where(b => b.Volume != upgrading))
-            {
-                await storage.CallAsync(cluster!, new StorageCall.Delete(orphan.Volume), cancel);
-                Log.OrphanDeleted(services.Log, key, orphan.Name);
-            }
+            // After the list: until then the order keeps a new object from adopting the deleted branch.
+            await volume.WriteAsync(services.Api, ordered.ToDictionary(id => VolumeLedger.BranchOrder + id, _ => (string?)null), cancel);
+            var orphans = stored.ExceptBy(used.Concat(InUse(key)), b => b.Volume);
+            _caches.Orphans.Set(
+                key, Kind, [.. orphans.Select(b => new Orphan($"branch {b.Name}", volume.Command(VolumeLedger.BranchOrder + b.Volume)))]);
         }
 
         return Period;
     }
 
-    private static List<Branch> Orphans(IEnumerable<Branch> stored, IEnumerable<DatabaseBranch> objects) =>
+    /// <summary>The volumes that the statuses of the branches and of a major upgrade name.</summary>
+    private List<string> InUse(ObjectKey cluster) =>
     [
-        .. stored.Where(b => b.Owner.StartsWith(BranchNames.OwnerPrefix, StringComparison.Ordinal))
-            .ExceptBy(objects.Select(BranchNames.Owner), b => b.Owner == UpgradeCall.Owner ? b.Volume : b.Owner),
+        .. _caches.Branches.OwnedBy(cluster).Where(b => b.Metadata.DeletionTimestamp is null || b.Status?.Detach?.Pin is not null)
+            .SelectMany(b => new[] { b.Status?.VolumeId, b.Status?.Next?.VolumeId })
+            .Append(_caches.Clusters.Get(cluster)?.Status?.Upgrade?.BranchVolumeId).OfType<string>(),
     ];
 }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Redoubt.Control.Resources;
-using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
 
@@ -39,7 +38,7 @@ internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalo
             result = await storage.CallAsync(cluster, call, cancel);
             if (call is StorageCall.Create or StorageCall.Update or StorageCall.SetBackup or StorageCall.Delete)
             {
-                catalogs.Set(host, BranchNames.Owner(branch), result.Branch is { Hidden: false } stored ? [stored] : []);
+                catalogs.Set(host, key.Name, result.Branch is { Hidden: false } stored ? [stored] : []);
             }
         }
         catch (RpcException e) when (!cancel.IsCancellationRequested)

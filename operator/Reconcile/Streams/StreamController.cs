@@ -4,6 +4,7 @@ using k8s;
 using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Streams;
@@ -29,6 +30,7 @@ internal sealed class StreamController
     private readonly Expectations _expectations;
     private readonly Refusals _refusals;
     private readonly PlanExecutor _executor;
+    private readonly RecordKeeper _records;
     private readonly ConcurrentDictionary<ObjectKey, DateTimeOffset> _written = new();
 
     /// <summary>The cluster in the labels of each stream's metric.</summary>
@@ -41,6 +43,7 @@ internal sealed class StreamController
         (_api, _caches, _observer, _events, _metrics, _time, _log) = (api, caches, observer, events, metrics, time, log);
         _queue = new WorkQueue<ObjectKey>(time, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(10));
         (_expectations, _refusals) = (new Expectations(time), new Refusals(time));
+        _records = new RecordKeeper(api, _expectations, time, log);
         _executor = new PlanExecutor(api, caches, _expectations, _refusals, orders, new Repeats(time), log);
     }
 
@@ -87,6 +90,7 @@ internal sealed class StreamController
             return null;
         }
 
+        stream = await _records.KeepAsync(stream, _caches.Streams, key, cancel);
         var view = await _observer.ObserveAsync(stream, cancel) with { Refusals = _refusals.Of(key) };
         var plan = StreamPlanner.Plan(view);
         if (plan.NeedsReferences)

@@ -5,13 +5,15 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Streams;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Streams;
 
 /// <summary>Gathers what the plan of a change stream depends on.</summary>
-internal sealed class StreamObserver(OperatorOptions options, KubeApi api, ObjectCaches caches, HttpClient http, TimeProvider time)
+internal sealed class StreamObserver(
+    OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, HttpClient http, TimeProvider time)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
 
@@ -53,7 +55,9 @@ internal sealed class StreamObserver(OperatorOptions options, KubeApi api, Objec
         if (await AskAsync(pod, cancel) is { State: not null } report && report.Name == key.Name)
         {
             Forget(key);
-            return view with { Report = report };
+            var slots = report.DestinationOwner is null ? null
+                : monitor.Reports(host).GetValueOrDefault(view.Cluster?.Status?.Primary ?? "")?.Compute?.Slots;
+            return view with { Report = report, FreeSlots = [.. slots?.Except(caches.Streams.All.Select(StreamIdentity.Slot)) ?? []] };
         }
 
         var silent = _silent.AddOrUpdate(key, (pod.Uid(), view.Now), (_, known) => known.Pod == pod.Uid() ? known : (pod.Uid(), view.Now));

@@ -36,6 +36,9 @@ public static class ConditionTypes
     /// <summary>A storage disk was put back to an older state. It is there for a day, or until the disk counts again.</summary>
     public const string StorageRolledBack = "StorageRolledBack";
 
+    /// <summary>Only while it is true: the cluster keeps a branch, a snapshot, a volume or a slot that no object stands for.</summary>
+    public const string Orphans = "Orphans";
+
     /// <summary>The volumes would grow if they ran short of space. Only of a cluster with <c>spec.storage.autoGrow</c>.</summary>
     public const string VolumesCanGrow = "VolumesCanGrow";
 

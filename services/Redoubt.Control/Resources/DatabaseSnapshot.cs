@@ -13,6 +13,9 @@ public sealed class DatabaseSnapshot : IKubernetesObject<V1ObjectMeta>
     /// <summary>Begins each <see cref="StoredName"/>.</summary>
     public const string StoredPrefix = "k8s-";
 
+    /// <summary>Has the <see cref="StoredName"/> of a snapshot that was taken for an earlier object.</summary>
+    public const string StoredNameAnnotation = "redoubt.dev/stored-name";
+
     [JsonPropertyName("apiVersion")] public string ApiVersion { get; set; } = DatabaseCluster.Group + "/" + DatabaseCluster.Version;
     [JsonPropertyName("kind")] public string Kind { get; set; } = KindName;
     [JsonPropertyName("metadata")] public V1ObjectMeta Metadata { get; set; } = new();
@@ -20,5 +23,5 @@ public sealed class DatabaseSnapshot : IKubernetesObject<V1ObjectMeta>
     [JsonPropertyName("status")] public DatabaseSnapshotStatus? Status { get; set; }
 
     /// <summary>Its name in storage.</summary>
-    public string StoredName() => StoredPrefix + Metadata.Uid;
+    public string StoredName() => this.GetAnnotation(StoredNameAnnotation) ?? StoredPrefix + Metadata.Uid;
 }

@@ -18,6 +18,9 @@ public sealed record ChangeStreamReport
     /// <summary>With <see cref="StreamReasons.Superseded"/>, the generation of the pod that has opened the destination.</summary>
     public long? SupersededBy { get; init; }
 
+    /// <summary>The id of the other stream whose position the destination holds; null: it holds no other's.</summary>
+    public Guid? DestinationOwner { get; init; }
+
     /// <summary>The LSN before which every commit is in the destination.</summary>
     public string? Position { get; init; }
 

@@ -19,7 +19,8 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         await RequireOriginAsync($"{name} cannot be created", cluster, spec);
         try
         {
-            await api.CreateAsync(DatabaseBranch.Plural, new DatabaseBranch { Metadata = new V1ObjectMeta { Name = name }, Spec = spec });
+            var metadata = new V1ObjectMeta { Name = name, Annotations = RecordAnnotation.OfNewObject() };
+            await api.CreateAsync(DatabaseBranch.Plural, new DatabaseBranch { Metadata = metadata, Spec = spec });
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
         {

@@ -28,9 +28,10 @@ internal sealed class SnapshotVerb : Verb
         string cluster = (await invocation.ClusterAsync()).Name();
         string name = given ?? string.Create(CultureInfo.InvariantCulture, $"{cluster}-{DateTime.UtcNow:yyyyMMdd-HHmmss}");
         var api = await invocation.ApiAsync();
+        var metadata = new V1ObjectMeta { Name = name, Annotations = RecordAnnotation.OfNewObject() };
         await api.CreateAsync(
             DatabaseSnapshot.Plural,
-            new DatabaseSnapshot { Metadata = new V1ObjectMeta { Name = name }, Spec = new DatabaseSnapshotSpec { Cluster = cluster } });
+            new DatabaseSnapshot { Metadata = metadata, Spec = new DatabaseSnapshotSpec { Cluster = cluster } });
         Console.WriteLine($"databasesnapshot.{DatabaseCluster.Group}/{name} created");
 
         var wait = new Wait(

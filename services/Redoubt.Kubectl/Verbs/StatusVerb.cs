@@ -52,6 +52,11 @@ internal sealed class StatusVerb : Verb
             Console.WriteLine(rollback.Message);
         }
 
+        if (cluster.Condition(ConditionTypes.Orphans) is { } orphans)
+        {
+            Console.WriteLine(orphans.Message);
+        }
+
         if (cluster.Condition(ConditionTypes.FeaturesDisabled) is { } disabled)
         {
             Console.WriteLine(disabled.Message);

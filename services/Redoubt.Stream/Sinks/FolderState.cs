@@ -144,11 +144,14 @@ internal sealed class FolderState(string folder, Guid stream, Action<FolderStep>
                 StreamReasons.DestinationRefused, $"The state file '{_path}' has format {format}: run the release that wrote it.");
         }
 
-        if (first.GetProperty("stream").GetGuid() != stream)
+        if (first.GetProperty("stream").GetGuid() is var owner && owner != stream)
         {
             throw new StreamException(
                 StreamReasons.DestinationRefused,
-                $"The folder '{folder}' holds the events of another stream, or of a deleted one: choose another folder, or remove it.");
+                $"The folder '{folder}' holds the events of another stream, or of a deleted one: choose another folder, or remove it.")
+            {
+                DestinationOwner = owner,
+            };
         }
     }
 

@@ -84,7 +84,10 @@ internal sealed class KafkaState(string topic, Guid stream)
             throw new StreamException(
                 StreamReasons.DestinationRefused,
                 $"The topic '{topic}' holds the position of another stream, or of a deleted one: "
-                + "choose another prefix, or delete that stream's topics.");
+                + "choose another prefix, or delete that stream's topics.")
+            {
+                DestinationOwner = Guid.TryParse(_commit[1], out var owner) ? owner : null,
+            };
         }
     }
 

@@ -167,6 +167,7 @@ internal sealed class StreamStatus
                 Reason = _problem?.Reason,
                 Message = _problem?.Message ?? _wait ?? (_selection?.Notice is { } notice ? $"{_message} {notice}" : _message),
                 SupersededBy = _problem?.SupersededBy,
+                DestinationOwner = _problem?.DestinationOwner,
 
                 // Callers take a position as the sign that the definition's tables have been compared with the state.
                 Position = _selection is not null || _problem is { IsTransient: false } ? position?.Lsn.ToString() : null,

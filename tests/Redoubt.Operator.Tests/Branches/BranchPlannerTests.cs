@@ -252,7 +252,7 @@ public sealed class BranchPlannerTests
         var (catalogs, cluster) = (new BranchCatalogs(), new ObjectKey("default", "demo"));
         catalogs.Replace(cluster, "root", [], catalogs.Stamp());
         long asked = catalogs.Stamp();
-        catalogs.Set(cluster, "me", [new Branch { Volume = Volume, Owner = "me" }]);
+        catalogs.Set(cluster, "me", [new Branch { Volume = Volume, Name = "me" }]);
         Assert.Empty(catalogs.Replace(cluster, "root", [], asked)!);
         Assert.Single(catalogs.Of(cluster, "root", "me")!);
         Assert.Equal(["me"], catalogs.Replace(cluster, "root", [], catalogs.Stamp())!);

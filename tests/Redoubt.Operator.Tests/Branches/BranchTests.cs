@@ -9,7 +9,6 @@ using Redoubt.Operator.Runtime;
 using Redoubt.Operator.Tests.Runtime;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.Tls;
-using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Tests.Branches;
 
@@ -57,13 +56,8 @@ public sealed class BranchTests
         string? version = harness.Branch("pr-1")!.Metadata.ResourceVersion;
         await harness.StopOperatorAsync();
         gateways.Restart();
-        harness.Branches.Stored["gone"] = new Branch { Name = "gone", Volume = "v1", Owner = BranchNames.OwnerPrefix + "uid" };
-        harness.Branches.Stored["other"] = new Branch { Name = "other", Volume = "v2" };
         harness.StartOperator();
-        await harness.UntilAsync(
-            () => gateways.Routes("pr-1").Count == 2 && !harness.Branches.Stored.ContainsKey("gone"),
-            () => "routes are back, the orphan not");
-        Assert.Equal(["other", "pr-1"], harness.Branches.Stored.Keys.Order(StringComparer.Ordinal));
+        await harness.UntilAsync(() => gateways.Routes("pr-1").Count == 2, () => "routes are back");
         Assert.Equal(version, harness.Branch("pr-1")!.Metadata.ResourceVersion);
         await harness.UntilAsync(
             () => harness.Metrics.ClusterBranches.WithLabels("default", "demo", BranchPhases.Sleeping).Value == 1, () => "it is counted");

@@ -16,6 +16,8 @@ internal sealed class FakeBranchStorage : IBranchStorage
 
     public ConcurrentQueue<StorageCall> Calls { get; } = new();
 
+    public bool Answers { get; set; } = true;
+
     /// <summary>Runs after a call has taken effect, and may throw.</summary>
     public Action<StorageCall> After { get; set; } = _ => { };
 
@@ -24,6 +26,11 @@ internal sealed class FakeBranchStorage : IBranchStorage
 
     public Task<CallResult> CallAsync(DatabaseCluster cluster, StorageCall request, CancellationToken cancel)
     {
+        if (!Answers)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "no storage process is ready"));
+        }
+
         Calls.Enqueue(request);
         var done = new CallResult(request.Subject);
         switch (request)

@@ -58,8 +58,7 @@ public sealed class GatewayTests
     {
         await using var harness = await OperatorHarness.StartAsync();
         using var plugin = await PluginRunner.OfAsync(harness);
-        using var stop = new CancellationTokenSource();
-        var storage = InPlaceTests.KeepSnapshotsAsync(harness, stop.Token);
+        harness.Snapshots.Answers = true;
         await ReleaseAsync(harness, "demo-compute-1");
         await plugin.RunAsync(0, "snapshot", "demo", "good");
         Assert.EndsWith("demo is awake\n", await plugin.RunAsync(0, "wake"), StringComparison.Ordinal);
@@ -72,8 +71,6 @@ public sealed class GatewayTests
         var current = harness.Pods(Names.Gateway).Where(p => p.At("metadata", "deletionTimestamp") is null).ToList();
         Assert.Equal([status.VolumeId, status.VolumeId], current.Select(p => p.Text("metadata", "labels", Names.VolumeLabel)));
         Assert.All(current.SelectMany(p => p.Objects("spec", "volumes")), v => Assert.Equal("demo-tls-v2", v.Text("secret", "secretName")));
-        await stop.CancelAsync();
-        await storage;
     }
 
     [Fact]

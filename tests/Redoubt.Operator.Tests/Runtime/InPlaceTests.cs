@@ -17,8 +17,7 @@ public sealed class InPlaceTests
     public async Task A_request_is_met_once_though_the_operator_is_killed_after_any_write(bool answerLost)
     {
         await using var harness = await OperatorHarness.StartAsync();
-        using var stop = new CancellationTokenSource();
-        var storage = KeepSnapshotsAsync(harness, stop.Token);
+        harness.Snapshots.Answers = true;
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
         harness.Create("{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseSnapshot, metadata: {name: good, namespace: default}, spec: {cluster: demo}}");
@@ -44,9 +43,6 @@ public sealed class InPlaceTests
             await harness.UntilAsync(() => harness.Pods(Names.Storage).Select(p => p.Name()).SequenceEqual([$"demo-storage-v{n + 1}-0"]), () => "the copies of before end, as nobody needs their pages any more");
             Assert.True(n < 60, "a restore takes fewer writes");
         }
-
-        await stop.CancelAsync();
-        await storage;
     }
 
     [Fact]
@@ -54,8 +50,7 @@ public sealed class InPlaceTests
     {
         const string Archived = "storage: {copies: 1}, objectStore: {url: 's3://backups/demo', region: here}";
         await using var harness = await OperatorHarness.StartAsync();
-        using var stop = new CancellationTokenSource();
-        var storage = KeepSnapshotsAsync(harness, stop.Token);
+        harness.Snapshots.Answers = true;
         harness.Apply($"{{{Archived}}}");
         await harness.ReadyAsync();
         harness.Create("{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseSnapshot, metadata: {name: good, namespace: default}, spec: {cluster: demo}}");
@@ -66,19 +61,16 @@ public sealed class InPlaceTests
             harness.Apply($"{{{Archived}, restoreTo: {{id: request-{n}, snapshot: good}}}}");
             await harness.UntilAsync(() => IsDone(harness, n), () => $"request {n} is met");
             string document = harness.Registry.Get(BuiltInTypes.ConfigMaps, "default", Names.RestoreObject("demo", n + 1)).Text("data", "restore.json")!;
-            Assert.Equal(new VolumeFork(replaced, first, "0/2000000", null), RestoreDocument.Parse(System.Text.Encoding.UTF8.GetBytes(document)).Fork);
+            Assert.Equal(new VolumeFork(replaced, first, "0/2000000", DateTimeOffset.UnixEpoch),
+                RestoreDocument.Parse(System.Text.Encoding.UTF8.GetBytes(document)).Fork);
         }
-
-        await stop.CancelAsync();
-        await storage;
     }
 
     [Fact]
     public async Task What_was_before_stays_as_long_as_a_snapshot_of_it()
     {
         await using var harness = await OperatorHarness.StartAsync();
-        using var stop = new CancellationTokenSource();
-        var storage = KeepSnapshotsAsync(harness, stop.Token);
+        harness.Snapshots.Answers = true;
 
         // In the manifest of a new cluster a request does nothing; neither does one that names nothing that there is.
         harness.Apply("{storage: {copies: 3}, restoreTo: {id: old, snapshot: good}}");
@@ -114,16 +106,13 @@ public sealed class InPlaceTests
         harness.Registry.Delete(type, "default", before, new DeleteOptions());
         await harness.UntilAsync(() => Claims(harness).Count == 3, () => "the room is given back");
         Assert.All(Claims(harness), c => Assert.StartsWith("demo-storage-v2-", c.Name(), StringComparison.Ordinal));
-        await stop.CancelAsync();
-        await storage;
     }
 
     [Fact]
     public async Task Another_number_of_groups_is_met_by_another_volume_though_the_operator_is_killed_meanwhile()
     {
         await using var harness = await OperatorHarness.StartAsync();
-        using var stop = new CancellationTokenSource();
-        var storage = KeepSnapshotsAsync(harness, stop.Token);
+        harness.Snapshots.Answers = true;
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
         for (int n = 1, wasCut = 1; wasCut == 1; n++)
@@ -145,9 +134,6 @@ public sealed class InPlaceTests
             Assert.True(n < 20, "it takes fewer writes");
         }
 
-        await stop.CancelAsync();
-        await storage;
-
         bool IsDone(int groups) => harness.Cluster()?.Status is { Phase: "Ready", Restore: { Copied: true } restore } status && restore.Groups == groups && status.SegmentsReady == $"{groups}/{groups}";
     }
 
@@ -158,41 +144,4 @@ public sealed class InPlaceTests
         [.. harness.Registry.List(ResourceType.DatabaseSnapshots, "default")];
 
     private static bool IsDone(OperatorHarness harness, int n) => harness.Cluster()?.Status is { Phase: "Ready" } status && status.RestoredTo == $"request-{n}" && status.Restore?.Copied == true;
-
-    /// <summary>Stands in for storage, which keeps a moment as soon as somebody asks for it.</summary>
-    internal static async Task KeepSnapshotsAsync(OperatorHarness harness, CancellationToken stop)
-    {
-        var type = ResourceType.DatabaseSnapshots;
-
-        // The operator asks storage too, in vain, and says so in the status: what is written again later is still of the same volume.
-        var volumes = new Dictionary<string, string>();
-        await using var snapshots = new WatchedObjects(harness.Registry, type, _ => { });
-        while (!stop.IsCancellationRequested)
-        {
-            foreach (var snapshot in snapshots.All.Where(s => s.Text("status", "phase") != "Ready" && harness.Cluster()?.Status?.Epoch is not null))
-            {
-                volumes.TryAdd(snapshot.Uid(), harness.Cluster()!.Status!.VolumeId!);
-                Keep(snapshot);
-            }
-
-            await Task.Delay(100, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        void Keep(JsonObject snapshot)
-        {
-            try
-            {
-                snapshots.Note(harness.Registry.Apply(type, "default", snapshot.Name(), Yaml.Documents($$"""
-                    apiVersion: redoubt.dev/v1alpha1
-                    kind: DatabaseSnapshot
-                    metadata: {name: {{snapshot.Name()}}}
-                    status: {phase: Ready, message: kept, lsn: 0/2000000, pin: pin-{{snapshot.Name()}}, volumeId: {{volumes[snapshot.Uid()]}}}
-                    """).Single(), "status", new WriteOptions("storage") { Force = true }));
-            }
-            catch (ApiException e) when (e.Code == 404)
-            {
-                // Deleted meanwhile.
-            }
-        }
-    }
 }

@@ -27,6 +27,7 @@ internal sealed class OperatorHarness : IAsyncDisposable
         Server = new ApiProxy(plane);
         Webhook = new Webhook(plane.Registry);
         Node = new FakeNode(plane.Registry);
+        Snapshots = new FakeSnapshotStorage(plane.Registry);
         Time = Clock;
     }
 
@@ -35,6 +36,7 @@ internal sealed class OperatorHarness : IAsyncDisposable
     public Webhook Webhook { get; }
     public FakeNode Node { get; }
     public Branches.FakeBranchStorage Branches { get; } = new();
+    public FakeSnapshotStorage Snapshots { get; }
     public Registry Registry => Plane.Registry;
     public OperatorMetrics Metrics { get; private set; } = new(Prometheus.Metrics.NewCustomRegistry());
 
@@ -81,7 +83,7 @@ internal sealed class OperatorHarness : IAsyncDisposable
         Metrics = new OperatorMetrics(Prometheus.Metrics.NewCustomRegistry());
         var client = Client(handlers);
         controller = new ClusterController(
-            options, new KubeApi(client, Metrics), Metrics, Time, NullLoggerFactory.Instance, Node, Branches);
+            options, new KubeApi(client, Metrics), Metrics, Time, NullLoggerFactory.Instance, Node, Branches, Snapshots);
         running = Task.WhenAll(running, RunAsync(controller, client, stop.Token));
     }
 

@@ -61,8 +61,7 @@ public sealed class PluginVerbTests
     {
         await using var harness = await OperatorHarness.StartAsync();
         using var plugin = await PluginRunner.OfAsync(harness);
-        using var stop = new CancellationTokenSource();
-        var storage = InPlaceTests.KeepSnapshotsAsync(harness, stop.Token);
+        harness.Snapshots.Answers = true;
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
         string volume = harness.Cluster()!.Status!.VolumeId!;
@@ -85,8 +84,6 @@ public sealed class PluginVerbTests
         Assert.Contains("To undo: kubectl redoubt restore demo --snapshot demo-until-", said);
         Assert.Equal(2, harness.Cluster()!.Status!.StorageGeneration);
         Assert.Null(harness.Cluster()!.Status!.CopyId);
-        await stop.CancelAsync();
-        await storage;
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class UpgradePlanTests
                 job.Spec.InitContainers[^1].Image)));
 
         // The gateways' Secret outlives its volume, and is renewed.
-        world.Remove(o => o is DatabaseSnapshot);
+        world.DeleteSnapshots();
         world.Now = world.Now.AddDays(80);
         world.Settle(5);
         Assert.Equal(["demo-storage-v2-0"], world.NamesOf<V1PersistentVolumeClaim>());
@@ -288,7 +288,7 @@ public sealed class UpgradePlanTests
         world.IsStuck = pod => pod.Name() == "demo-storage-v2-0";
         world.Settle();
         var (volume, source) = (world.Status.VolumeId, world.Status.Restore!.VolumeId);
-        world.Remove(o => o is DatabaseSnapshot);
+        world.DeleteSnapshots();
         world.Cluster.Status = null;
         world.Settle(5);
         Assert.Equal((volume, source, false), (world.Status.VolumeId, world.Status.Restore!.VolumeId, world.Status.Restore.Copied));

@@ -21,8 +21,7 @@ public sealed class UpgradeVerbTests
         harness.Apply(BranchHarness.ClusterSpec);
         await harness.ReadyAsync();
         using var plugin = await PluginRunner.OfAsync(harness);
-        using var stop = new CancellationTokenSource();
-        var snapshots = InPlaceTests.KeepSnapshotsAsync(harness, stop.Token);
+        harness.Snapshots.Answers = true;
         string[] gateways = [.. harness.Pods(Names.Gateway).Select(p => p.Uid())];
         Assert.Contains("write a newer version", await plugin.ErrorAsync(1, "upgrade", "--postgres", "16"));
         Assert.Contains("no upgrade to roll back", await plugin.ErrorAsync(1, "upgrade", "--rollback"));
@@ -56,8 +55,6 @@ public sealed class UpgradeVerbTests
         Assert.Contains("unknown how many commits", await plugin.ErrorAsync(1, "upgrade", "demo", "--rollback"));
         Assert.Contains("demo serves with PostgreSQL 17", await plugin.RunAsync(0, "upgrade", "demo", "--rollback", "--force"));
         Assert.Equal((17, null), (harness.Cluster()!.Status!.PostgresVersion, harness.Cluster()!.Spec.Upgrade));
-        await stop.CancelAsync();
-        await snapshots;
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Tests.Branches;
 using Redoubt.Operator.Tests.Plans;
@@ -77,6 +78,20 @@ internal sealed class UpgradeWorld
     public void Add(IKubernetesObject<V1ObjectMeta> value) => _objects.Add(value);
 
     public void Remove(Predicate<IKubernetesObject<V1ObjectMeta>> which) => _objects.RemoveAll(which);
+
+    /// <summary>What the controller of snapshots makes of their deletion: a list and the orders on the claims.</summary>
+    public void DeleteSnapshots()
+    {
+        foreach (var claim in All<V1PersistentVolumeClaim>())
+        {
+            var own = All<DatabaseSnapshot>().Where(s => s.Status!.VolumeId == claim.GetLabel(Names.VolumeLabel))
+                .Select(s => new StoredSnapshot(s.Status!.Pin!, s.StoredName(), s.Name(), 0, 0)).ToList();
+            claim.SetAnnotation(VolumeLedger.SnapshotsAnnotation, KubernetesJson.Serialize(own));
+            own.ForEach(s => claim.SetAnnotation(VolumeLedger.SnapshotOrder + s.Pin, VolumeLedger.Yes));
+        }
+
+        Remove(o => o is DatabaseSnapshot);
+    }
 
     public void Settle(int rounds = 50)
     {
@@ -165,6 +180,16 @@ internal sealed class UpgradeWorld
         var old = Find(value.GetType(), value.Name());
         (value.Metadata.Uid, value.Metadata.CreationTimestamp) = (old?.Uid() ?? $"uid-{_uids++}", Now);
         _objects.Remove(old!);
+
+        // An apply keeps the annotations that a patch has set.
+        foreach (var (key, text) in old?.Annotations()?.AsEnumerable() ?? [])
+        {
+            if (key == VolumeLedger.SnapshotsAnnotation || key.StartsWith(VolumeLedger.SnapshotOrder, StringComparison.Ordinal))
+            {
+                value.SetAnnotation(key, text);
+            }
+        }
+
         _objects.Add(value);
         if (value is V1Pod pod)
         {

@@ -80,6 +80,7 @@ public sealed class SinkContractTests
             // Another stream is refused, and does not disturb the owner.
             Assert.Equal("n=0", await first.OpenAsync());
             await sinkOf(rival).OnceAsync().FailsAsync(StreamReasons.DestinationRefused, "another stream");
+            Assert.Equal(stream.Id, (await Assert.ThrowsAsync<StreamException>(() => sinkOf(rival).OnceAsync())).DestinationOwner);
             await CommitAsync(first, next++);
 
             // Of two processes of the stream, exactly one can commit.

@@ -1,0 +1,161 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Health;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Adoption;
+
+/// <summary>
+/// A cluster that comes from a backup gets its status back once its claims and Secrets are there. Until then nothing is made for it: an
+/// empty claim or a new password would take the name, and the restore would skip the real one.
+/// </summary>
+public static class ClusterAdoption
+{
+    public const string Adopting = "Adopting";
+
+    /// <summary>How long a part that can be replaced is waited for, from the arrival of the last one.</summary>
+    public static readonly TimeSpan Grace = TimeSpan.FromMinutes(2);
+
+    /// <summary>Without a record nothing says which volume is the last, so no claim must have arrived for so long.</summary>
+    public static readonly TimeSpan Quiet = TimeSpan.FromSeconds(30);
+
+    /// <summary>Whether a cluster comes from a backup and has not got its volume yet.</summary>
+    public static bool IsPending(DatabaseCluster cluster) =>
+        cluster is { Metadata.DeletionTimestamp: null } && cluster.Status?.VolumeId is null && ObjectRecord.For(cluster).HasPast;
+
+    /// <returns>The whole plan; null when the cluster is planned as usual.</returns>
+    public static ClusterPlan? Plan(ClusterSnapshot seen)
+    {
+        var cluster = seen.Cluster;
+        if (!IsPending(cluster) || ObjectRecord.On(cluster) is not { HasPast: true } record)
+        {
+            return null;
+        }
+
+        // The claims win over a record that is older than they are.
+        var volumes = VolumeLedger.Of(cluster.Name(), seen.Claims);
+        var newest = volumes.LastOrDefault(v => !v.IsReserved());
+        var saved = newest?.Generation > (record.Cluster?.StorageGeneration ?? 1) ? null : record.Cluster;
+        var present = saved is null ? newest : volumes.Find(v => v.Id == saved.VolumeId);
+        if (MissingVolume(seen, saved, present, volumes) is { } volume)
+        {
+            string anew = ObjectRecord.MarkNewCommand("dbc", cluster.Name());
+            return Wait(seen, $"{volume}: restore them. To go on with the claims that exist, or else with a new database: {anew}", null);
+        }
+
+        var arrived = seen.Claims.Select(c => c.CreationTimestamp()).Append(cluster.CreationTimestamp()).Max();
+        string? part = present is null ? "its PersistentVolumeClaims" : MissingPart(seen, present, volumes);
+        if ((part is not null || saved is null) && arrived + (part is null ? Quiet : Grace) - seen.Now is { Ticks: > 0 } left)
+        {
+            return Wait(seen, $"{part ?? "further PersistentVolumeClaims"}; it goes on by itself if nothing arrives", left);
+        }
+
+        // A standby may have been promoted since the backup, which RestorePlan leaves to the user.
+        if (saved?.Restore?.Follows == true || (saved ?? Detached(cluster, present!)) is not { } status)
+        {
+            return null;
+        }
+
+        // No new replica gets the name that a finished switchover has left in the annotation.
+        long named = Names.ComputeGeneration(cluster.Name(), cluster.Metadata.Annotation(Names.PrimaryAnnotation) ?? "");
+        status.ComputeGeneration = named > 0 ? named : null;
+        string message = $"The cluster comes from a backup, and has adopted volume {status.VolumeId}";
+        return new ClusterPlan([], Tell(seen, status, message), [new PlannedEvent(false, "Adopted", message)], TimeSpan.Zero);
+    }
+
+    /// <summary>Stops a cluster whose status is older than its claims: it would serve the rows of an earlier volume.</summary>
+    public static bool IsOvertaken(PlanDraft draft)
+    {
+        if (VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).FindLast(v => !v.IsReserved()) is not { } later
+            || later.Generation <= draft.StorageGeneration)
+        {
+            return false;
+        }
+
+        VolumeChange.StopComputes(draft, "The cluster has a later volume");
+        draft.ComputeGeneration = ComputePlan.Newest(draft);
+        draft.Problems.Add(new Problem(
+            "RetainedVolumesDiffer",
+            $"Volume {later.Id} has replaced volume {draft.VolumeId}, which the status names. To go on with the later one: "
+            + $"kubectl patch dbc {draft.Name} --subresource status --type merge -p 'status: null'. "
+            + $"To delete it with its data: kubectl delete pvc -l {Names.VolumeLabel}={later.Id}",
+            Blocks: true));
+        return true;
+    }
+
+    /// <summary>Gives an owner to the restored parts that no plan applies. A drain refuses a pod without one.</summary>
+    public static IEnumerable<PlanStep> Own(ClusterSnapshot seen, IEnumerable<V1ConfigMap> maps)
+    {
+        if (seen.Cluster is not { Metadata.DeletionTimestamp: null, Spec.Paused: false, Status.VolumeId: not null } cluster)
+        {
+            return [];
+        }
+
+        var names = Enumerable.Range(1, Names.StorageGeneration(cluster))
+            .SelectMany(g => new[] { Names.Membership(cluster.Name(), g), Names.RestoreObject(cluster.Name(), g) });
+        return seen.Pods.Where(p => p.Role() is not null).Select(p => new PlanStep.Own(ResourceType.Pods, p.Metadata))
+            .Concat(maps.IntersectBy(names, m => m.Name()).Select(m => new PlanStep.Own(ResourceType.ConfigMaps, m.Metadata)))
+            .Where(step => step.Read is { DeletionTimestamp: null, OwnerReferences: null or [] });
+    }
+
+    /// <summary>What cannot be done without.</summary>
+    private static string? MissingVolume(
+        ClusterSnapshot seen, DatabaseClusterStatus? saved, VolumeLedger? present, List<VolumeLedger> volumes)
+    {
+        const string Claims = "the PersistentVolumeClaims of";
+        if (present?.HasQuorum(seen.Cluster) != true && saved is null or { Epoch: > 0 })
+        {
+            return saved is null ? $"{Claims} its volume" : $"{Claims} volume {saved.VolumeId}";
+        }
+
+        if (saved?.Restore is { Id: not null, ObjectStore: null, Copied: false } restore
+            && (restore.RootVolumeId ?? restore.VolumeId) is var source
+            && !volumes.Exists(v => v.Id == source && v.HasQuorum(seen.Cluster)))
+        {
+            return $"{Claims} volume {source}, from which it copies pages";
+        }
+
+        string? next = saved is null ? Names.TlsSecret(seen.Cluster.Name(), present!.Generation + 1) : null;
+        return seen.Secrets.Any(s => s.Name() == next) ? $"{Claims} the later volume that Secret {next} belongs to" : null;
+    }
+
+    private static string? MissingPart(ClusterSnapshot seen, VolumeLedger present, List<VolumeLedger> volumes)
+    {
+        var (name, spec) = (seen.Cluster.Name(), seen.Cluster.Spec);
+        if (volumes.Find(v => !v.IsReserved() && v.Claims.Count < spec.Storage.Copies) is { } partial)
+        {
+            return $"the other PersistentVolumeClaims of volume {partial.Id}";
+        }
+
+        List<string> secrets =
+            [Names.AuthoritySecret(name), Names.TlsSecret(name, present.Generation), Names.SuperuserSecret(name), Names.AppSecret(name)];
+        if (spec.Roles?.Any(r => r.Login && r.Name != spec.Database.Owner) == true)
+        {
+            secrets.Add(Names.RolesSecret(name));
+        }
+
+        return secrets.Except(seen.Secrets.Select(s => s.Name())).Select(secret => $"Secret {secret}").FirstOrDefault();
+    }
+
+    /// <summary>The claims of a detached cluster are its own, so the branch is not taken again.</summary>
+    private static DatabaseClusterStatus? Detached(DatabaseCluster cluster, VolumeLedger present) =>
+        cluster.Spec.Bootstrap.Branch is null ? null : new()
+        {
+            VolumeId = present.Id,
+            StorageGeneration = present.Generation > 1 ? present.Generation : null,
+            Restore = new RestoreStatus { VolumeId = present.Id, Copied = true },
+            RestoredTo = cluster.Spec.RestoreTo?.Id,
+        };
+
+    private static ClusterPlan Wait(ClusterSnapshot seen, string what, TimeSpan? left) =>
+        new([], Tell(seen, new(), $"The cluster comes from a backup, and waits for {what}"), [], left);
+
+    private static DatabaseClusterStatus Tell(ClusterSnapshot seen, DatabaseClusterStatus status, string message)
+    {
+        var conditions = new ConditionBuilder(seen.Cluster.Status?.Conditions, seen.Cluster.Generation(), seen.Now);
+        (status.Phase, status.Message, status.ObservedGeneration) = (Adopting, message, seen.Cluster.Generation());
+        var ready = conditions.Build(ConditionTypes.Ready, false, Adopting, message);
+        status.Conditions = [ready, .. conditions.Build(Shortfall.Reconciling(Adopting, message))];
+        return status;
+    }
+}

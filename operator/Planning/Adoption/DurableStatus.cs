@@ -1,0 +1,73 @@
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Operator.Planning.Adoption;
+
+/// <summary>
+/// The part of each status that cannot be observed again: which data the object has, and which orders are finished. An order under way is
+/// left out and begins again, because the data may have moved on since the backup. So is all that changes often.
+/// </summary>
+internal static class DurableStatus
+{
+    /// <returns>Null: the object's status names no data.</returns>
+    public static ObjectRecord? Of(object value) => value switch
+    {
+        DatabaseCluster { Status: { VolumeId: not null } status } => new() { Cluster = Of(status) },
+        DatabaseBranch { Status: { CreatedAt: not null } status } => new() { Branch = Of(status) },
+        DatabaseSnapshot { Status: { Lsn: not null } status } =>
+            new() { Snapshot = new() { VolumeId = status.VolumeId, Pin = status.Pin, Lsn = status.Lsn, Time = status.Time } },
+        ChangeStream { Status: { Slot: not null } status } =>
+            new() { Stream = new() { Slot = status.Slot, PodGeneration = status.PodGeneration } },
+        _ => null,
+    };
+
+    private static DatabaseClusterStatus Of(DatabaseClusterStatus status) => new()
+    {
+        VolumeId = status.VolumeId,
+        StorageGeneration = status.StorageGeneration,
+
+        // A lower bound, which says that the volume was opened.
+        Epoch = status.Epoch > 0 ? 1 : null,
+        PostgresVersion = status.PostgresVersion,
+        LastGoodComputeImage = status.LastGoodComputeImage,
+        LastGoodAgentImage = status.LastGoodAgentImage,
+        Restore = status.Restore,
+        RestoredTo = status.RestoredTo,
+        GatewayVolume = status.GatewayVolume,
+        CopyId = status.CopyId,
+        Upgrade = status.Upgrade switch
+        {
+            { Phase: UpgradePhases.Switched or UpgradePhases.Complete or UpgradePhases.Failed } ended =>
+                ended with { Output = null, Findings = null },
+            { Rollback: { } point } => new() { Rollback = point },
+            _ => null,
+        },
+        Import = status.Import is not { } import ? null : import with
+        {
+            Message = null,
+            Problem = null,
+            Findings = null,
+            Warnings = null,
+            Verification = null,
+            BytesTotal = null,
+            BytesCopied = null,
+            LagBytes = null,
+            SecondsLeft = null,
+        },
+    };
+
+    private static DatabaseBranchStatus Of(DatabaseBranchStatus status) => new()
+    {
+        VolumeId = status.VolumeId,
+        RootVolumeId = status.RootVolumeId,
+        Lsn = status.Lsn,
+        CreatedAt = status.CreatedAt,
+        ExpiresAt = status.ExpiresAt,
+        Reset = status.Reset,
+        Scripts = status.Scripts,
+        ScriptsDone = status.ScriptsDone,
+        PostgresVersion = status.PostgresVersion,
+        PostgresImage = status.PostgresImage,
+        Upgrade = status.Upgrade is { } upgrade ? upgrade with { Output = null, Findings = null } : null,
+        Detach = status.Detach?.Pin is null ? null : status.Detach,
+    };
+}

@@ -1,0 +1,28 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Operator.Planning.Adoption;
+
+/// <summary>Data that no object stands for and no order names. It is reported, and stays.</summary>
+/// <param name="What">For example <c>branch pr-1</c>.</param>
+/// <param name="Command">Deletes it.</param>
+internal sealed record Orphan(string What, string Command)
+{
+    public static Orphan Of(VolumeLedger volume, StoredSnapshot snapshot) =>
+        new($"snapshot {snapshot.ObjectName}", volume.Command(VolumeLedger.SnapshotOrder + snapshot.Pin));
+
+    /// <summary>The kept volumes that no DatabaseSnapshot refers to.</summary>
+    public static IEnumerable<Orphan> Volumes(ClusterSnapshot seen) => VolumeLedger.Of(seen.Cluster.Name(), seen.Claims)
+        .Where(v => v.Generation < Names.StorageGeneration(seen.Cluster) && seen.Snapshots?.All(s => s.Status?.VolumeId != v.Id) == true)
+        .Where(v => !v.IsReleased && !v.IsDiscardedBy(seen.Cluster))
+        .Select(v => new Orphan($"kept volume {v.Id}", v.Command(VolumeLedger.VolumeOrder + v.Id)));
+
+    /// <summary>The slots of change streams, among all slots of a primary, that no ChangeStream has.</summary>
+    public static IEnumerable<Orphan> Slots(DatabaseCluster cluster, IEnumerable<string> slots, IEnumerable<ChangeStream> streams) => slots
+        .Where(slot => slot.StartsWith(StreamDefinition.SlotPrefix, StringComparison.Ordinal)).Except(streams.Select(StreamIdentity.Slot))
+        .Select(slot => new Orphan(
+            $"replication slot {slot}",
+            $"kubectl redoubt psql {cluster.Name()} -n {cluster.Namespace()} --superuser -- "
+            + $"-c \"SELECT pg_drop_replication_slot('{slot}')\" -c \"DROP PUBLICATION IF EXISTS {slot}\""));
+}

@@ -1,0 +1,60 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Operator.Planning.Adoption;
+
+/// <summary>What becomes of a DatabaseSnapshot whose status names no data. With neither member set, it is taken now.</summary>
+/// <param name="Found">The snapshot that it stands for, and its volume.</param>
+/// <param name="Refusal">The status that says why it is neither adopted nor taken.</param>
+internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)? Found = null, DatabaseSnapshotStatus? Refusal = null)
+{
+    /// <param name="snapshot">The object.</param>
+    /// <param name="cluster">Its cluster, which has a volume.</param>
+    /// <param name="volumes">All of that cluster's.</param>
+    /// <param name="stored">The snapshots of the volumes that have been listed, among them the present one.</param>
+    /// <param name="now">UTC.</param>
+    public static SnapshotAdoption Of(
+        DatabaseSnapshot snapshot, DatabaseCluster cluster, IReadOnlyList<VolumeLedger> volumes,
+        IReadOnlyList<(VolumeLedger Volume, StoredSnapshot Snapshot)> stored, DateTime now)
+    {
+        var (record, name) = (ObjectRecord.On(snapshot), snapshot.Name());
+
+        // The last state before a change of the volume must never be an older one of the same name.
+        bool isNew = record.IsNew == true || (record.Snapshot is null && IsAwaitedBy(cluster.Status!, name));
+        var matches = stored.Where(
+            s => s.Snapshot.Name == Names.StoredSnapshotPrefix + snapshot.Uid() || s.Snapshot.Pin == record.Snapshot?.Pin);
+        if (!matches.Any() && !isNew && record.Snapshot is null)
+        {
+            // 0.3.0 left deleted snapshots in kept volumes. A name had one object at a time, so the last snapshot is this one's.
+            matches = stored.Where(s => s.Snapshot.ObjectName == name && !s.Volume.IsOrdered(s.Snapshot));
+        }
+
+        var (volume, found) = matches.OrderBy(s => s.Volume.Generation).ThenBy(s => s.Snapshot.CreatedUnixMs).LastOrDefault();
+        string anew = $"To take a new snapshot under this name: {ObjectRecord.MarkNewCommand("dbsnap", name)}";
+        if (!isNew && volumes.FirstOrDefault(MayHoldIt) is { } unlisted)
+        {
+            return new(Refusal: SnapshotPhases.WaitsFor(
+                snapshot, $"Waiting for the storage of the kept volume {unlisted.Id}, which may hold this snapshot. {anew}", now));
+        }
+
+        if (found is not null)
+        {
+            return new((volume.Id, found));
+        }
+
+        // A user's snapshot of 0.3.0 has no trace of its past but that it came with its cluster.
+        bool cameWithCluster = ObjectRecord.On(cluster).IsRestored == true
+            && snapshot.CreationTimestamp() <= cluster.CreationTimestamp() + ClusterAdoption.Quiet;
+        return isNew || !(record.HasPast || cameWithCluster) ? new() : new(Refusal: SnapshotPhases.NotStored(
+            snapshot,
+            $"The object comes from a backup, and no volume of {cluster.Name()} holds its snapshot"
+            + $"{(record.Snapshot?.Lsn is { } lsn ? $" at {lsn}" : "")}: restore that volume's claims, or delete it. {anew}",
+            now));
+
+        bool MayHoldIt(VolumeLedger kept) => kept.IsUnlisted(cluster)
+            && (record.Snapshot is { } saved ? saved.VolumeId == kept.Id : kept.Generation > (volume?.Generation ?? 0));
+    }
+
+    private static bool IsAwaitedBy(DatabaseClusterStatus status, string name) =>
+        status.Restoring?.Before == name || (status.Upgrade is { Phase: UpgradePhases.Pausing } upgrade && upgrade.Snapshot == name);
+}

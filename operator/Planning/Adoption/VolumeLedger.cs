@@ -1,0 +1,88 @@
+using System.Text.Json;
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Protocol;
+
+namespace Redoubt.Operator.Planning.Adoption;
+
+/// <summary>
+/// What the claims of one volume say about its contents: the orders to delete a part of it, and the snapshots of a volume that is kept.
+/// Claims last as long as the data, so an order needs neither its object nor running storage (docs/decisions/0230).
+/// </summary>
+/// <param name="Id">The volume's.</param>
+/// <param name="Generation">Which of the cluster's volumes it is.</param>
+/// <param name="Claims">An annotation on any of them counts.</param>
+public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1PersistentVolumeClaim> Claims)
+{
+    /// <summary>Each begins the key of an annotation, which ends with the id of what is to be deleted.</summary>
+    public const string SnapshotOrder = "delete.redoubt.dev/snapshot-", BranchOrder = "delete.redoubt.dev/branch-";
+
+    /// <inheritdoc cref="SnapshotOrder"/>
+    public const string VolumeOrder = "delete.redoubt.dev/volume-";
+
+    /// <summary>The value of an order. Any other orders nothing.</summary>
+    public const string Yes = "yes";
+
+    /// <summary>Has <see cref="Snapshots"/>.</summary>
+    public const string SnapshotsAnnotation = "redoubt.dev/snapshots-v1";
+
+    /// <summary>What the storage of a kept volume has listed; null until it has been asked.</summary>
+    public IReadOnlyList<StoredSnapshot>? Snapshots => field ??= Claims.Select(SnapshotsOn).FirstOrDefault(list => list is not null);
+
+    /// <summary>Whether it is to be deleted, by an order for itself or for each of its snapshots.</summary>
+    public bool IsReleased => Has(VolumeOrder + Id) || (Snapshots is [_, ..] all && all.All(IsOrdered));
+
+    /// <summary>The volumes of a cluster, oldest first.</summary>
+    public static List<VolumeLedger> Of(string cluster, IEnumerable<V1PersistentVolumeClaim> claims) =>
+    [
+        .. claims.Where(c => c.Metadata.DeletionTimestamp is null)
+            .GroupBy(c => (Id: c.Metadata.Label(Names.VolumeLabel), Generation: Names.StorageGeneration(cluster, c.Name())))
+            .Where(v => v.Key is { Id: not null, Generation: > 0 }).OrderBy(v => v.Key.Generation)
+            .Select(v => new VolumeLedger(v.Key.Id!, v.Key.Generation, [.. v])),
+    ];
+
+    /// <summary>Whether it was made for a major upgrade that has not switched to it.</summary>
+    public bool IsReserved() => Claims.All(c => c.Metadata.Label(Names.ReservedLabel) is not null);
+
+    public bool HasQuorum(DatabaseCluster cluster) => Claims.Count >= VolumeShape.ForCopies(cluster.Spec.Storage.Copies).WriteQuorum;
+
+    /// <summary>Whether an in-place restore has replaced it before PostgreSQL ever opened it.</summary>
+    public bool IsDiscardedBy(DatabaseCluster cluster) =>
+        cluster.Status?.Restore is { Id: not null, Before: null } restore && Generation == Names.StorageGeneration(cluster) - 1
+        && Id != (restore.RootVolumeId ?? restore.VolumeId);
+
+    /// <summary>Whether it is kept, and its storage has yet to say which snapshots it holds.</summary>
+    public bool IsUnlisted(DatabaseCluster cluster) =>
+        Generation < Names.StorageGeneration(cluster) && Snapshots is null && !IsReleased && !IsDiscardedBy(cluster);
+
+    public bool Has(string order) => Claims.Any(c => c.Metadata.Annotation(order) == Yes);
+
+    /// <summary>An object that was deleted before it knew its pin has left an order with its name in storage.</summary>
+    public bool IsOrdered(StoredSnapshot snapshot) => Has(SnapshotOrder + snapshot.Pin) || Has(SnapshotOrder + snapshot.Name);
+
+    /// <summary>The ids in the orders of one kind.</summary>
+    public List<string> Ordered(string kind) =>
+    [
+        .. Claims.SelectMany(c => c.Metadata.Annotations?.AsEnumerable() ?? [])
+            .Where(a => a.Value == Yes && a.Key.StartsWith(kind, StringComparison.Ordinal)).Select(a => a.Key[kind.Length..]).Distinct(),
+    ];
+
+    /// <summary>How a user gives an order.</summary>
+    public string Command(string order) =>
+        $"kubectl -n {Claims[0].Namespace()} annotate pvc -l {Names.VolumeLabel}={Id} --overwrite {order}={Yes}";
+
+    private static List<StoredSnapshot>? SnapshotsOn(V1PersistentVolumeClaim claim)
+    {
+        try
+        {
+            return claim.Metadata.Annotation(SnapshotsAnnotation) is { } text
+                && KubernetesJson.Deserialize<List<StoredSnapshot>>(text) is { } all
+                && all.TrueForAll(s => s is { Pin: not null, Name: not null }) ? all : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

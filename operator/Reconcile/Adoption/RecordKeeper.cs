@@ -1,0 +1,58 @@
+using System.Text.Json.Nodes;
+using k8s;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Reconcile.Adoption;
+
+/// <summary>Brings an object's <see cref="ObjectRecord"/> up to date before a plan acts on its status.</summary>
+public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimeProvider time, ILogger log)
+{
+    private const string Subject = "annotation " + RecordAnnotation.Key;
+    private readonly Refusals _refusals = new(time);
+
+    /// <param name="value">As the cache has it.</param>
+    /// <param name="cache">That cache.</param>
+    /// <param name="planned">Whose next plan waits until the cache shows the write.</param>
+    /// <param name="cancel">Cancels the request.</param>
+    /// <returns>The object as it is now.</returns>
+    /// <exception cref="KubeApiException">An object without data has not got its record, on which its plan depends.</exception>
+    public async Task<T> KeepAsync<T>(T value, Informer<T> cache, ObjectKey planned, CancellationToken cancel)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var (key, text) = (ObjectKey.Of(value), KubernetesJson.Serialize(ObjectRecord.For(value)));
+        if (value.Metadata.DeletionTimestamp is not null || value.Metadata.Annotation(RecordAnnotation.Key) == text
+            || _refusals.Stands(key, Subject, text))
+        {
+            return value;
+        }
+
+        try
+        {
+            var metadata = new JsonObject
+            {
+                ["annotations"] = new JsonObject { [RecordAnnotation.Key] = text },
+                ["resourceVersion"] = value.ResourceVersion(),
+            };
+            var written = await api.MergePatchAsync<T>(key, new JsonObject { ["metadata"] = metadata }, cancel);
+            expectations.Expect(planned, () => cache.HasSeen(written.ResourceVersion()));
+            _refusals.Remove(key, Subject);
+            return written;
+        }
+        catch (KubeApiException e) when (DurableStatus.Of(value) is not null)
+        {
+            // No failover waits for a record. After a conflict the newer object brings the next attempt.
+            if (!e.IsConflict && !e.IsNotFound)
+            {
+                _refusals.Add(key, Subject, text, e);
+                Log.Refused(log, key.ToString(), Subject, e.Message, 1);
+            }
+
+            return value;
+        }
+    }
+}

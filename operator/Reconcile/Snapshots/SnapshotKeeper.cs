@@ -1,0 +1,160 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
+using Redoubt.Operator.Reconcile.Adoption;
+using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Protocol;
+
+namespace Redoubt.Operator.Reconcile.Snapshots;
+
+/// <summary>
+/// Compares the snapshots in a cluster's volumes with the objects: it adopts or takes what is asked for, deletes what an order names, and
+/// reports the rest as orphans.
+/// </summary>
+internal sealed class SnapshotKeeper(
+    KubeApi api, ObjectCaches caches, ISnapshotStorage storage, Expectations expectations, EventRecorder events,
+    Func<DatabaseSnapshot, DatabaseSnapshotStatus, CancellationToken, Task> writeStatus)
+{
+    /// <summary>By cluster: what the last comparison depended on. Storage is not asked again until that changes.</summary>
+    private readonly ConcurrentDictionary<ObjectKey, string> _compared = new();
+
+    public void Forget(ObjectKey cluster) => _compared.TryRemove(cluster, out _);
+
+    /// <param name="cluster">Has a database.</param>
+    /// <param name="objects">Its snapshots that are not being deleted.</param>
+    /// <param name="now">UTC.</param>
+    /// <param name="cancel">Cancels the requests.</param>
+    /// <exception cref="RpcException">The storage of a volume does not answer; try again.</exception>
+    public async Task KeepAsync(DatabaseCluster cluster, List<DatabaseSnapshot> objects, DateTime now, CancellationToken cancel)
+    {
+        var key = ObjectKey.Of(cluster);
+        var volumes = VolumeLedger.Of(key.Name, caches.Claims.OwnedBy(key)).FindAll(v => v.Generation <= Names.StorageGeneration(cluster));
+        var missing = objects.FindAll(s => s.Status?.Lsn is null);
+
+        // A cluster that comes from a backup says in its record which snapshot it copies.
+        var copied = caches.Clusters.All.Where(c => c.Namespace() == key.Namespace)
+            .SelectMany(c => new[] { ObjectRecord.For(c).Cluster?.Restore, c.Status?.Restoring })
+            .Where(r => r is { Copied: false, Pin: not null }).Select(r => r!.Pin!).ToHashSet();
+        string facts = string.Join(' ', objects.Select(s => s.StoredName()).Concat(copied).Append(cluster.Status!.VolumeId)
+            .Concat(volumes.SelectMany(v => v.Claims).Select(c => c.ResourceVersion())));
+        if (missing.Count == 0 && _compared.GetValueOrDefault(key) == facts)
+        {
+            return;
+        }
+
+        try
+        {
+            var present = StoredSnapshot.Among(
+                await storage.ListAsync(cluster, Names.StorageGeneration(cluster), cluster.Status.VolumeId!, cancel));
+            List<(VolumeLedger Volume, StoredSnapshot Snapshot)> stored =
+                [.. volumes.SelectMany(v => (v.Id == cluster.Status.VolumeId ? present : v.Snapshots ?? []).Select(s => (v, s)))];
+            var held = objects.Select(s => s.Status?.Pin).ToHashSet();
+            for (; missing.Count > 0; missing.RemoveAt(0))
+            {
+                held.Add(await FillAsync(cluster, missing[0], SnapshotAdoption.Of(missing[0], cluster, volumes, stored, now), now, cancel));
+            }
+
+            foreach (var (made, name) in objects.Join(stored, s => s.Status?.Pin, s => s.Snapshot.Pin, (s, t) => (s, t.Snapshot.Name)))
+            {
+                await NameAsync(made, name, cancel);
+            }
+
+            var unheld = stored.FindAll(s => !held.Contains(s.Snapshot.Pin));
+            var orphans = unheld.Where(s => !s.Volume.IsOrdered(s.Snapshot) && !s.Volume.IsReleased);
+            caches.Orphans.Set(key, ResourceType.DatabaseSnapshots, [.. orphans.Select(s => Orphan.Of(s.Volume, s.Snapshot))]);
+
+            // The present volume first: a kept one may not answer.
+            foreach (var volume in volumes.AsEnumerable().Reverse())
+            {
+                var ordered = unheld.Where(s => s.Volume.Id == volume.Id).Select(s => s.Snapshot).Where(volume.IsOrdered).ToList();
+                string? version = await volume.WriteAsync(api, await SettleAsync(cluster, volume, ordered, copied, cancel), cancel);
+                expectations.Expect(key, () => caches.Claims.HasSeen(version));
+            }
+
+            _compared[key] = facts;
+        }
+        catch (RpcException e)
+        {
+            foreach (var snapshot in missing)
+            {
+                string why = $"Storage of {key.Name} cannot take the snapshot yet: {e.Reason()}";
+                await writeStatus(snapshot, SnapshotPhases.WaitsFor(snapshot, why, now), cancel);
+            }
+
+            throw;
+        }
+    }
+
+    /// <returns>The object's pin; null: it has none yet.</returns>
+    private async Task<string?> FillAsync(
+        DatabaseCluster cluster, DatabaseSnapshot snapshot, SnapshotAdoption adoption, DateTime now, CancellationToken cancel)
+    {
+        if (adoption.Refusal is { } refusal)
+        {
+            await writeStatus(snapshot, refusal, cancel);
+            return null;
+        }
+
+        string volume = adoption.Found?.Volume ?? cluster.Status!.VolumeId!;
+        var take = new StorageCall.TakeSnapshot(
+            volume, Names.StoredSnapshotPrefix + snapshot.Uid(), StoredSnapshot.NeededByPrefix + snapshot.Name());
+        var made = adoption.Found?.Snapshot.ToSnapshot() ?? (await storage.CallAsync(cluster, take, cancel)).Snapshot!;
+
+        // Before the status: whoever sees it ready asks storage for it by name.
+        await NameAsync(snapshot, made.Name, cancel);
+        var status = SnapshotPhases.Taken(snapshot, made, volume, now);
+        await writeStatus(snapshot, status, cancel);
+        if (made.Name != take.Name)
+        {
+            string message = $"The object has adopted the snapshot that was taken at {status.Time}, at {status.Lsn}";
+            await events.RecordAsync(snapshot, new PlannedEvent(false, "Adopted", message), cancel);
+        }
+
+        return made.Id;
+    }
+
+    private Task NameAsync(DatabaseSnapshot snapshot, string name, CancellationToken cancel) => snapshot.StoredName() == name
+        ? Task.CompletedTask
+        : api.PatchMetadataAsync(
+            ResourceType.DatabaseSnapshots, ObjectKey.Of(snapshot),
+            new JsonObject { ["annotations"] = new JsonObject { [DatabaseSnapshot.StoredNameAnnotation] = name } }, cancel);
+
+    /// <summary>Carries out the orders of the present volume. Those of a kept one stay, and it is deleted as a whole.</summary>
+    /// <returns>The annotations that its claims shall have. An order ends with its snapshot, or when an object has that again.</returns>
+    private async Task<Dictionary<string, string?>> SettleAsync(
+        DatabaseCluster cluster, VolumeLedger volume, List<StoredSnapshot> ordered, HashSet<string> copied, CancellationToken cancel)
+    {
+        bool isPresent = volume.Id == cluster.Status!.VolumeId;
+        if (!isPresent && volume.Snapshots is null)
+        {
+            return !volume.IsUnlisted(cluster) || !volume.HasQuorum(cluster) ? [] : new()
+            {
+                [VolumeLedger.SnapshotsAnnotation] = KubernetesJson.Serialize(
+                    StoredSnapshot.Among(await storage.ListAsync(cluster, volume.Generation, volume.Id, cancel))),
+            };
+        }
+
+        var annotations = volume.Ordered(VolumeLedger.SnapshotOrder)
+            .ToDictionary(id => VolumeLedger.SnapshotOrder + id, _ => (string?)null);
+        annotations[VolumeLedger.SnapshotsAnnotation] = isPresent ? null : KubernetesJson.Serialize(volume.Snapshots);
+        foreach (var snapshot in ordered)
+        {
+            if (isPresent && !copied.Contains(snapshot.Pin))
+            {
+                await storage.CallAsync(cluster, new StorageCall.DropSnapshot(volume.Id, snapshot.Name), cancel);
+            }
+            else
+            {
+                annotations[VolumeLedger.SnapshotOrder + snapshot.Pin] = VolumeLedger.Yes;
+            }
+        }
+
+        return annotations;
+    }
+}
