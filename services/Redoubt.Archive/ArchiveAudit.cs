@@ -161,7 +161,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
         return log;
     }
 
-    private async Task<List<(ulong At, List<int> Groups)>> BasesAsync(CancellationToken cancellation) =>
+    internal async Task<List<(ulong At, List<int> Groups)>> BasesAsync(CancellationToken cancellation) =>
         _bases ??= await archive.BasesAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>The oldest whole base backup that lies within the given span of every group's log.</summary>

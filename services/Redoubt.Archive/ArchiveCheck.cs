@@ -26,7 +26,14 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
     /// <param name="Objects">Objects read.</param>
     /// <param name="Bytes">Bytes in them, uncompressed.</param>
     /// <param name="Problems">What cannot be restored, and why; none: all can.</param>
-    public sealed record Report(string Volume, int Bases, Lsn From, Lsn To, DateTimeOffset Time, long Objects, long Bytes, IReadOnlyList<string> Problems);
+    public sealed record Report(string Volume, int Bases, Lsn From, Lsn To, DateTimeOffset Time, long Objects, long Bytes, IReadOnlyList<string> Problems)
+    {
+        /// <summary>What a user should know of older points in time, and nothing can fix.</summary>
+        public IReadOnlyList<string> Warnings { get; init; } = [];
+    }
+
+    /// <summary>Another volume has taken this one's place, so it gets no further base backup.</summary>
+    public bool IsReplaced { get; init; }
 
     /// <exception cref="ArchiveException">There is no whole base.</exception>
     /// <exception cref="ObjectStoreException">The store is away.</exception>
@@ -40,6 +47,8 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
         }
 
         var problems = new List<string>();
+        var trust = new ArchiveTrust(archive, new ArchiveAudit(archive));
+        var mixed = new SortedSet<ulong>();
         long bytes = 0, time = 0;
         int groups = 1;
         var reached = new Dictionary<int, (ulong End, ulong At)>();
@@ -51,6 +60,11 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
                 {
                     var manifest = await archive.ReadBaseAsync(at, group, cancellation).ConfigureAwait(false);
                     groups = manifest.Groups;
+                    if (await trust.MayBeMixedAsync(manifest, cancellation).ConfigureAwait(false))
+                    {
+                        mixed.Add(at);
+                    }
+
                     var wanted = manifest.Objects.Where(id => _checked.Add($"{manifest.Group}/{id}")).ToArray();
                     _total += wanted.Length;
                     var parts = ReadAhead.Default.ReadAsync(
@@ -75,7 +89,24 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
             }
         }
 
-        return new Report(archive.Volume, bases.Count, new Lsn(bases[0]), new Lsn(reached.Values.Select(r => r.At).DefaultIfEmpty().Min()), TransactionTime.ToMoment(time), _done, bytes, problems);
+        var warnings = new List<string>();
+        if (mixed.Contains(bases[^1]) && !IsReplaced)
+        {
+            problems.Add(
+                $"{ArchiveTrust.Describe(mixed.Min, mixed.Max)}; run the cluster with this release, which writes a full base backup");
+        }
+        else if (mixed.Count > 0)
+        {
+            string remedy = bases.Find(at => at > mixed.Max) is > 0 and var next
+                ? $"; points in time from {new Lsn(next)} on are not affected"
+                : "";
+            warnings.Add(ArchiveTrust.Describe(mixed.Min, mixed.Max) + remedy);
+        }
+
+        return new Report(archive.Volume, bases.Count, new Lsn(bases[0]), new Lsn(reached.Values.Select(r => r.At).DefaultIfEmpty().Min()), TransactionTime.ToMoment(time), _done, bytes, problems)
+        {
+            Warnings = warnings,
+        };
     }
 
     private async Task<(ulong End, ulong At, long Time, long Bytes)> CheckLogAsync(BaseManifest start, List<string> problems, CancellationToken cancellation)

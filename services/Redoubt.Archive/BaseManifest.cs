@@ -52,6 +52,11 @@ public sealed record BaseManifest
     /// <summary>Pages that changed after their part was written, oldest first. For a part those count that are of a later LSN, and the last one that has a page.</summary>
     public IReadOnlyList<PageChanges> Changes { get; init => field = value ?? []; } = [];
 
+    /// <summary>LSN of the last base backup up to this one that read every page; the WAL between was archived without a gap, by writers
+    /// that had proved the archive's history. Null: release 0.3.0 or older wrote it (<see cref="ArchiveTrust"/>).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ulong? ChainFrom { get; init; }
+
     /// <summary>Ids of all objects that it needs.</summary>
     [JsonIgnore]
     public IEnumerable<string> Objects => [.. Rows, .. Parts.Concat(Changes.SelectMany(c => c.Parts)).Select(p => p.Id)];

@@ -155,6 +155,9 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     /// <summary>Stores an object whose name says everything.</summary>
     internal Task PutEmptyAsync(string name, CancellationToken cancellation) => PutAsync(name, default, cancellation);
 
+    internal async Task<bool> ExistsAsync(string name, CancellationToken cancellation) =>
+        await store.GetAsync(Full(name), null, cancellation).ConfigureAwait(false) is not null;
+
     /// <summary>All objects of a folder of the archive, with their names in it.</summary>
     public async IAsyncEnumerable<StoredObject> ListAsync(string folder, [EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -53,6 +53,12 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
                 _ => planner.EndAsync(cancellation),
             }).ConfigureAwait(false);
             await RequireLastPieceAsync(archive, point, cancellation).ConfigureAwait(false);
+            var trust = new ArchiveTrust(archive, new ArchiveAudit(archive));
+            if (await trust.MayBeMixedAsync(point.Base.At, point.Base.Groups, cancellation).ConfigureAwait(false))
+            {
+                notice($"Warning: {ArchiveTrust.Describe(point.Base.At, point.Base.At)}.");
+            }
+
             if (holder != volume)
             {
                 notice($"That is before {change}; it is found under the {whose}'s earlier volume {holder}.");

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Archive;
+using Redoubt.Archive.Lineage;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Resources;
@@ -137,19 +138,23 @@ internal static class ArchiveCommand
             var ofBranch = await BranchAsync(parsed, paths, to, branch, cancellation);
             using var archive = await OpenAsync(parsed, paths, to, key, ofBranch, ofBranch?.Backup?.Message, cancellation);
             bool json = parsed.GetValue(output) == "json";
-            var report = await archive.AskAsync(found => ShowAsync(json, progress => new ArchiveCheck(found, progress).RunAsync(cancellation)));
-            var restored = !parsed.GetValue(restore) || report.Problems.Count > 0 ? null
+            var (own, report) = await archive.AskAsync(found => ShowAsync(json, async progress =>
+            {
+                var first = await new ArchiveCheck(found, progress).RunAsync(cancellation);
+                return (first, await new LineageCheck(archive.Catalog, progress).RunAsync(first, cancellation));
+            }));
+            var restored = !parsed.GetValue(restore) || own.Problems.Count > 0 ? null
                 : await TestRestore.RunAsync(archive, parsed.GetValue(to) is null ? paths.TryLoad() : null, cancellation);
             if (json)
             {
                 Console.WriteLine(JsonSerializer.Serialize(
-                    new { archive.Url, report.Volume, report.Bases, From = report.From.ToString(), To = report.To.ToString(), report.Objects, report.Bytes, report.Problems, Restore = restored }, ClusterSpec.Json));
+                    new { archive.Url, report.Volume, report.Bases, From = report.From.ToString(), To = report.To.ToString(), report.Objects, report.Bytes, report.Problems, report.Warnings, Restore = restored }, ClusterSpec.Json));
             }
             else
             {
-                report.Problems.ToList().ForEach(p => Console.Error.WriteLine(p));
+                report.Problems.Concat(report.Warnings.Select(w => $"warning: {w}")).ToList().ForEach(p => Console.Error.WriteLine(p));
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{report.Objects} objects read, {report.Bytes >> 20} MiB: ")
-                    + (report.Problems.Count == 0 ? $"any point in time from {report.From} to {report.To} can be restored." : $"{report.Problems.Count} problem(s){(parsed.GetValue(restore) ? ", so no restore was tried" : "")}."));
+                    + (report.Problems.Count == 0 ? $"any point in time from {report.From} to {report.To} can be restored." : $"{report.Problems.Count} problem(s){(parsed.GetValue(restore) && restored is null ? ", so no restore was tried" : "")}."));
                 restored?.Print();
             }
 

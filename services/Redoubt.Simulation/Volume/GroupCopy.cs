@@ -101,8 +101,11 @@ internal sealed class GroupCopy
         Task.WhenAll(_diskCheck.RunAsync(cancellation), _sync.RunAsync(cancellation), _partitionSync.RunAsync(cancellation));
 
     /// <summary>Archives, or leaves it to another copy, until the process ends.</summary>
-    public Task RunArchiveAsync(CancellationToken cancellation) =>
-        _archive is null ? Task.CompletedTask : Task.WhenAll(_archive.RunAsync(cancellation), _backlog!.RunAsync(cancellation));
+    public Task RunArchiveAsync(IEnumerable<GroupCopy> groups, CancellationToken cancellation)
+    {
+        _archive?.Ownership.Groups = [.. groups.Select(group => (group.Context, group.Ledger))];
+        return _archive is null ? Task.CompletedTask : Task.WhenAll(_archive.RunAsync(cancellation), _backlog!.RunAsync(cancellation));
+    }
 
     /// <summary>Writes bases until the process ends.</summary>
     public void RunBases(CancellationToken cancellation) => _time.After(_pause, () =>

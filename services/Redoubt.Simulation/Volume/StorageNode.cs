@@ -140,7 +140,7 @@ internal sealed class StorageNode(
         {
             _ = group.RunGossipAsync(_life.Token);
             _ = group.RunPinSyncAsync(_life.Token);
-            _ = group.RunArchiveAsync(_life.Token);
+            _ = group.RunArchiveAsync(groups, _life.Token);
             group.RunBases(_life.Token);
         }
     }

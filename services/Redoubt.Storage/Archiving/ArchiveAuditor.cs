@@ -47,6 +47,7 @@ internal sealed class ArchiveAuditor(
     /// <returns>The group's newest manifest, its objects in the store, and the end of the last gap in the log after it.</returns>
     public async Task<(BaseManifest? Newest, IReadOnlySet<string> Parts, ulong GapEnd)> RunAsync(CancellationToken cancellation)
     {
+        await log.RequireClaimAsync(cancellation).ConfigureAwait(false);
         bool isLoss = await log.Ownership.ProveKeyAsync(cancellation).ConfigureAwait(false);
         var archived = log.State;
         var audit = new ArchiveAudit(archive);
@@ -72,6 +73,10 @@ internal sealed class ArchiveAuditor(
         string? problem = own.Problem ?? (window is null ? volume.Problem : null)
             ?? (own.Bases == 0 && _hadBase ? "every base backup of the archive is lost or in a cold tier" : null);
 
+        bool mayBeMixed = newest is not null
+            && await new ArchiveTrust(archive, audit).MayBeMixedAsync(newest, cancellation).ConfigureAwait(false);
+        problem ??= mayBeMixed ? $"{ArchiveTrust.Describe(newest!.At, newest.At)}; a full base backup replaces it" : null;
+
         bool isDamaged = newest?.Objects.All(parts.Contains) == false || (own.Bases == 0 && _hadBase);
         bool hasShrunk = _from > 0 && window?.From > _from && _from >= await archive.RetiredBelowAsync(cancellation).ConfigureAwait(false);
         if (isLoss || refilled > 0 || hasShrunk || (isDamaged && !_wasDamaged))
@@ -83,9 +88,9 @@ internal sealed class ArchiveAuditor(
         }
 
         (_audited, _requests, _awaitsBase) = (context.Time.GetTimestamp(), requests + audit.Requests, false);
-        (_isHealthy, _wasDamaged) = (own.IsHealthy && volume.IsHealthy, isDamaged);
+        (_isHealthy, _wasDamaged) = (own.IsHealthy && volume.IsHealthy && !mayBeMixed, isDamaged);
         (_hadBase, _from) = (_hadBase || own.Bases > 0, window?.From ?? _from);
-        (Health, NeedsBase) = (new ArchiveHealth(window, problem), !own.IsHealthy);
+        (Health, NeedsBase) = (new ArchiveHealth(window, problem), !own.IsHealthy || mayBeMixed);
         var start = newest?.LogStart ?? new LogObject(context.Group, 0, 0, 0, 0);
         return (newest, parts, coverage.GapsAfter(start, archived.End).LastOrDefault().To);
     }

@@ -14,7 +14,7 @@ internal sealed class ArchiveNotes(
     private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
     private readonly LineageWriter _lineage = new(context, ledger, peers, archive, identity);
-    private readonly HeartbeatWriter _heartbeat = new(context, ledger, peers, archive);
+    private readonly HeartbeatWriter _heartbeat = new(context, ledger, peers, archive) { MayWrite = log.HasClaimAsync };
     private readonly Repeated _repeated = new();
 
     /// <inheritdoc cref="LineageWriter.IsStored"/>

@@ -1,7 +1,7 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
-using Redoubt.Protocol;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Wal;
@@ -10,19 +10,27 @@ namespace Redoubt.Storage.Archiving;
 
 /// <summary>
 /// Proves, before a copy writes, that the archive is its own: the objects open with its key, the newest base backup has its system
-/// identifier, and the last piece of log equals its own log (docs/decisions/0120).
+/// identifier, and every group has its history (docs/decisions/0120 and 0225).
 /// </summary>
 /// <remarks>A proof that fails throws <see cref="ArchiveException"/> with <see cref="ArchiveException.IsMismatch"/>.</remarks>
-internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger ledger, VolumeArchive archive)
+internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive)
 {
     /// <summary>A read may be torn. An object that is unreadable in so many proofs in a row is damaged, and proves nothing.</summary>
     private const int MostAttempts = 3;
     private const string Remedy = "archive to another URL";
-    private readonly LogCutter _cutter = new(context, ledger);
     private int _attempts;
 
     /// <summary>Reads the volume's <c>system_identifier</c>; 0: it is not known yet.</summary>
     public Func<ulong> SystemIdentifier { get; set; } = () => 0;
+
+    /// <summary>This copy's segments of all groups. One group's archive may end before two histories part, and another's after.</summary>
+    public IReadOnlyList<(SegmentContext Context, SegmentLedger Ledger)> Groups { get; set; } = [(context, ledger)];
+
+    /// <summary>Keeps a proof valid.</summary>
+    public ClaimWriter Claim { get; } = new(context, ledger, archive);
+
+    /// <summary>After a proof that could not tell: of which group, and where its archived WAL ends.</summary>
+    public (int Group, ulong End) Awaited { get; private set; }
 
     /// <summary>Proves the key alone, and stores the object <c>volume</c> if it is not there.</summary>
     /// <returns>True when that object was lost.</returns>
@@ -34,16 +42,30 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         return !hasMarker;
     }
 
-    /// <summary>Proves everything.</summary>
+    /// <summary>Proves everything, and claims the archive.</summary>
     /// <param name="end">Where the group's archived log ends; null: there is none.</param>
     /// <param name="cancellation">Ends it.</param>
-    /// <returns>False: this copy's log does not reach that end yet.</returns>
+    /// <returns>False: this copy's log does not reach that end yet, or it leaves the proof to another copy.</returns>
     public async Task<bool> ProveAsync(ulong? end, CancellationToken cancellation)
     {
         var evidence = new Evidence(archive);
         bool hasMarker = await ReadMarkerAsync(evidence, cancellation).ConfigureAwait(false);
         await CompareSystemAsync(evidence, cancellation).ConfigureAwait(false);
-        if (end is { } to && !await CompareLogAsync(evidence, to, cancellation).ConfigureAwait(false))
+        ulong epoch = ledger.TruncationEpoch;
+        var proofs = new Dictionary<int, HistoryProof?>();
+        foreach (int group in Groups.Select(other => other.Context.Group))
+        {
+            proofs[group] = await ProveHistoryAsync(group, evidence, cancellation).ConfigureAwait(false);
+        }
+
+        if (proofs.ContainsValue(null))
+        {
+            return false;
+        }
+
+        var own = proofs[context.Group]!;
+        Awaited = (context.Group, end ?? own.End);
+        if (Awaited.End > ledger.Scl)
         {
             return false;
         }
@@ -55,26 +77,42 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
 
         _attempts = 0;
         await ConcludeAsync(evidence, hasMarker, cancellation).ConfigureAwait(false);
+        await Claim.BeginAsync(epoch, own, proofs.Values.Max(proof => proof!.Reach), cancellation).ConfigureAwait(false);
         return true;
     }
 
     private static ArchiveException Mismatch(string message) => new(message) { IsMismatch = true };
 
-    private static List<(ulong PrevEnd, ulong End, uint Crc)> Entries(ReadOnlyMemory<byte> frames, ulong from, ulong to)
+    private static ArchiveException WrongKey(ArchiveException e) =>
+        Mismatch($"the archive cannot be opened ({e.Message}); use the key that it was created with, or {Remedy}");
+
+    /// <returns>Null: this copy cannot tell now.</returns>
+    private async Task<HistoryProof?> ProveHistoryAsync(int group, Evidence evidence, CancellationToken cancellation)
     {
-        var entries = new List<(ulong, ulong, uint)>();
-        foreach (var frame in LogFrames.Split(frames))
+        var (ofGroup, log) = Groups.Single(other => other.Context.Group == group);
+        var proof = new HistoryProof(ofGroup, log, peers, archive);
+        HistoryVerdict verdict;
+        try
         {
-            foreach (var entry in LogFrame.Checked(frame.Span).Entries)
-            {
-                if (entry.PrevEnd.Value >= from && entry.End.Value <= to)
-                {
-                    entries.Add((entry.PrevEnd.Value, entry.End.Value, Crc32C.Compute(entry.Body)));
-                }
-            }
+            verdict = await proof.RunAsync([.. Groups.Select(other => other.Ledger)], cancellation).ConfigureAwait(false);
+        }
+        catch (ArchiveException e) when (e.IsMismatch)
+        {
+            throw WrongKey(e);
         }
 
-        return entries;
+        evidence.Damage ??= proof.Damage;
+        if (verdict == HistoryVerdict.Same)
+        {
+            return proof;
+        }
+
+        // A copy with a longer log proves it, and this one then learns its token.
+        Awaited = (group, proof.End);
+        bool waits = verdict == HistoryVerdict.NotYet || (verdict == HistoryVerdict.NoEvidence && log.LogStart > proof.NeedsFrom
+            && (await peers.StatesAsync(group, cancellation).ConfigureAwait(false))
+                .Exists(other => other.State.Joined && other.State.LogStart <= proof.NeedsFrom));
+        return waits ? null : throw Mismatch($"{proof.Explain(verdict)}; {Remedy}");
     }
 
     private async Task<bool> ReadMarkerAsync(Evidence evidence, CancellationToken cancellation) =>
@@ -136,36 +174,6 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         }
     }
 
-    private async Task<bool> CompareLogAsync(Evidence evidence, ulong end, CancellationToken cancellation)
-    {
-        // Pieces that only move the volume LSN have the same end as the last one with log, and later names.
-        var found = await archive.FindAsync(LogObject.Before(context.Group, end), cancellation).ConfigureAwait(false);
-        if (found is null || !LogObject.TryParse(found.Value.Name, out var piece)
-            || await evidence.ReadAsync(found.Value, cancellation).ConfigureAwait(false) is not { } frames)
-        {
-            return end <= ledger.State().Scl;
-        }
-
-        ulong from = Math.Max(piece.From, ledger.LogStart), to = Math.Min(end, ledger.State().Scl);
-        if (from < to)
-        {
-            if (_cutter.Between(from, to) is not { } own || ledger.LogStart > from)
-            {
-                return false;
-            }
-
-            if (!Entries(frames, from, to).SequenceEqual(Entries(own, from, to)))
-            {
-                // Log that is not durable may still be truncated.
-                return to > ledger.Durable().GroupEnd ? false : throw Mismatch(
-                    $"the archived WAL from {new Lsn(from)} to {new Lsn(to)} differs from this volume's: the volume's disks were "
-                    + $"rolled back, or another cluster has the same volume id; {Remedy}");
-            }
-        }
-
-        return to == end;
-    }
-
     /// <summary>What the objects that were read say about the key.</summary>
     private sealed class Evidence(VolumeArchive archive)
     {
@@ -173,7 +181,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
 
         public bool HasOpened { get; private set; }
 
-        public string? Damage { get; private set; }
+        public string? Damage { get; set; }
 
         public async Task<byte[]?> ReadAsync(StoredObject found, CancellationToken cancellation)
         {
@@ -195,7 +203,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
             }
             catch (ArchiveException e) when (e.IsMismatch)
             {
-                throw Mismatch($"the archive cannot be opened ({e.Message}); use the key that it was created with, or {Remedy}");
+                throw WrongKey(e);
             }
             catch (ArchiveException e)
             {

@@ -142,7 +142,7 @@ internal sealed class BaseArchiver(
             // Behind a base before the log that the archive has of a group there would be a hole.
             bool isEarly = pin.At > Newest && pin.GroupEnd < log.BrokenAt, isOfNoUse = isEarly || !pin.IsHeld || context.Space.Room.State >= DiskState.Tight;
             _hasMissed |= isEarly;
-            if (!isOfNoUse && (pin.At > Newest || (pin.At == Newest && _isNewestDamaged)))
+            if (!isOfNoUse && (pin.At > Newest || (pin.At == Newest && (_isNewestDamaged || _newest is { ChainFrom: null }))))
             {
                 if (ledger.Archived < pin.GroupEnd)
                 {
@@ -169,6 +169,9 @@ internal sealed class BaseArchiver(
 
     private string OwnRepairPin => FormattableString.Invariant($"{RepairPin}{context.Group}-");
 
+    /// <summary>What the next base backup may take packs from by their LSNs; null: it reads every page.</summary>
+    private BaseManifest? Predecessor => _newest is { ChainFrom: not null } newest && log.BrokenAt <= newest.GroupEnd ? newest : null;
+
     private SnapshotPin[] Pins() => [.. ledger.Pins.Where(p => p.IsInForce() && p.NeededBy == NeededBy).OrderBy(p => p.At)];
 
     /// <summary>A store that refuses deletes takes nothing from what can be restored: that is logged, and tried again at the next trim.</summary>
@@ -178,6 +181,7 @@ internal sealed class BaseArchiver(
         _trimmed = context.Time.GetTimestamp();
         try
         {
+            Wait(log.RequireClaimAsync(cancellation));
             var retention = new ArchiveRetention(archive) { Grace = options.RetirementGrace, Time = context.Time };
             var (count, from) = Wait(retention.TrimAsync(context.Group, now - options.Retention, now - options.UnfinishedAge, cancellation));
             _isKnown &= count == 0 && !(_auditor.Health.Window?.From < from.Value);
@@ -230,7 +234,8 @@ internal sealed class BaseArchiver(
 
     /// <summary>The other groups are taken to be like this one. Every base reads all rows, of which the last object may be tiny.</summary>
     private long ReadBytes() =>
-        (new BasePlan(_newest, source.Marks(), _stored.Contains).PagesRead * PageRedo.PageSize * context.Options.Shape.Groups)
+        (new BasePlan(_newest, Predecessor is null ? null : source.Marks(), _stored.Contains).PagesRead
+            * PageRedo.PageSize * context.Options.Shape.Groups)
         + (((_newest?.Rows.Count ?? 1) - 1L) * BaseWriter.RowsBytes);
 
     /// <summary>What is in the archive already, and from where on the log has no gap.</summary>
@@ -264,8 +269,9 @@ internal sealed class BaseArchiver(
             _stored.Add(id);
         });
         var facts = Facts();
+        var before = Predecessor;
         var writer = new BaseWriter(
-            source, _newest, _stored.Contains, (contents, isPacked) => Store(contents, isPacked, cancellation), keys => archive.IdOf(keys));
+            source, before, _stored.Contains, (contents, isPacked) => Store(contents, isPacked, cancellation), keys => archive.IdOf(keys));
         var manifest = WriteObjects(
             writer,
             Schedule.IsCheap(facts) ? null : _costlyNice,
@@ -282,6 +288,7 @@ internal sealed class BaseArchiver(
                 PgVersion = (int)context.Options.PgVersion,
                 Copies = context.Options.Shape.Copies,
                 Groups = context.Options.Shape.Groups,
+                ChainFrom = before?.ChainFrom ?? pin.At,
                 Pages = 0,
                 Rows = [],
                 Parts = [],
@@ -297,6 +304,7 @@ internal sealed class BaseArchiver(
             throw new ArchiveException($"{lost} object(s) of the base backup at {new Lsn(pin.At)} are lost or in a cold tier, and are written again");
         }
 
+        Wait(log.RequireClaimAsync(cancellation));
         Wait(archive.PutBaseAsync(manifest, cancellation));
         log.Stored(_written);
         PagesRead = writer.PagesRead;

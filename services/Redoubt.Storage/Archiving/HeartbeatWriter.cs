@@ -18,6 +18,9 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     private DateTimeOffset _due;
     private Heartbeat? _waiting;
 
+    /// <summary>Comes before each write. False: the archive is not the one that was proved.</summary>
+    public Func<CancellationToken, Task<bool>> MayWrite { get; init; } = static _ => Task.FromResult(true);
+
     /// <summary>Time until the next one is due; zero or less: it is, or it waits for WAL.</summary>
     public TimeSpan DueIn => _due - context.Time.GetUtcNow();
 
@@ -40,7 +43,7 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
             _waiting = ends.Count < context.Options.Shape.ReadQuorum ? null : new Heartbeat(now, ends.Max(), now + interval);
         }
 
-        if (_waiting is { } heartbeat && ledger.Archived >= heartbeat.LogEnd)
+        if (_waiting is { } heartbeat && ledger.Archived >= heartbeat.LogEnd && await MayWrite(cancellation).ConfigureAwait(false))
         {
             await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
             (_waiting, _due) = (null, heartbeat.Next);
@@ -51,7 +54,8 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     public async Task FinishAsync(CancellationToken cancellation)
     {
         var now = context.Time.GetUtcNow();
-        if (await LogEndsAsync(cancellation).ConfigureAwait(false) is [_, ..] ends && ledger.Archived >= ends.Max())
+        if (await LogEndsAsync(cancellation).ConfigureAwait(false) is [_, ..] ends && ledger.Archived >= ends.Max()
+            && await MayWrite(cancellation).ConfigureAwait(false))
         {
             await new Heartbeat(now, ends.Max(), now).WriteAsync(archive, cancellation).ConfigureAwait(false);
         }

@@ -39,7 +39,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     private volatile Audited? _audited;
 
     /// <summary>Proves that the archive is this copy's own.</summary>
-    public ArchiveOwnership Ownership { get; } = new(context, ledger, archive);
+    public ArchiveOwnership Ownership { get; } = new(context, ledger, peers, archive);
 
     /// <summary>Changes when this copy goes on somewhere else than after its own last piece: an earlier audit holds no longer.</summary>
     public int Term => Volatile.Read(ref _term);
@@ -69,6 +69,29 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
 
     /// <summary>Nothing more is written until <see cref="Ownership"/> is proved again.</summary>
     public void Doubt() => _isInDoubt = true;
+
+    /// <summary>Reads this writer's claim. If it is gone, the proof is made again.</summary>
+    public async Task<bool> HasClaimAsync(CancellationToken cancellation)
+    {
+        if (await Ownership.Claim.IsGoneAsync(cancellation).ConfigureAwait(false))
+        {
+            Doubt();
+        }
+
+        return !_isInDoubt;
+    }
+
+    /// <summary>Comes before a base backup or an audit builds on what the store has.</summary>
+    /// <exception cref="ArchiveException">The proof holds no longer, and is made again.</exception>
+    public async Task RequireClaimAsync(CancellationToken cancellation)
+    {
+        if (_isInDoubt || !await Ownership.Claim.HoldsAsync(cancellation).ConfigureAwait(false))
+        {
+            Doubt();
+            context.Budget.Wake();
+            throw new ArchiveException("the archive has lost this writer's claim or has a newer one, and is verified again");
+        }
+    }
 
     /// <summary>Counts what was stored beside the log.</summary>
     public void Stored(long bytes)
@@ -104,7 +127,12 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
                 // The store is away, or refuses: log stays on the copies meanwhile, as far as there is room for it.
                 pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, MostPause.Ticks));
                 bool isMismatch = e is ArchiveException { IsMismatch: true };
-                _isInDoubt |= isMismatch;
+                if (isMismatch)
+                {
+                    Doubt();
+                    ledger.ForgetArchived();
+                }
+
                 Tell(e is ObjectStoreException or ArchiveException ? e.Message : e.ToString(), isMismatch);
             }
         }
@@ -136,7 +164,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
                 // On to the next piece.
             }
         }
-        catch (Exception e) when (e is ObjectStoreException or OperationCanceledException)
+        catch (Exception e) when (e is ObjectStoreException or OperationCanceledException or IOException)
         {
             context.Logger.ArchiveFailing(context.Group, $"stopped with WAL up to {new Lsn(_last.To)} in the archive: {e.Message}");
         }
@@ -180,7 +208,9 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
 
             _last = last;
             ledger.HearArchived(_last.To);
-            State = State with { IsWriter = true };
+
+            // An audit may begin at once. Without the new end it would miss a gap, and call the archive restorable.
+            State = State with { IsWriter = true, End = ledger.Archived };
             context.Budget.Wake();
         }
 
@@ -207,6 +237,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         {
             if (await peers.StateAsync(peer, context.Group, cancellation).ConfigureAwait(false) is { Archives: true } state)
             {
+                HistoryToken.Learn(ledger, state);
                 ledger.HearArchived(state.Archived);
                 return true;
             }
@@ -223,7 +254,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         var last = await EndAsync(begins, cancellation).ConfigureAwait(false) ?? await EndAsync(_last.To, cancellation).ConfigureAwait(false);
         if (!await Ownership.ProveAsync(last?.To, cancellation).ConfigureAwait(false))
         {
-            await WaitForLogAsync(last!.Value.To, cancellation).ConfigureAwait(false);
+            await WaitForLogAsync(Ownership.Awaited.Group, Ownership.Awaited.End, cancellation).ConfigureAwait(false);
             return null;
         }
 
@@ -256,10 +287,10 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     }
 
     /// <summary>The archive has log that this copy lacks: the others go on. When none of them has it either, that is said.</summary>
-    private async Task WaitForLogAsync(ulong end, CancellationToken cancellation)
+    private async Task WaitForLogAsync(int group, ulong end, CancellationToken cancellation)
     {
         Volatile.Write(ref _lacksLog, true);
-        var others = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
+        var others = await peers.StatesAsync(group, cancellation).ConfigureAwait(false);
         _waitsSince = _waitsSince == 0 || others.Exists(o => o.State.Scl >= end) ? context.Time.GetTimestamp() : _waitsSince;
         if (context.Time.GetElapsedTime(_waitsSince) > options.Every * TurnsToWaitForLog)
         {
@@ -300,12 +331,15 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         }
 
         bool isPosition = durable.GroupEnd == _last.To;
-        if (durable.GroupEnd < _last.To || (isPosition && (durable.At <= _last.At || context.Time.GetElapsedTime(_put) < PositionEvery)))
+        bool isDue = isPosition ? durable.At > _last.At && context.Time.GetElapsedTime(_put) >= PositionEvery : durable.GroupEnd > _last.To;
+        if (!await Ownership.Claim.TryKeepAsync(_last, isDue, cancellation).ConfigureAwait(false))
         {
+            Doubt();
+            State = State with { IsWriter = false };
             return false;
         }
 
-        if (_cutter.Next(_last, durable) is not var (piece, frames))
+        if (!isDue || _cutter.Next(_last, durable) is not var (piece, frames))
         {
             return false;
         }

@@ -43,9 +43,10 @@ internal sealed class SegmentArchive
     public bool Works => _log.Works;
 
     /// <inheritdoc cref="LogArchiver.RunAsync"/>
-    public Task RunLogAsync(Func<ulong> systemIdentifier, CancellationToken cancellation)
+    public Task RunLogAsync(
+        Func<ulong> systemIdentifier, IReadOnlyList<(SegmentContext, SegmentLedger)> groups, CancellationToken cancellation)
     {
-        _log.Ownership.SystemIdentifier = systemIdentifier;
+        (_log.Ownership.SystemIdentifier, _log.Ownership.Groups) = (systemIdentifier, groups);
         var archiving = _log.RunAsync(cancellation);
         return Task.WhenAll(_notes?.RunAsync(archiving, cancellation) ?? archiving, _backlog.RunAsync(cancellation));
     }

@@ -84,6 +84,7 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
 
         var (peer, newest) = members.MaxBy(s => LastTruncation(s.State));
         ledger.Learn(newest.Truncations, peer.Name, newest.Vdl);
+        HistoryToken.Learn(ledger, newest);
         if (members.All(s => s.State.Pins == 0))
         {
             ledger.LearnedPins(quorum.Generation);

@@ -200,6 +200,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
 
         ledger.Learn(state.Truncations, peer.Name, state.Vdl);
+        HistoryToken.Learn(ledger, state);
         if (state.Scl <= ledger.Scl)
         {
             ledger.HearFromPeer(state);
@@ -246,6 +247,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 if (state.Joined)
                 {
                     ledger.Learn(state.Truncations, peer.Name, state.Vdl);
+                    HistoryToken.Learn(ledger, state);
                 }
             }
 
@@ -326,7 +328,8 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
     private async Task RebuildAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
-        if (RebuildSource.Choose(states, ledger.State(), HoldersOf(states), ledger.Assigned, isRoot: context.Seat is null,
+        var holders = HoldersOf(states);
+        if (RebuildSource.Choose(states, ledger.State(), holders, ledger.Assigned, context.IsBackedUp?.Invoke() ?? holders.HaveArchive,
                 copy => _failedSources[copy], rebuilding.BegunFrom()) is not var (source, plan)
             || !ledger.RebuildFolder.Wait(0, cancellation))
         {
@@ -361,6 +364,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         var state = await peers.StateAsync(source, context.Group, cancellation).ConfigureAwait(false)
             ?? throw new RpcException(new Status(StatusCode.Unavailable, $"{source.Name} does not report the truncation history of its pages"));
         ledger.Learn(state.Truncations, source.Name, state.Vdl);
+        HistoryToken.Learn(ledger, state);
     }
 
     private async Task<int> FetchFromAsync(Peer peer, CancellationToken cancellation)

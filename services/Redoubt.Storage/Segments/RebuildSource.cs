@@ -21,17 +21,17 @@ internal static class RebuildSource
     /// <param name="mine">This copy's state.</param>
     /// <param name="holders">Of the same answers.</param>
     /// <param name="assigned">To this copy.</param>
-    /// <param name="isRoot">A shard that is lost can come from the archive.</param>
+    /// <param name="hasArchive">A shard that is lost can come from the archive.</param>
     /// <param name="failures">By copy: how often its store was of no use.</param>
     /// <param name="begunFrom">The copy of an interrupted rebuild.</param>
     /// <returns>Null: there is none now.</returns>
     public static (Peer Source, RebuildPlan Plan)? Choose(
-        List<(Peer Peer, SegmentState State)> states, SegmentState mine, Holders holders, Partitions assigned, bool isRoot,
+        List<(Peer Peer, SegmentState State)> states, SegmentState mine, Holders holders, Partitions assigned, bool hasArchive,
         Func<int, int> failures, int begunFrom)
     {
         bool isDivided = mine.Configuration.IsDivided() || states.Exists(s => s.State.Pages() != Partitions.All);
         var needed = isDivided ? holders.Irreplaceable(mine) : Partitions.None;
-        if (isRoot && !mine.Joined && holders is { AllAnswer: true, HaveArchive: true } && !holders.IsCurrent(mine, mine))
+        if (hasArchive && !mine.Joined && holders.AllAnswer && !holders.IsCurrent(mine, mine))
         {
             // A new disk that has begun to apply old WAL. Its pages are of no use, and must not keep it from voting.
             needed -= Partitions.Where(shard => holders.HaveLost(shard, mine));

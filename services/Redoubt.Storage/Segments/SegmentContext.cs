@@ -27,6 +27,9 @@ internal sealed record SegmentContext(
     /// <summary>Of a branch: its place in the root's membership; null: the segment is a root's.</summary>
     public BranchSeat? Seat { get; init; }
 
+    /// <summary>True while this is a branch that is backed up; null: it is a root.</summary>
+    public Func<bool>? IsBackedUp { get; init; }
+
     /// <summary>Where log and segment file are.</summary>
     public IDisk Disk { get; init; } = RealDisk.Instance;
 

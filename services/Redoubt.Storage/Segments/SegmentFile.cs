@@ -118,6 +118,10 @@ internal sealed record SegmentFile
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DiskMemory? Memory { get; init; }
 
+    /// <summary>Null: the volume has not been archived since release 0.3.0, which drops them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HistoryToken[]? ArchiveTokens { get; init; }
+
     /// <summary>Of format 5, until there is a configuration: the disks that replaced the first ones.</summary>
     public List<PlaceHolder> Members { get; init; } = [];
 

@@ -133,6 +133,22 @@ internal sealed partial class SegmentLedger
         }
     }
 
+    /// <summary>Where the epochs have ended.</summary>
+    public TruncationHistory Truncations => Locked(() => _core.Epochs.History);
+
+    /// <summary>Of the newest epochs that were archived.</summary>
+    public IReadOnlyList<HistoryToken> Tokens => Volatile.Read(ref _file).ArchiveTokens ?? [];
+
+    /// <summary>Adds to <see cref="Tokens"/>, durably.</summary>
+    public void KeepTokens(HistoryToken[] tokens)
+    {
+        if (!HistoryToken.Merge(Tokens, tokens).SequenceEqual(Tokens))
+        {
+            using var change = _changes.EnterScope();
+            Persist(_file with { ArchiveTokens = HistoryToken.Merge(Tokens, tokens) });
+        }
+    }
+
     /// <summary>Whether this copy counts in quorums; null: the peers have to be asked.</summary>
     public bool? IsJoined()
     {

@@ -127,6 +127,9 @@ internal sealed partial class SegmentLedger
         }
     }
 
+    /// <summary>The archive has turned out not to be this volume's.</summary>
+    public void ForgetArchived() => Locked(() => _archived = 0);
+
     /// <summary>Where the log begins that is kept.</summary>
     public ulong LogStart => Locked(() => _core.Chain.Base);
 

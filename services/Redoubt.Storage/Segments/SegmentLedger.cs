@@ -544,6 +544,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         }
 
         state.Truncations.AddRange(HistoryLocked());
+        state.ArchiveTokens.AddRange(Tokens.Select(static token => token.ToMessage()));
         (state.State, state.Message) = (OutOfService ?? _logFailure ?? _applyFailure, _repairing, Joined) switch
         {
             ({ } failure, _, _) => (SegmentStates.Failed, failure),

@@ -14,6 +14,6 @@ internal static partial class ShardLog
     public static partial void PartitionsShed(this ILogger log, long rows, Partitions held);
 
     [LoggerMessage(402, LogLevel.Warning,
-        "no copy has {Lost}: restoring it from the base backup at {Base}; older snapshots and branches lose these pages")]
-    public static partial void RepairingFromArchive(this ILogger log, Partitions lost, Lsn @base);
+        "no copy has {Lost}: restoring it from the base backup at {Base}; the archive lacks it for {Pins} snapshot(s) or branch(es)")]
+    public static partial void RepairingFromArchive(this ILogger log, Partitions lost, Lsn @base, int pins);
 }

@@ -48,22 +48,17 @@ internal sealed class Widening(
             {
                 await FromPeerAsync(source.Peer, source.State, missing, cancellation).ConfigureAwait(false);
             }
-            else if (lost != Partitions.None && archive is not null && (mine.Archived > 0 || holders.HaveArchive))
+            else if (lost != Partitions.None && archive is { IsPossible: true })
             {
                 ledger.PartitionProblem = $"restores {lost} from the archive, because no copy has it";
-                await FinishAsync(rebuild.OpenEmpty(), RestoreAsync, cancellation).ConfigureAwait(false);
+                await FinishAsync(rebuild.OpenEmpty(), copy => archive.FillAsync(copy, lost, mine.Applied, cancellation), cancellation)
+                    .ConfigureAwait(false);
             }
             else
             {
                 ledger.PartitionProblem = lost == Partitions.None ? $"waits for a copy that has {missing}"
                     : context.Seat is not null ? $"no copy has {lost} of this branch; reset or delete it"
                     : $"no copy has {lost}, and no archive is known; bring back a disk of one of its holders, or restore a backup";
-            }
-
-            async Task<(ulong, Predicate<SnapshotPin>)> RestoreAsync(PageStore copy)
-            {
-                ulong at = await archive.FillAsync(copy, lost, mine.Applied, cancellation).ConfigureAwait(false);
-                return (at, pin => pin.At >= at);
             }
         }
         finally

@@ -83,6 +83,7 @@ internal sealed partial class Segment : IDisposable
             Window = volume.Window,
             IsArchived = () => archive is not null || volume.IsBackedUp?.Invoke() == true,
             Seat = volume.Seats?[group],
+            IsBackedUp = volume.IsBackedUp,
             Parent = volume.Parents?[group],
         };
         Silence = new WriterSilence(options.Time);
@@ -116,7 +117,7 @@ internal sealed partial class Segment : IDisposable
             _joining = new Joining(_context, _ledger, peers);
             var rebuild = new StoreRebuild(_context, _ledger, _slot, peers);
             _peerSync = new PeerSync(_context, _ledger, peers, _joining, rebuild);
-            var lastResort = archive is null || _context.Seat is not null ? null : new ArchiveRepair(_context, _ledger, archive);
+            var lastResort = new ArchiveRepair(_context, _ledger, _slot, peers, volume.FindBackup ?? (() => archive));
             _partitionSync = new PartitionSync(
                 _context, _ledger, _slot, peers, new Widening(_context, _ledger, _slot, peers, rebuild, lastResort));
             _discarder = new StoreDiscarder(_context, _ledger, _slot, peers, rebuild);

@@ -104,7 +104,9 @@ internal sealed class VolumeHost : IDisposable
 
     /// <summary>Writes a segment's WAL and base backups until cancelled. Who cancels must wake <see cref="Budget"/> afterwards.</summary>
     public Task RunAsync(SegmentArchive archive, CancellationToken cancellation) => Task.WhenAll(
-        Task.Run(() => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, cancellation), CancellationToken.None),
+        Task.Run(
+            () => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, Segments.ConvertAll(s => s.Core), cancellation),
+            CancellationToken.None),
         OnThread(() => archive.RunBases(VolumeWorkers.BackgroundNice, cancellation)));
 
     /// <summary>The segment that a request names.</summary>

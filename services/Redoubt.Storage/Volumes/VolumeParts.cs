@@ -62,6 +62,9 @@ internal sealed record VolumeParts
     /// <summary>Of a branch: true while its WAL must stay until it is archived.</summary>
     public Func<bool>? IsBackedUp { get; init; }
 
+    /// <summary>Of a branch: its archive, or null if it has never had a backup.</summary>
+    public Func<VolumeArchive?>? FindBackup { get; init; }
+
     /// <summary>Of a branch, by group: its membership.</summary>
     public IReadOnlyList<BranchSeat>? Seats { get; init; }
 

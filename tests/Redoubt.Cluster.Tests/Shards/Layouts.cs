@@ -70,11 +70,13 @@ internal static class Layouts
         });
     }
 
-    public static bool HasLogged(string dir, string process, string text)
+    public static bool HasLogged(string dir, string process, string text) => LogOf(dir, process).Contains(text, StringComparison.Ordinal);
+
+    public static string LogOf(string dir, string process)
     {
         using var reader = new StreamReader(
             new FileStream(new ClusterPaths(dir).LogOf(process), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
-        return reader.ReadToEnd().Contains(text, StringComparison.Ordinal);
+        return reader.ReadToEnd();
     }
 
     /// <summary>Counts the right rows of the table, as soon as the server takes a connection.</summary>

@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Protocol;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
 using Redoubt.Wal;
 
@@ -98,13 +100,20 @@ public sealed class ArchiveOwnershipTests
         await archive.PutPartAsync(0, "rows", rows.Pieces(int.MaxValue).Single().Bytes, isPacked: false, default);
         await archive.PutBaseAsync(ListedArchive.Manifest(1000, 0) with { Rows = ["rows"] }, default);
 
-        var ownership = new ArchiveOwnership(ledger.Context, ledger.Ledger, archive) { SystemIdentifier = () => 8 };
+        using var peers = new PeerSet("volume", []);
+        var ownership = new ArchiveOwnership(ledger.Context, ledger.Ledger, peers, archive) { SystemIdentifier = () => 8 };
         var refused = await Assert.ThrowsAsync<ArchiveException>(() => ownership.ProveAsync(null, default));
         Assert.True(refused.IsMismatch);
         Assert.Contains("system identifier is 7, this volume's is 8", refused.Message, StringComparison.Ordinal);
         Assert.Null(await archive.FindAsync(VolumeArchive.Marker, default));
 
         ownership.SystemIdentifier = () => 7;
+        Assert.False(await ownership.ProveAsync(null, default));
+
+        var frame = new LogFrameWriter();
+        frame.Begin(1, default);
+        frame.Add(LogEntryKind.Import, new Lsn(999), new Lsn(1000), 1, [0]);
+        ledger.Append(ledger.OpenWriter(1), frame.Finish().ToArray());
         Assert.True(await ownership.ProveAsync(null, default));
     }
 }

@@ -20,6 +20,7 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
     private readonly IObjectStore _objects;
     private readonly VolumeArchive _archive;
     private readonly HashSet<string> _stored = [];
+    private SnapshotPin? _pin;
     private int _fill;
 
     public BasedStore()
@@ -31,6 +32,9 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
     }
 
     public TestStore Store { get; private set; }
+
+    /// <summary>Reads <see cref="Newest"/>.</summary>
+    public ArchivedPages Archived => new(_archive, 0, new ArchivePoint("", null, Newest!.At, Newest.At));
 
     /// <summary>What the next base backup builds on.</summary>
     public BaseManifest? Newest { get; set; }
@@ -72,7 +76,7 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
     public async Task WriteAsync(SnapshotPin? at = null)
     {
         Store.Commit();
-        var pin = at ?? new SnapshotPin { Id = "", Name = "", At = Store.End, GroupEnd = Store.End, CreatedUnixMs = 0 };
+        var pin = _pin = at ?? new SnapshotPin { Id = "", Name = "", At = Store.End, GroupEnd = Store.End, CreatedUnixMs = 0 };
         var source = new BaseSource(this, this, () => Store.Marks, () => default);
         var writer = new BaseWriter(source, Newest, _stored.Contains, Put, keys => _archive.IdOf(keys));
         var manifest = writer.Write(pin, ListedArchive.Manifest(pin.At, 0), default);
@@ -113,8 +117,7 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
     public async Task<List<(PageKey Key, uint Crc)>> RestoreAsync()
     {
         var (found, page) = (new List<(PageKey, uint)>(), new byte[PageRedo.PageSize]);
-        var archived = new ArchivedPages(_archive, 0, new ArchivePoint("", null, Newest!.At, Newest.At));
-        await foreach (var chunk in archived.AllAsync(default, default))
+        await foreach (var chunk in Archived.AllAsync(default, default))
         {
             for (int i = 0; i < chunk.Pages.Length; i++)
             {
@@ -133,8 +136,14 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    IAsyncEnumerable<BaseChunk> IPinnedPages.BaseAsync(GetBaseRequest request, CancellationToken cancellation) =>
-        AsyncEnumerable.Empty<BaseChunk>();
+    IAsyncEnumerable<BaseChunk> IPinnedPages.BaseAsync(GetBaseRequest request, CancellationToken cancellation)
+    {
+        var rows = new StoreRows();
+        PinnedRows.Read(Store.Store, _pin!, rows.Add);
+        return rows.Pieces(int.MaxValue)
+            .Select(piece => new BaseChunk { Rows = Google.Protobuf.ByteString.CopyFrom(piece.Bytes.Span), Last = true })
+            .ToAsyncEnumerable();
+    }
 
     async IAsyncEnumerable<BasePages> IBasePages.ReadAsync(
         SnapshotPin pin, KeyRange range, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)

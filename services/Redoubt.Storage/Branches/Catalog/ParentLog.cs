@@ -133,6 +133,12 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvi
         VolumeArchive source, int group, ulong after, ulong upTo, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await RequireOwnArchiveAsync(group, cancellation).ConfigureAwait(false);
+        var trust = new ArchiveTrust(source, new ArchiveAudit(source));
+        if (!await trust.IsOneHistoryFromAsync(group, after, cancellation).ConfigureAwait(false))
+        {
+            throw new ArchiveException($"the archived WAL after {new Lsn(after)} has a gap, and may be of another history before it");
+        }
+
         bool isWhole = false;
         var pieces = LogReader.ReadAsync(source, group, after, upTo, ReadAhead.Default, cancellation);
         await foreach (var (piece, frames) in pieces.ConfigureAwait(false))

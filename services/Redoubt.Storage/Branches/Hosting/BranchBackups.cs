@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Redoubt.Archive;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
@@ -36,6 +37,9 @@ internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, Bra
     /// <summary>True while a branch's WAL must stay until it is archived.</summary>
     public bool KeepsWal(string volume) => _options.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true }
         && _jobs.GetValueOrDefault(volume)?.AwaitsScripts != true;
+
+    /// <summary>Null: the branch has never had a backup, or this copy has not looked yet.</summary>
+    public VolumeArchive? ArchiveOf(string volume) => _jobs.GetValueOrDefault(volume)?.Archive;
 
     /// <summary>True while a hidden branch is kept to complete its archive. The cluster's need for space comes first.</summary>
     public bool IsAwaited(string volume) => IsUnfinished(volume) && !root.Budget.MustFreeSpace;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Redoubt.Archive;
 using Redoubt.Processes;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Branches.Members;
@@ -50,6 +51,9 @@ internal sealed class BranchOpener : IDisposable
 
     /// <summary>Says of a volume whether its WAL must stay until it is archived.</summary>
     public Func<string, bool> IsBackedUp { get; set; } = static _ => false;
+
+    /// <summary>Gives a volume's own archive, or null.</summary>
+    public Func<string, VolumeArchive?> FindBackup { get; set; } = static _ => null;
 
     /// <summary>Opens and starts a branch. It blocks.</summary>
     /// <exception cref="SegmentNotReadyException">The parent cannot serve the pin yet, or there is no space for a new folder.</exception>
@@ -133,6 +137,7 @@ internal sealed class BranchOpener : IDisposable
             Budget = _root.Budget.ForBranch(space),
             Logger = branch.Logger,
             IsBackedUp = () => IsBackedUp(branch.Id),
+            FindBackup = () => FindBackup(branch.Id),
             Seats = [.. parent.Segments.Select(s => _members.SeatOf(branch.Entry, s.Group))],
             Parents = [.. parent.Segments.Select(s => s.AsParent(branch.Id, branch.Entry.At))],
         };

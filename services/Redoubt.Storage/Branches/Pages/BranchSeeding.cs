@@ -146,7 +146,7 @@ internal static class BranchSeeding
         store.ReadThrough(parent);
     }
 
-    private static void Finish(PageStore store, SnapshotPin end)
+    internal static void Finish(PageStore store, SnapshotPin end)
     {
         using var batch = new WriteBatch();
         Seeding.ForgetSlots(store, end.At, batch);

@@ -223,6 +223,28 @@ internal sealed class CatalogVolume : IAsyncDisposable
         await Task.WhenAll(_writers.Select(writer => writer.ConnectAsync(0)));
     }
 
+    /// <summary>Stops all copies, and opens the next epoch at the end of what their disks have afterwards.</summary>
+    public async Task ReopenAsync(Action? meanwhile = null)
+    {
+        int[] all = Up;
+        await Task.WhenAll(_writers.Select(writer => writer.DisposeAsync().AsTask()));
+        await Task.WhenAll(all.Select(Volume.StopAsync));
+        meanwhile?.Invoke();
+        await Task.WhenAll(all.Select(StartAsync));
+        await Volume.UntilSettledAsync();
+        var states = await Wait.ForAsync(
+            "all copies to vote",
+            () => Task.WhenAll(all.SelectMany(copy => _writers.Select((_, group) => Volume.StateAsync(copy, group)))),
+            found => found.All(state => state.Joined && state.Membership == found[0].Membership));
+        End = states.Max(state => state.Scl);
+        for (int group = 0; group < _writers.Count; group++)
+        {
+            _writers[group] = new TestWriter(Volume, states[group].Epoch + 1, group) { Vdl = End };
+            await _writers[group].OpenAsync(all, End, states[group].Scl, [.. states[group].Truncations]);
+            await Task.WhenAll(all.Select(copy => _writers[group].HeartbeatAsync(copy)));
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var writer in _writers)
@@ -253,7 +275,7 @@ internal sealed class CatalogVolume : IAsyncDisposable
     public async Task<ulong> AppendAsync(byte[] record, int group)
     {
         var writer = _writers[group];
-        _frames.Begin(1, new Lsn(writer.End));
+        _frames.Begin(writer.Epoch, new Lsn(writer.End));
         writer.End = End + WalAddress.Align8((ulong)record.Length);
         _frames.Add(LogEntryKind.WalRecord, new Lsn(End), new Lsn(writer.End), 1UL << group, record);
         await writer.SendAsync(Up, _frames.Finish().ToArray());

@@ -1,0 +1,46 @@
+using System.Globalization;
+
+namespace Redoubt.Archive;
+
+/// <summary>
+/// An empty object that a writer stores before it adds anything under an epoch. It ties the archive to one history of the volume, because
+/// only the disks of that history have its token (docs/decisions/0225).
+/// </summary>
+/// <param name="Group">Protection group.</param>
+/// <param name="Sequence">Above those of all claims that its writer has seen.</param>
+/// <param name="Epoch">Of the newest truncation that its writer knew.</param>
+/// <param name="Token">Random.</param>
+/// <param name="From">Volume LSN at which the group's archive ended then.</param>
+public sealed record ArchiveClaim(int Group, ulong Sequence, ulong Epoch, ulong Token, ulong From)
+{
+    /// <summary>The object's name.</summary>
+    public string Name => string.Create(CultureInfo.InvariantCulture, $"{Folder(Group)}{Sequence:x16}-{Epoch:x16}-{Token:x16}-{From:x16}");
+
+    /// <summary>A group's claims, oldest first. Those in a cold tier count too: the name says everything.</summary>
+    public static async Task<List<ArchiveClaim>> ListAsync(VolumeArchive archive, int group, CancellationToken cancellation)
+    {
+        var claims = new List<ArchiveClaim>();
+        await foreach (var found in archive.ListAsync(Folder(group), cancellation).ConfigureAwait(false))
+        {
+            ulong?[] fields = [.. found.Name[Folder(group).Length..].Split('-').Select(Number)];
+            if (fields is [{ } sequence, { } epoch, { } token, { } from])
+            {
+                claims.Add(new ArchiveClaim(group, sequence, epoch, token, from));
+            }
+        }
+
+        return claims;
+    }
+
+    /// <summary>Stores it.</summary>
+    public Task WriteAsync(VolumeArchive archive, CancellationToken cancellation) => archive.PutEmptyAsync(Name, cancellation);
+
+    /// <summary>Whether the store has it, by one read.</summary>
+    public Task<bool> ExistsAsync(VolumeArchive archive, CancellationToken cancellation) => archive.ExistsAsync(Name, cancellation);
+
+    /// <remarks>The 1 is the format.</remarks>
+    private static string Folder(int group) => FormattableString.Invariant($"claim/{group}/1-");
+
+    private static ulong? Number(string field) =>
+        ulong.TryParse(field, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong number) ? number : null;
+}
