@@ -57,9 +57,10 @@ internal static class DeletionPlan
         }
 
         // What a silent node holds back is waited for beside the rest, not before it.
-        if (computePods.Any(p => draft.NodeTrouble(p) is null))
+        bool hasWriter = computePods.Any(p => draft.NodeTrouble(p) is null), isArchiving = ArchiveDrainPlan.Waits(draft, hasWriter);
+        if (hasWriter || isArchiving)
         {
-            draft.Activities.Add("Deleting: stopping PostgreSQL");
+            draft.Activities.Add(hasWriter ? "Deleting: stopping PostgreSQL" : "Deleting: waiting for the archive");
         }
         else if (storagePods.Count > 0 || computePods.Count > 0)
         {

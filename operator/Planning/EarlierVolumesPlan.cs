@@ -4,7 +4,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>The volumes that a cluster had before. Those that pages are copied from run, and one without a snapshot is deleted.</summary>
+/// <summary>The volumes that a cluster had before. Each is looked after by a <see cref="KeptVolumePlan"/> until it is deleted.</summary>
 internal static class EarlierVolumesPlan
 {
     public static void Plan(PlanDraft draft)
@@ -13,34 +13,38 @@ internal static class EarlierVolumesPlan
             && (!restore.Copied || draft.Upgrade?.Phase == UpgradePhases.Switched) ? [restore] : [];
         var sources = draft.Snapshot.CopiedByOthers.Concat(own)
             .Select(r => (Id: r.RootVolumeId ?? r.VolumeId, r.StorageGeneration)).Concat(draft.Snapshot.UnlistedVolumes)
-            .Where(v => v.Id != draft.VolumeId).DistinctBy(v => v.Id)
-            .Select(v => VolumeView.Earlier(draft.Snapshot, v.Id, v.StorageGeneration)).ToList();
-        var running = sources.Select(s => Names.StorageGeneration(s)).ToHashSet();
+            .Where(v => v.Id != draft.VolumeId).ToList();
+        string? decided = draft.OldStatus.Restoring is { Pin: not null } target ? target.VolumeId : null;
+        HashSet<string?> read = [.. sources.Select(v => v.Id), RestoreTarget(draft), decided];
+        var volumes = sources.Concat<(string Id, int? Generation)>(KeptClaims.Volumes(draft)).DistinctBy(v => v.Id)
+            .Select(v => new KeptVolumePlan(draft, VolumeView.Earlier(draft.Snapshot, v.Id, v.Generation), read.Contains(v.Id))).ToList();
+        var running = new HashSet<int>();
+        foreach (var volume in volumes)
+        {
+            if (volume.Plan())
+            {
+                running.Add(Names.StorageGeneration(volume.Cluster));
+            }
+        }
+
         foreach (var pod in draft.OtherStoragePods.Where(p => !running.Contains(Generation(draft, p.Metadata))))
         {
             draft.DeletePod(pod, "the cluster has another volume now, and nothing is copied from this one");
-        }
-
-        foreach (var source in sources)
-        {
-            var earlier = new PlanDraft(draft.Snapshot with { Cluster = source });
-            if (earlier.VolumeId != draft.GatewayVolumeId)
-            {
-                TlsPlan.Plan(earlier);
-            }
-
-            StoragePlan.Keep(earlier);
-            draft.Steps.AddRange(earlier.Steps);
-            draft.Problems.AddRange(earlier.Problems);
         }
 
         // Storage is asked too, because the status may have been lost while pages were copied.
         if (draft is { Snapshot.Snapshots: { } snapshots, Restoring: null, OldStatus.Restoring: null, WasOpened: true }
             && draft.Restore is not { Copied: false } && !draft.Copies.Any(c => c.View(draft.Groups).IsHydrating))
         {
-            VolumeRemovalPlan.Plan(draft, snapshots, sources);
+            VolumeRemovalPlan.Plan(draft, snapshots, [.. volumes.Where(v => v.IsNeeded).Select(v => v.Cluster)]);
         }
     }
+
+    /// <summary>The volume of the snapshot that a pending in-place restore names, which must prove that it can be read.</summary>
+    private static string? RestoreTarget(PlanDraft draft) => draft.Spec.RestoreTo is { Snapshot: { } name } wanted
+        && wanted.Id != draft.OldStatus.RestoredTo && VolumeChange.TooFewNodes(draft) is null
+            ? draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Name() == name)?.Status?.VolumeId
+            : null;
 
     private static int Generation(PlanDraft draft, V1ObjectMeta metadata) => Names.StorageGeneration(draft.Name, metadata.Name);
 }

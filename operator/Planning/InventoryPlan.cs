@@ -19,8 +19,9 @@ internal static class InventoryPlan
     {
         // An operator that has just started has not asked every pod yet.
         var listed = draft.Copies.Any(c => draft.Remembered(c, 0) is not null)
-            ? draft.OldStatus.Incomplete
+            ? draft.OldStatus.Incomplete?.Where(h => h.Kind != HoldingKinds.Volume).ToList()
             : [.. draft.Inventory.Incomplete.Where((h, rank) => h.IsLost || rank < MostListed).Select(h => Named(draft, h).ToStatus())];
+        listed = [.. (listed ?? []).Concat(draft.KeptIncomplete).DistinctBy(h => (h.Id, h.Message)).OrderByDescending(h => h.Lost)];
         if (listed is not [var worst, ..])
         {
             return null;

@@ -140,6 +140,9 @@ public sealed class PlanDraft
     public List<PlannedEvent> Events { get; } = [];
     public List<Problem> Problems { get; } = [];
 
+    /// <summary>Filled in by <see cref="KeptVolumePlan"/>: the kept volumes' part of <c>status.incomplete</c>.</summary>
+    public List<HoldingStatus> KeptIncomplete { get; } = [];
+
     /// <summary>What the operator is doing now, in words, most important first.</summary>
     public List<string> Activities { get; } = [];
     public TimeSpan? CheckAgainAfter { get; private set; }

@@ -28,6 +28,10 @@ internal static class RepairPlan
         var steps => steps is [CopyReplacement.Step.Retire],
     };
 
+    /// <summary>Whether the node on which a copy last ran has left the API. Its volume may have gone with it.</summary>
+    public static bool HasLostNode(PlanDraft draft, CopyState copy) =>
+        LastNode(copy) is [_, ..] node && draft.Snapshot.Nodes is [_, ..] nodes && nodes.All(n => n.Metadata.Name != node);
+
     /// <summary>Notes on a claim where its pod runs. Kubernetes does not for volumes that exist beforehand, as <c>local</c> ones do, nor when a pod moves.</summary>
     public static V1PersistentVolumeClaim WithNode(V1PersistentVolumeClaim wanted, CopyState copy)
     {

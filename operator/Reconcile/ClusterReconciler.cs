@@ -259,6 +259,7 @@ public sealed class ClusterReconciler(
         metrics.VolumesCanGrow.RemoveLabelled(key.Namespace, key.Name);
         metrics.Gateways.Set(key, status: null);
         metrics.DataLost.RemoveLabelled(key.Namespace, key.Name);
+        metrics.KeptVolumes.RemoveLabelled(key.Namespace, key.Name);
         metrics.DataAtRisk.RemoveLabelled(key.Namespace, key.Name);
         foreach (var state in SegmentStates.All)
         {
@@ -272,6 +273,8 @@ public sealed class ClusterReconciler(
         metrics.ClusterReady.WithLabels(key.Namespace, key.Name).Set(ready ? 1 : 0);
         metrics.Gateways.Set(key, status);
         metrics.DataLost.WithLabels(key.Namespace, key.Name).Set(status.Incomplete?.Count(h => h.Lost) ?? 0);
+        metrics.KeptVolumes.WithLabels(key.Namespace, key.Name)
+            .Set(status.Incomplete?.Any(h => h.Kind == HoldingKinds.Volume) == true ? 1 : 0);
         metrics.DataAtRisk.WithLabels(key.Namespace, key.Name).Set(status.Incomplete?.Any(h => h is { Lost: false, Holders: < 2 }) == true ? 1 : 0);
         if (status.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.VolumesCanGrow) is { } growth)
         {

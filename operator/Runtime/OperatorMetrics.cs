@@ -28,6 +28,9 @@ public sealed class OperatorMetrics
         ClusterBranches = factory.CreateGauge("redoubt_cluster_branches", "DatabaseBranches of a cluster by phase.", "namespace", "name", "phase");
         StreamReady = factory.CreateGauge(
             "redoubt_cluster_stream_ready", "1 while a ChangeStream of a cluster publishes a snapshot or changes.", "namespace", "name", "stream");
+        KeptVolumes = factory.CreateGauge(
+            "redoubt_cluster_kept_volume_incomplete", "1 while a kept volume lacks a copy, or cannot archive its WAL.",
+                "namespace", "name");
         Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process is the leader.");
         Verify = new VerifyMetrics(factory);
         Gateways = new ClusterGatewayMetrics(factory);
@@ -48,6 +51,7 @@ public sealed class OperatorMetrics
     public Gauge DataAtRisk { get; }
     public Gauge ClusterBranches { get; }
     public Gauge StreamReady { get; }
+    public Gauge KeptVolumes { get; }
     public Gauge Leader { get; }
     public VerifyMetrics Verify { get; }
     public ClusterGatewayMetrics Gateways { get; }
@@ -55,7 +59,7 @@ public sealed class OperatorMetrics
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()
     {
-        foreach (var gauge in (Gauge[])[ClusterReady, VolumesCanGrow, ClusterSegments, DataLost, DataAtRisk, ClusterBranches, StreamReady, .. Verify.Gauges, .. Gateways.Gauges])
+        foreach (var gauge in (Gauge[])[ClusterReady, VolumesCanGrow, ClusterSegments, DataLost, DataAtRisk, ClusterBranches, StreamReady, KeptVolumes, .. Verify.Gauges, .. Gateways.Gauges])
         {
             foreach (var labels in gauge.GetAllLabelValues().ToList())
             {

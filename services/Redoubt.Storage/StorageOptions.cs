@@ -87,6 +87,9 @@ public sealed record StorageOptions
     /// <summary>Rate of the background scrub (bytes per second).</summary>
     public long ScrubBytesPerSecond { get; init; } = 4L << 20;
 
+    /// <summary>The process does not become idle before the scrub has read everything once.</summary>
+    public bool ScrubsAtStart { get; init; }
+
     /// <summary>A copy takes itself out when its disk was found to give back other bytes than were written so many times in a day; 0: never.</summary>
     public int QuarantineAfter { get; init; } = 6;
 
@@ -185,6 +188,7 @@ public sealed record StorageOptions
             BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,
             FreeSpacePagesPerSecond = s.Number("REDOUBT_FREE_SPACE_PAGES_PER_S", 0, 1 << 20, 100),
             ScrubBytesPerSecond = (long)s.Number("REDOUBT_SCRUB_MB_PER_S", 0, 1 << 20, 4) << 20,
+            ScrubsAtStart = s.Number(Variables.ScrubAtStart, 0, 1, 0) == 1,
             RebuildBytesPerSecond = (long)s.Number("REDOUBT_REBUILD_MB_PER_S", 0, 1 << 20, 512) << 20,
             QuarantineAfter = s.Number("REDOUBT_QUARANTINE_AFTER", 0, 1000, 6),
             MaxConnections = s.Number("REDOUBT_MAX_CONNECTIONS", 16, 1 << 20, 4096),

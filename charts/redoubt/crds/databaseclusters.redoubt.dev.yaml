@@ -2356,7 +2356,7 @@ spec:
                   items:
                     type: object
                     properties:
-                      kind: {description: "One of branch, snapshot and wal.", type: string}
+                      kind: {description: "One of branch, snapshot, wal, and volume for a kept volume.", type: string}
                       id: {description: "Pin of the snapshot, or volume id of the branch.", type: string}
                       name: {description: Name of the snapshot or branch., type: string}
                       holders: {description: "Copies that have all of it, in the shard that has fewest.", type: integer, format: int32}

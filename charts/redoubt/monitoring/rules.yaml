@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: "The volume of {{ $labels.namespace }}/{{ $labels.pod }} is nearly full"
           runbook_url: RUNBOOKS/RedoubtVolumeNearlyFull.md
+      - alert: RedoubtKeptVolumeIncomplete
+        expr: redoubt_cluster_kept_volume_incomplete > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A kept volume of {{ $labels.namespace }}/{{ $labels.name }} is incomplete"
+          runbook_url: RUNBOOKS/RedoubtKeptVolumeIncomplete.md
       - alert: RedoubtVolumesCannotGrow
         expr: redoubt_cluster_volumes_can_grow == 0
         for: 5m

@@ -70,7 +70,8 @@ internal static class UpgradeSwitch
             && draft.Snapshot.Claims.Any(c => c.Metadata.Label(Names.VolumeLabel) == root))
         {
             var old = new PlanDraft(draft.Snapshot with { Cluster = VolumeView.Earlier(draft.Snapshot, root, restore.StorageGeneration) });
-            if (draft.Spec.ObjectStore is not null && !IsArchived(old, Lsn.Parse(restore.RootLsn!)))
+            if (draft.Spec.ObjectStore is not null && !new KeptClaims(draft, old).IsWalDiscarded
+                && !IsArchived(old, Lsn.Parse(restore.RootLsn!)))
             {
                 draft.Activities.Add($"{doing}: waiting until the last WAL of {upgrade.From} is archived");
                 draft.CheckAgain(TimeSpan.FromSeconds(2));

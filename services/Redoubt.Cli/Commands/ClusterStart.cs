@@ -31,6 +31,11 @@ internal static class ClusterStart
         return detach ? await DetachAsync(spec, manifest, paths, cancellation) : await FollowAsync(spec, manifest, paths, cancellation);
     }
 
+    /// <summary>Waits until a cluster that another command has started is ready.</summary>
+    public static async Task<int> JoinAsync(ClusterPaths paths, CancellationToken cancellation) => Print(await WaitUntilReadyAsync(
+        async () => (await ControlClient.TryAskAsync(paths, new ControlRequest("starting"), cancellation))?.Status,
+        () => ClusterStop.IsHeld(paths.Lock) ? null : "The cluster has stopped; repeat the command.", $"see {paths.Logs}.", cancellation));
+
     /// <summary>Applies what of a manifest needs a running cluster, and prints the result.</summary>
     public static async Task<int> FinishAsync(ClusterStatus status, Manifest? manifest, ClusterPaths paths, CancellationToken cancellation)
     {

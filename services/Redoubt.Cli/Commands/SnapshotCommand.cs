@@ -21,13 +21,16 @@ internal static class SnapshotCommand
     };
 
     /// <summary>A snapshot as JSON says it.</summary>
-    /// <param name="Copies">Copies that can serve it, of the group that has fewest.</param>
+    /// <param name="Copies">Copies that can serve it, of the group that has fewest; null: they were not counted.</param>
     /// <param name="NeededBy">What reads it; null: nothing in particular.</param>
     /// <param name="Milliseconds">How long storage took to make it; null: it was there.</param>
-    private sealed record Shown(string Name, string Id, string Lsn, string Created, uint Copies, string? NeededBy, double? Milliseconds = null)
+    private sealed record Shown(string Name, string Id, string Lsn, string Created, uint? Copies, string? NeededBy, double? Milliseconds = null)
     {
         /// <summary>Major version of a snapshot from before a major upgrade or a rollback; null: it is of the present volume.</summary>
         public int? Postgres { get; init; }
+
+        /// <summary>True when some of its pages are on no copy; null otherwise.</summary>
+        public bool? Lost { get; init; }
     }
 
     private static Command Make()
@@ -62,12 +65,20 @@ internal static class SnapshotCommand
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
             using var client = await SnapshotClient.OpenAsync(paths, cancellation);
-            var all = Kept(paths).Concat((await client.ListAsync(cancellation)).Select(Show)).ToList();
+            var counts = await KeptCount.AskAsync(paths, cancellation);
+            var incomplete = (await ControlClient.StatusAsync(paths, cancellation)).Incomplete ?? [];
+            List<Shown> all =
+            [
+                .. Kept(paths)
+                    .Select(s => counts.FirstOrDefault(c => c.Name == s.Name) is { } now ? Counted(s, now.Copies, now.IsLost) : s),
+                .. (await client.ListAsync(cancellation)).Select(Show)
+                    .Select(s => incomplete.FirstOrDefault(h => h.Id == s.Id) is { } now ? Counted(s, now.Holders, now.Lost) : s),
+            ];
             Print(parsed.GetValue(output)!, new { Snapshots = all }, () =>
             {
                 var table = new Table().RoundedBorder();
                 table.AddColumns("snapshot", "LSN", "made (UTC)", "copies", "needed by");
-                all.ForEach(s => table.AddRow(Markup.Escape(s.Name + (s.Postgres is { } major ? $" (PostgreSQL {major})" : "")), s.Lsn, s.Created, s.Copies.ToString(CultureInfo.InvariantCulture), Markup.Escape(s.NeededBy ?? "")));
+                all.ForEach(s => table.AddRow(Markup.Escape(s.Name + (s.Postgres is { } major ? $" (PostgreSQL {major})" : "")), s.Lsn, s.Created, s.Lost is true ? "lost" : s.Copies?.ToString(CultureInfo.InvariantCulture) ?? "unknown", Markup.Escape(s.NeededBy ?? "")));
                 AnsiConsole.Write(table);
             });
             return 0;
@@ -79,14 +90,19 @@ internal static class SnapshotCommand
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
         var snapshot = new Argument<string>("NAME") { Description = "Snapshot name." };
-        var command = new Command("delete", "Delete a snapshot and free its space.\n\nExample: ./redoubt snapshot delete before-upgrade") { snapshot, name, dir, output };
+        var force = new Option<bool>("--force")
+        {
+            Description =
+                "For a snapshot from before an upgrade or a rollback: give up WAL that the archive lacks, and do not wait for storage.",
+        };
+        var command = new Command("delete", "Delete a snapshot and free its space.\n\nExample: ./redoubt snapshot delete before-upgrade") { snapshot, name, dir, force, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
             if (Kept(paths).FirstOrDefault(s => s.Name == parsed.GetValue(snapshot)) is { } kept)
             {
-                var answer = await ControlClient.AskAsync(paths, new ControlRequest("kept delete", kept.Name), cancellation);
-                Print(parsed.GetValue(output)!, new { Deleted = new[] { kept } }, () => Console.WriteLine($"{kept.Name} is deleted. {answer.Done}"));
+                var answer = await ControlClient.AskAsync(paths, new ControlRequest("kept delete", kept.Name) { Force = parsed.GetValue(force) }, cancellation);
+                Print(parsed.GetValue(output)!, new { Deleted = new[] { kept with { Copies = 0 } } }, () => Console.WriteLine($"{kept.Name} is deleted. {answer.Done}"));
                 return 0;
             }
 
@@ -102,9 +118,13 @@ internal static class SnapshotCommand
         ? volumes.SelectMany(volume => volume.Snapshots.Select(kept => Show(kept.ToSnapshot()) with
         {
             Postgres = volume.Postgres,
+            Copies = null,
             NeededBy = spec.Rollback?.Snapshot == kept.Name ? "upgrade --rollback" : null,
         }))
         : [];
+
+    private static Shown Counted(Shown snapshot, int copies, bool isLost) =>
+        snapshot with { Copies = (uint)copies, Lost = isLost ? true : null };
 
     private static Shown Show(Snapshot snapshot) => new(
         snapshot.Name,

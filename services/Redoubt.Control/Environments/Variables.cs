@@ -17,6 +17,7 @@ public static class Variables
     public const string Name = "REDOUBT_NAME";
     public const string DataDir = "REDOUBT_DATA_DIR";
     public const string HttpListen = "REDOUBT_HTTP_LISTEN";
+    public const string ScrubAtStart = "REDOUBT_SCRUB_AT_START";
     public const string Drills = "REDOUBT_DRILLS";
 
     // Storage

@@ -37,6 +37,10 @@ public sealed record SegmentReport
     /// <summary>The segment has taken itself out of service because its disk corrupts data.</summary>
     public bool Quarantined { get; init; }
 
+    /// <summary>The scrub has read everything since the process's start; null when it is off, and from release 0.3.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsScrubbed { get; init; }
+
     /// <summary>Progress of a restore; null when the segment has all pages.</summary>
     public HydrationReport? Hydrating { get; init; }
 

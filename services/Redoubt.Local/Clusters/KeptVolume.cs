@@ -27,6 +27,12 @@ public sealed record KeptVolume(
     /// <summary>The highest LSN of its deleted snapshots, one of which may have been its last state; null: none was deleted.</summary>
     public ulong? DeletedLsn { get; init; }
 
+    /// <summary>The fingerprint of its files when its storage stopped with every copy whole; null: it has run since.</summary>
+    public string? Checked { get; init; }
+
+    /// <summary>When every copy last read all its data; null: not since it was the present volume.</summary>
+    public DateTimeOffset? ScrubbedAt { get; init; }
+
     /// <summary>The present volume of a cluster.</summary>
     public static KeptVolume Of(ClusterSpec spec, IReadOnlyList<KeptSnapshot> snapshots, IReadOnlyList<string> branches) =>
         new(spec.Volume, spec.Postgres, spec.VolumeFolder, spec.Folders, spec.PageCopies, spec.PageShards, spec.Fork, snapshots)

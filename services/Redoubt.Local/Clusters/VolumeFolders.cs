@@ -86,16 +86,22 @@ internal static class VolumeFolders
     private static bool IsOfCompute(string name) =>
         name != ClusterPaths.GatewayRole && !name.StartsWith("storage-", StringComparison.Ordinal);
 
-    private static void DeleteData(string process, string? volume)
-    {
-        foreach (var entry in new DirectoryInfo(process).GetFileSystemInfos())
-        {
-            bool isOfFirst = !entry.Name.StartsWith(Prefix, StringComparison.Ordinal) && entry.Name != "lost+found";
-            if (volume is null ? !isOfFirst : entry.Name != volume)
-            {
-                continue;
-            }
+    /// <summary>The folders of all other disks that a disk's copy has had.</summary>
+    public static IEnumerable<string> OtherDisks(ClusterPaths paths, string disk) => Directory.GetDirectories(paths.Folder)
+        .Where(folder => paths.NameOf(folder) is var name && name != disk && ClusterFolder.IsOfProcess(name)
+            && name.Split('.')[0] == disk.Split('.')[0]);
 
+    /// <summary>What one volume has in the folder of a process.</summary>
+    public static IEnumerable<FileSystemInfo> DataIn(string process, string? volume) =>
+        (Directory.Exists(process) ? new DirectoryInfo(process).GetFileSystemInfos() : []).Where(entry => volume is null
+            ? !entry.Name.StartsWith(Prefix, StringComparison.Ordinal) && entry.Name != "lost+found"
+            : entry.Name == volume);
+
+    /// <summary>Deletes that, and nothing of the other volumes.</summary>
+    public static void DeleteData(string process, string? volume)
+    {
+        foreach (var entry in DataIn(process, volume))
+        {
             if (entry is DirectoryInfo && entry.LinkTarget is null)
             {
                 _ = Folders.Delete(entry.FullName);

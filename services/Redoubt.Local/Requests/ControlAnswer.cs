@@ -16,4 +16,8 @@ namespace Redoubt.Local.Requests;
 internal sealed record ControlAnswer(
     string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null,
     ImportAnswer? Import = null, UpgradeAnswer? Upgrade = null, HistoryLaunch? History = null,
-    IReadOnlyList<StorageLaunch>? Storage = null);
+    IReadOnlyList<StorageLaunch>? Storage = null)
+{
+    /// <summary>Of "kept list".</summary>
+    public IReadOnlyList<KeptCount>? Kept { get; init; }
+}

@@ -5,7 +5,8 @@ namespace Redoubt.Local.Requests;
 /// <summary>What the command line asks the supervisor.</summary>
 /// <param name="Command">
 /// status, starting (status as far as a waiting up needs it), down, reload, replace, replica add, replica remove, failover, switchover,
-/// promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, history, load, kept status, kept delete, or a drill.
+/// promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, history, load, kept status, kept list, kept delete,
+/// or a drill.
 /// </param>
 /// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add;
 /// the volume of kept status; the snapshot of kept delete.</param>
@@ -23,6 +24,12 @@ internal sealed record ControlRequest(
     StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null,
     ImportRequest? Import = null, UpgradeRequest? Upgrade = null)
 {
+    /// <summary>Of kept delete: WAL that is not archived is given up. Of kept status: no quorum is waited for.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>Of down: the cluster stops only once its archive has all WAL.</summary>
+    public bool Drain { get; init; }
+
     /// <summary>Asks for a status with the storage of a volume. That of a kept one is started, and runs while it is asked for.</summary>
     public static ControlRequest StatusOf(ClusterPaths paths, Guid? volume) =>
         paths.TryLoad()?.Kept?.Any(kept => kept.Volume == volume) == true ? new("kept status", $"{volume}") : new("status");

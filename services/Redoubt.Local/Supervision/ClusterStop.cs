@@ -28,9 +28,11 @@ internal static class ClusterStop
         bool isClean = !destroy || await ImportAtStop.CancelAsync(paths, spec, cancellation);
         var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
         await ImportAtStop.WarnAsync(destroy ? null : status);
+        bool mustDrain = !force && spec?.Archive is not null && (spec.Kept is not null || HasDatabase(paths.For(spec), spec));
         if (status?.SupervisorPid is { } pid)
         {
-            await ControlClient.TryAskAsync(paths, new ControlRequest("down"), cancellation);
+            var answer = await ControlClient.TryAskAsync(paths, new ControlRequest("down") { Drain = mustDrain }, cancellation);
+            mustDrain &= answer?.Done != ArchiveDrain.Done;
             var clock = Stopwatch.StartNew();
             while (ProcessTree.IsAlive(pid) && IsHeld(paths.Lock))
             {
@@ -49,6 +51,11 @@ internal static class ClusterStop
         {
             await Console.Error.WriteLineAsync(
                 $"No write quorum answered: the commits that waited for one were not acknowledged ({waiting}).");
+        }
+
+        if (mustDrain)
+        {
+            await ArchiveDrain.StoppedAsync(ClusterSpec.Load(paths.Spec)!, paths, await LockAsync(paths, cancellation), cancellation);
         }
 
         if (spec is not null)
@@ -84,7 +91,28 @@ internal static class ClusterStop
         return isClean || force ? 0 : CliException.Failed;
     }
 
-    private static bool IsHeld(string file)
+    /// <summary>Takes the supervisor's lock, after a supervisor that is stopping has ended.</summary>
+    /// <exception cref="CliException">Another process keeps it.</exception>
+    public static async Task<FileStream> LockAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        for (var clock = Stopwatch.StartNew(); IsHeld(paths.Lock); await Task.Delay(20, cancellation))
+        {
+            if (clock.Elapsed > Deadline)
+            {
+                throw new CliException($"Another process is running the cluster in {paths.Folder}; repeat the command.");
+            }
+        }
+
+        return new FileStream(paths.Lock, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+    }
+
+    /// <summary>Releases without the marker had no membership record either.</summary>
+    private static bool HasDatabase(ClusterPaths volume, ClusterSpec spec) => File.Exists(volume.VolumeMarker)
+        || (spec.RestoredFrom is null && !File.Exists(volume.Membership)
+            && Directory.Exists(Path.Combine(volume.DataOf("storage-0"), "group-0")));
+
+    /// <summary>Whether a process has a lock file open.</summary>
+    public static bool IsHeld(string file)
     {
         try
         {

@@ -58,7 +58,7 @@ internal sealed class ControlServer : IAsyncDisposable
             {
                 "status" => new ControlAnswer(null, 0, await _supervisor.StatusAsync(), null),
                 "starting" => new ControlAnswer(null, 0, await _supervisor.StartingAsync(_stop.Token), null),
-                "down" => Down(),
+                "down" => await DownAsync(request.Drain),
                 "replica add" => new ControlAnswer(null, 0, null, await _supervisor.AddReplicaAsync(request.Target)),
                 "replica declare" => new(null, 0, null, await _supervisor.AddReplicaAsync(request.Replica!.AsOf, request.Replica.Name)),
                 "replica remove" => new ControlAnswer(null, 0, null, await _supervisor.RemoveReplicaAsync(request.Target ?? "")),
@@ -75,8 +75,9 @@ internal sealed class ControlServer : IAsyncDisposable
                 "upgrade" => new ControlAnswer(null, 0, null, null, Upgrade: await _supervisor.Upgrades.HandleAsync(request.Upgrade!)),
                 "history" => new ControlAnswer(null, 0, null, null, History: _supervisor.HistoryLaunch),
                 "load" => new ControlAnswer(null, 0, null, null, Storage: _supervisor.StorageLaunches),
-                "kept status" => new ControlAnswer(null, 0, await _supervisor.Kept.StatusAsync(Guid.Parse(request.Target!)), null),
-                "kept delete" => new ControlAnswer(null, 0, null, await _supervisor.Kept.DeleteAsync(request.Target!)),
+                "kept status" => new(null, 0, await _supervisor.Kept.Reports.StatusAsync(Guid.Parse(request.Target!), request.Force), null),
+                "kept list" => new(null, 0, null, null) { Kept = await _supervisor.Kept.Reports.CountAsync() },
+                "kept delete" => new ControlAnswer(null, 0, null, await _supervisor.Kept.Deletion.RunAsync(request.Target!, request.Force)),
                 "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),
                 _ => new ControlAnswer(null, 0, null, await _supervisor.DrillAsync(request.Command, request.Target ?? "", request.Amount)),
             };
@@ -106,9 +107,10 @@ internal sealed class ControlServer : IAsyncDisposable
         return new ControlAnswer(null, 0, null, "done");
     }
 
-    private ControlAnswer Down()
+    private async Task<ControlAnswer> DownAsync(bool drains)
     {
+        await (drains ? ArchiveDrain.RunningAsync(_supervisor, _supervisor.Kept, _supervisor.Stopping) : Task.CompletedTask);
         _supervisor.RequestStop();
-        return new ControlAnswer(null, 0, null, "stopping");
+        return new ControlAnswer(null, 0, null, drains ? ArchiveDrain.Done : "stopping");
     }
 }

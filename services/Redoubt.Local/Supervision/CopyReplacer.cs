@@ -4,7 +4,7 @@ using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Storage;
-using Redoubt.Processes;
+using Redoubt.Protocol;
 
 namespace Redoubt.Local.Supervision;
 
@@ -17,8 +17,8 @@ internal sealed class CopyReplacer(
     private readonly Stopwatch _stalled = new();
     private CopyReplacement.Stage _stage = stage;
 
-    /// <summary>The first copy that lacks branches, with its last answer.</summary>
-    private (string Name, int? Incomplete, long? Bytes) _lacking;
+    /// <summary>The first copy that lacks something, with its last answer.</summary>
+    private (string Name, string? What, BranchesReport? Progress) _lacking;
 
     /// <summary>Stores which copy is being replaced, or that none is.</summary>
     public required Action<string?> Record { get; init; }
@@ -51,15 +51,23 @@ internal sealed class CopyReplacer(
         bool isMember = (isSwitched || _stage == CopyReplacement.Stage.Started)
             && await issuer.IsMemberAsync(storage().Successor ?? holder, cancellation);
 
-        // Only those are asked that the stage waits for: another one may hang.
-        bool asksOthers = _stage == CopyReplacement.Stage.Wanted && Directory.Exists(paths.Branches);
+        // Nobody is asked unless the stage waits for an answer: a copy may hang.
+        bool asksOthers = _stage == CopyReplacement.Stage.Wanted, asksHolder = isSwitched && isMember;
+        var reports = asksOthers || asksHolder ? await KeptStorage.AskAsync(status, storage().Copies) : [];
+        var inventory = reports.Length == 0 ? null : new Inventory(reports, VolumeShape.ForCopies(reports.Length).WriteQuorum);
+        if (asksHolder && inventory!.Incomplete.FirstOrDefault(holding => holding.IsLost) is { } lost)
+        {
+            throw new CliException($"{old.Is.Name} keeps its old disk, because {lost.Message}.");
+        }
+
         var views = new List<CopyView>();
         foreach (var other in others)
         {
-            views.Add(await ViewAsync(other, asksOthers && !views.Exists(view => view.LacksBranches)));
+            views.Add(await ViewAsync(other, reports, asksOthers && !views.Exists(view => view.LacksBranches) ? inventory : null));
         }
 
-        return new(_stage, await ViewAsync(holder, isSwitched && isMember), views, WriteQuorum: 0, HasRoomBeside: true, isMember);
+        return new(
+            _stage, await ViewAsync(holder, reports, asksHolder ? inventory : null), views, WriteQuorum: 0, HasRoomBeside: true, isMember);
     }
 
     public async Task DoAsync(CopyReplacement.Step step, CancellationToken cancellation)
@@ -82,7 +90,11 @@ internal sealed class CopyReplacer(
                 break;
             case CopyReplacement.Step.Retire:
                 await (Holder == old ? Task.CompletedTask : old.StopAsync(TimeSpan.FromSeconds(20)));
-                Array.ForEach(OtherDisks(Holder.Is), folder => Folders.Empty(folder));
+                foreach (string disk in VolumeFolders.OtherDisks(paths, paths.NameOf(Holder.Is.DataDir)))
+                {
+                    VolumeFolders.DeleteData(disk, paths.VolumeFolder);
+                }
+
                 Record(null);
                 _stage = CopyReplacement.Stage.None;
                 break;
@@ -90,7 +102,7 @@ internal sealed class CopyReplacer(
                 string log = paths.LogOf(paths.NameOf(joining.Is.DataDir));
                 throw new CliException($"The new {old.Is.Name} cannot start: {failure.TrimEnd('.')}; see {log}");
             case CopyReplacement.Step.AwaitBranches when _stalled.Elapsed > StallTimeout:
-                string state = _lacking.Incomplete is { } n ? $"still lacks {Plural.Of(n, "branch", "branches")}" : "does not answer";
+                string state = _lacking.What is { } what ? $"still lacks {what}" : "does not answer";
                 throw new CliException($"{_lacking.Name} {state}, so no disk is given up; see ./redoubt logs {_lacking.Name}");
             default:
                 await Task.Delay(PollInterval, cancellation);
@@ -98,25 +110,28 @@ internal sealed class CopyReplacer(
         }
     }
 
-    private string[] OtherDisks(ManagedProcess.Definition holder) =>
-    [
-        .. Directory.GetDirectories(paths.Folder).Select(paths.NameOf).Where(disk => disk.Split('.')[0] == holder.Name)
-            .Select(paths.DataOf).Where(folder => folder != holder.DataDir && Directory.Exists(folder)),
-    ];
-
-    /// <summary>One that does not run is not waited for.</summary>
-    private async Task<CopyView> ViewAsync(ManagedProcess copy, bool isAsked)
+    /// <summary>Another copy that does not run is not waited for. Without an inventory, none is.</summary>
+    private async Task<CopyView> ViewAsync(ManagedProcess copy, InventoryCopy[] reports, Inventory? inventory)
     {
-        bool runs = isAsked && await copy.IsKeptAliveAsync() && copy.Failure is null;
-        var report = runs ? await status.AskStorageAsync(copy) : null;
-        bool lacks = runs && report is not { Branches: null or { Incomplete: 0 } };
-        var now = (copy.Is.Name, report?.Branches?.Incomplete, report?.Branches?.Bytes);
+        string name = copy.Is.Name;
+        if (inventory is null || (name != old.Is.Name && (!await copy.IsKeptAliveAsync() || copy.Failure is not null)))
+        {
+            return new CopyView(name, Serves: false, IsComplete: false);
+        }
+
+        int index = Array.FindIndex(reports, report => report.Name == name);
+        var report = reports[index].Report;
+        var missing = inventory.Incomplete.FirstOrDefault(holding => !holding.IsLost && holding.Lacking.Contains(name));
+        bool lacks = report is null
+            ? name == old.Is.Name || Directory.Exists(paths.Branches)
+            : inventory.Lacks(index) || missing is not null;
+        var now = (Name: name, report is null ? null : missing?.Title ?? "a branch", report?.Branches);
         if (lacks && now != _lacking && (report is not null || now.Name != _lacking.Name))
         {
             _lacking = now;
             _stalled.Restart();
         }
 
-        return new CopyView(copy.Is.Name, Serves: runs, IsComplete: false, LacksBranches: lacks);
+        return new CopyView(name, Serves: true, IsComplete: false, LacksBranches: lacks);
     }
 }

@@ -1,11 +1,13 @@
 using System.Diagnostics;
+using Redoubt.Control.Environments;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>The storage processes of a kept volume, which keep their addresses for the supervisor's life. One caller at a time.</summary>
+/// <summary>The storage processes of a volume without a primary, from one start to the stop. One caller at a time changes them.</summary>
 /// <param name="spec">The cluster with that volume.</param>
 /// <param name="paths">Where it is.</param>
 /// <param name="processes">In index order.</param>
@@ -13,44 +15,151 @@ namespace Redoubt.Local.Supervision;
 internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess> processes, LogFile membership)
     : IAsyncDisposable
 {
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20), RetryInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>A cluster that copies from the volume asks every second.</summary>
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(15);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly long _createdAt = Stopwatch.GetTimestamp();
+    private volatile IReadOnlyList<ManagedProcess> _processes = processes;
+    private volatile ManagedProcess? _successor;
     private VolumeStorage? _running;
-    private long _askedAt;
+    private long _askedAt, _triedAt;
 
-    public IReadOnlyList<ManagedProcess> Processes => processes;
+    public IReadOnlyList<ManagedProcess> Processes => _processes;
 
     public StorageClient Client => _running!.Client;
 
     public bool IsLeased => _askedAt != 0 && Stopwatch.GetElapsedTime(_askedAt) < Lease;
 
+    public TimeSpan Age => Stopwatch.GetElapsedTime(_createdAt);
+
+    public bool IsStopping => _stop.IsCancellationRequested;
+
+    /// <summary>The last <see cref="BeginMove"/>.</summary>
+    public Task Move { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Why the last move that has ended has failed; null: it has not.</summary>
+    public string? MoveFailure { get; private set; }
+
     /// <summary>What a process and its log are called beside that of the present volume.</summary>
     public static string NameOf(string process, Guid volume) => $"{process}.{volume.ToString("N")[..8]}";
+
+    /// <summary>How the processes are started, in index order.</summary>
+    public static IEnumerable<ManagedProcess.Definition> Define(ClusterSpec spec, ClusterPaths paths) =>
+        ClusterDefinition.Define(spec, paths, pgBin: "", shim: "", port: 0).SkipLast(1)
+            .Select(process =>
+                process with { Environment = ClusterDefinition.Merge(process.Environment, [new(Variables.ScrubAtStart, "1")]) });
+
+    /// <summary>What the copies of any volume report. A process whose folder is gone lives on its open files, and does not count.</summary>
+    public static Task<InventoryCopy[]> AskAsync(StatusReader status, IEnumerable<ManagedProcess> copies) =>
+        Task.WhenAll(copies.Select(async copy => new InventoryCopy(
+            copy.Is.Name, copy.Is.Zone,
+            HasFolder(copy) && await StatusReader.IsListeningAsync(copy) ? await status.AskStorageAsync(copy) : null)));
+
+    public static bool HasFolder(ManagedProcess process) => Directory.Exists(Path.Combine(process.Is.DataDir, "group-0"));
 
     /// <summary>Keeps it running for a while.</summary>
     public void Renew() => _askedAt = Stopwatch.GetTimestamp();
 
-    public async Task StartAsync()
+    /// <summary>Starts the processes. A later call retries those that could not start, or have lost their folders.</summary>
+    /// <param name="status">Asks them.</param>
+    /// <param name="held">The copies that must stay down.</param>
+    public async Task StartAsync(StatusReader status, IReadOnlySet<string> held)
     {
-        if (_running is null)
+        if (_running is not null && Stopwatch.GetElapsedTime(_triedAt) < RetryInterval)
         {
-            await Task.WhenAll(processes.Select(process => process.StartAsync()));
-            _running = new VolumeStorage(spec, paths, () => (processes, null), membership);
+            return;
+        }
+
+        _triedAt = Stopwatch.GetTimestamp();
+        VolumeSwitch.Prepare(paths, spec);
+        foreach (var process in _processes.Where(process => !held.Contains(process.Is.Name)))
+        {
+            try
+            {
+                bool isOrphaned =
+                    !HasFolder(process) && await status.AskStorageAsync(process) is { Segments.Count: > 0 } && !HasFolder(process);
+                await (isOrphaned ? process.KillAsync(stay: false, wipe: false) : process.StartAsync());
+            }
+            catch (Exception e) when (LocalUpgrades.IsFailure(e))
+            {
+                process.Note($"could not be started: {e.Message}");
+            }
+        }
+
+        _running ??= new VolumeStorage(spec, paths, Places, membership);
+    }
+
+    /// <summary>Has the issuer look at the processes again.</summary>
+    public void Resume() => _running?.Issuer.Resume();
+
+    /// <summary>The process of a copy, and its successor.</summary>
+    public IEnumerable<ManagedProcess> Of(string copy) =>
+        _processes.Append(_successor).OfType<ManagedProcess>().Where(p => p.Is.Name == copy);
+
+    /// <summary>Takes a copy to the disk that the present volume has for it, in the background, and empties its other disks.</summary>
+    /// <param name="host">The supervisor.</param>
+    /// <param name="copy">Its name.</param>
+    /// <param name="record">Stores the copy's new disk, with the processes that the volume has from then on.</param>
+    public void BeginMove(IUpgradeHost host, string copy, Action<string, IReadOnlyList<ManagedProcess>> record)
+    {
+        var old = _processes.Single(process => process.Is.Name == copy);
+        string disk = KeptDisks.DiskOf(host.Spec, copy), folder = paths.For(spec).DataOf(disk);
+        var stage = old.Is.DataDir == folder ? CopyReplacement.Stage.Switched : CopyReplacement.Stage.Wanted;
+        var replacer = new CopyReplacer(old, stage, Places, _running!.Issuer, host.Status, paths.For(spec))
+        {
+            // The folders themselves tell the next supervisor what is left to do.
+            Record = _ => { },
+            StartSuccessor = () =>
+                (_successor = host.NewProcess(StorageSuccessor.Of(old.Is, folder), NameOf(copy, spec.Volume))).StartAsync(),
+            Switch = successor =>
+            {
+                List<ManagedProcess> next = [.. _processes.Select(process => process == old ? successor : process)];
+                record(disk, next);
+                _processes = next;
+                _successor = null;
+                StorageSuccessor.Announce(successor, next);
+                return Task.CompletedTask;
+            },
+        };
+        Move = Task.Run(() => MoveAsync(replacer, old));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await Move;
+        await (_running?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await Task.WhenAll(_processes.Select(process => process.StopAsync(StopTimeout)));
+        _stop.Dispose();
+    }
+
+    private async Task MoveAsync(CopyReplacer replacer, ManagedProcess old)
+    {
+        try
+        {
+            await replacer.RunAsync(_stop.Token);
+            MoveFailure = null;
+        }
+        catch (Exception e) when (LocalUpgrades.IsFailure(e))
+        {
+            old.Note(MoveFailure = e.Message);
+            await Task.Delay(RetryInterval, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        finally
+        {
+            // In this order: the issuer takes the disk of a process that it is not told of for lost.
+            await (_successor?.StopAsync(StopTimeout) ?? Task.CompletedTask);
+            _successor = null;
+            await (replacer.Holder == old ? Task.CompletedTask : old.StopAsync(StopTimeout));
         }
     }
 
-    public async Task StopAsync()
+    private (IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor) Places()
     {
-        if (_running is { } running)
-        {
-            _running = null;
-            await running.DisposeAsync();
-        }
-
-        await Task.WhenAll(processes.Select(process => process.StopAsync(StopTimeout)));
+        // In this order: a successor is among the processes before it stops being one.
+        var successor = _successor;
+        return (_processes, successor);
     }
-
-    public ValueTask DisposeAsync() => new(StopAsync());
 }

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
-using System.Diagnostics;
 using Redoubt.Control.Status;
 using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Upgrades;
+using Redoubt.Orchestration.Kept;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Wal;
@@ -14,17 +13,19 @@ using Redoubt.Wal;
 namespace Redoubt.Local.Supervision;
 
 /// <summary>
-/// The volumes that a cluster had before its major upgrades and rollbacks. The storage of one runs while pages are copied from it or into
-/// it, until the archive has its last record, and while somebody asks for it (docs/decisions/0200).
+/// The volumes that a cluster had before its major upgrades and rollbacks. Their storage runs as <see cref="KeptUpkeep"/>
+/// decides, and each copy follows the present volume's from disk to disk (docs/decisions/0228).
 /// </summary>
 internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyncDisposable
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500), StartingPoll = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500), IdlePoll = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<Guid, KeptStorage> _storage = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _gate = new(1);
     private readonly ChangeSignal _changed = new();
+
+    /// <summary>The copies whose disks a drill has taken away. An upgrade starts every copy.</summary>
+    private readonly HashSet<string> _held = [];
     private Task _running = Task.CompletedTask;
     private string? _said;
 
@@ -32,6 +33,10 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
     public IEnumerable<ClusterStatus.Member> Members => _storage.SelectMany(volume => volume.Value.Processes
         .Where(process => process.State != ProcessStates.Stopped)
         .Select(process => LocalUpgrades.Describe(process) with { Name = KeptStorage.NameOf(process.Is.Name, volume.Key) }));
+
+    public KeptReports Reports => new(host, this, _stop.Token);
+
+    public KeptDeletion Deletion => new(host, this, _stop.Token);
 
     private IReadOnlyList<KeptVolume> All => host.Spec.Kept ?? [];
 
@@ -48,6 +53,7 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
     /// <summary>Takes over the running processes of a volume that is about to be replaced. Its issuer must have ended.</summary>
     public void Adopt(ClusterSpec old, IReadOnlyList<ManagedProcess> processes)
     {
+        _held.Clear();
         _storage[old.Volume] = new KeptStorage(old, host.Paths, processes, membership);
         foreach (var process in processes)
         {
@@ -57,6 +63,13 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
 
     /// <summary>Has the background work look again.</summary>
     public void Notify() => _changed.Raise();
+
+    /// <summary>Some process has been started, perhaps on a new disk.</summary>
+    public void Resume()
+    {
+        _storage.Values.ToList().ForEach(storage => storage.Resume());
+        Notify();
+    }
 
     /// <summary>Deletes the records of the branches that have ended with their volumes.</summary>
     public void ForgetBranches()
@@ -68,59 +81,66 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
         }
     }
 
-    /// <summary>Starts the storage of a kept volume, and describes it once a write quorum is ready.</summary>
-    /// <exception cref="CliException">There is no such volume, or it does not start.</exception>
-    public async Task<ClusterStatus> StatusAsync(Guid volume)
+    /// <exception cref="CliException">There is no such volume.</exception>
+    public KeptVolume Find(Guid volume) => All.FirstOrDefault(kept => kept.Volume == volume)
+        ?? throw new CliException($"That snapshot is gone; ./redoubt snapshot list {Options} lists the others.");
+
+    /// <summary>Null: it does not run.</summary>
+    public KeptStorage? StorageOf(Guid volume) => _storage.GetValueOrDefault(volume);
+
+    /// <summary>The processes that share a disk with a copy of the present volume.</summary>
+    public List<ManagedProcess> Beside(string copy) => [.. _storage.Values.SelectMany(storage => storage.Of(copy))];
+
+    /// <summary>Whether another volume of the cluster copies pages from it.</summary>
+    public bool IsSource(Guid volume) => ReadersOf(volume).Any();
+
+    /// <inheritdoc cref="KeptUpkeep.View.AreDisksChecked"/>
+    public bool AreDisksChecked(KeptVolume kept) =>
+        kept.Checked is { } known && known == KeptDisks.Fingerprint(host.Paths, kept.In(host.Spec));
+
+    public async Task<KeptHealth> HealthAsync(KeptVolume kept, KeptStorage storage) =>
+        HealthOf(kept, await KeptStorage.AskAsync(host.Status, storage.Processes));
+
+    /// <summary>Why a volume is not settled; null: it is, or it is gone.</summary>
+    public async Task<ArchiveBacklog?> BacklogAsync(Guid volume)
     {
-        var storage = await LockedAsync(() => LeaseAsync(volume));
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(StartingPoll, _stop.Token))
+        if (All.FirstOrDefault(kept => kept.Volume == volume) is not { IsSettled: false } kept)
         {
-            storage.Renew();
-            var members = await DescribeAsync(storage.Processes);
-            int ready = members.Count(m => m.State == ProcessStates.Ready && m.Segments!.All(s => s.State == SegmentStates.Complete));
-            var kept = Find(volume);
-            var untaken = kept.Snapshots.FirstOrDefault(snapshot => snapshot.Id is null);
-            if (untaken is not null && kept.IsSettled)
-            {
-                throw new CliException($"PostgreSQL {kept.Postgres} has never started, so {untaken.Name} holds no commit of its own; "
-                    + "restore the snapshot from before the upgrade.");
-            }
-
-            if (ready >= host.Spec.WriteQuorum && untaken is null)
-            {
-                return new ClusterStatus { Name = host.Spec.Name, Phase = ClusterPhases.Ready, Processes = members };
-            }
-
-            if (clock.Elapsed > Deadline)
-            {
-                string log = KeptStorage.NameOf(members[0].Name, volume);
-                throw new CliException($"The storage of an earlier volume does not start; see ./redoubt logs {log} {Options}");
-            }
+            return null;
         }
+
+        var backlog = StorageOf(volume) is { } storage ? BacklogOf(kept, await KeptStorage.AskAsync(host.Status, storage.Processes)) : null;
+        return backlog ?? new ArchiveBacklog("its storage has not reported its last state", IsStalled: false, Progress: 0);
     }
 
-    /// <summary>Deletes a snapshot of a kept volume, and the volume with its last one.</summary>
-    /// <returns>What has become of the volume, as a sentence.</returns>
-    /// <exception cref="CliException">There is no such snapshot, or pages are still copied from its volume.</exception>
-    public async Task<string> DeleteAsync(string name)
+    /// <summary>Starts the storage of a volume, and keeps it running for a while.</summary>
+    public Task<KeptStorage> LeaseAsync(Guid volume) => LockedAsync(async () =>
     {
-        var kept = Find(host.Spec.HolderOf(name).Volume);
-        for (var clock = Stopwatch.StartNew(); IsSource(kept.Volume); await Task.Delay(StartingPoll, _stop.Token))
+        var storage = await StartAsync(Find(volume));
+        storage.Renew();
+        Notify();
+        return storage;
+    });
+
+    /// <summary>Does to the rest of a copy's disk what the drill kill, stop, start or wipe does to the present volume.</summary>
+    public Task DrillAsync(string kind, string copy) => All.Count == 0 ? Task.CompletedTask : LockedAsync(async () =>
+    {
+        if (kind is "stop" or "start")
         {
-            if (clock.Elapsed > Deadline)
-            {
-                throw new CliException($"{host.Spec.Name} still copies pages from the volume of {name}; "
-                    + $"wait until ./redoubt status {Options} no longer reports that.");
-            }
+            _ = kind == "stop" ? _held.Add(copy) : _held.Remove(copy);
         }
 
-        if (Find(kept.Volume).Snapshots.Count > 1)
+        var processes = Beside(copy);
+        await Task.WhenAll(processes.Where(_ => kind != "start").Select(process => process.KillAsync(stay: true, wipe: false)));
+        foreach (var kept in kind == "wipe" ? All : [])
         {
-            _ = await StatusAsync(kept.Volume);
+            VolumeFolders.DeleteData(host.Paths.Process(KeptDisks.DiskOf(host.Spec, copy)), kept.VolumeFolder);
         }
 
-        return await LockedAsync(() => RemoveAsync(Find(kept.Volume), name));
-    }
+        await Task.WhenAll(processes.Where(_ => !_held.Contains(copy)).Select(process => process.StartAsync()));
+        Resume();
+        return true;
+    });
 
     /// <summary>The storage of the present volume must have stopped.</summary>
     public async ValueTask DisposeAsync()
@@ -128,43 +148,11 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _gate.WaitAsync();
-        await Task.WhenAll(_storage.Values.Select(storage => storage.StopAsync()));
+        await Task.WhenAll(_storage.Values.Select(storage => storage.DisposeAsync().AsTask()));
     }
 
-    /// <summary>Whether the archive has all that a write quorum has.</summary>
-    private static bool IsArchived(ClusterSpec spec, ClusterStatus.Member[] members) => Enumerable.Range(0, spec.Groups).All(group =>
-    {
-        var copies = members.SelectMany(member => member.Segments!).Where(segment => segment.Group == group).ToList();
-        var ends = copies.Select(copy => Lsn.Parse(copy.Scl)).OrderDescending().ToList();
-        return ends.Count >= spec.WriteQuorum && copies.Exists(copy => copy.Archive is { IsWriter: true, LagMs: 0, Window.To: not null }
-            && Lsn.Parse(copy.Archive.End) >= ends[spec.WriteQuorum - 1]);
-    });
-
-    /// <summary>
-    /// Whether the archive has the volume's last state. A primary that was killed can leave WAL on a write quorum that never becomes
-    /// durable, so that <see cref="IsArchived"/> stays false.
-    /// </summary>
-    private async Task<bool> IsLastStateArchivedAsync(KeptVolume kept)
-    {
-        ulong end = Math.Max(kept.Snapshots.Max(snapshot => snapshot.Lsn), kept.DeletedLsn ?? 0);
-        var reports = await Task.WhenAll(_storage[kept.Volume].Processes.Select(host.Status.AskStorageAsync));
-        var segments = reports.OfType<StorageReport>().SelectMany(report => report.Segments).ToList();
-        return Enumerable.Range(0, host.Spec.Groups).All(group => segments.Exists(segment => segment.Group == group
-            && segment.Archive is { IsWriter: true, LagMs: 0, Window.To: not null } archive
-            && Lsn.TryParse(archive.At, out var at) && at.Value >= end));
-    }
-
-    private KeptVolume Find(Guid volume) => All.FirstOrDefault(kept => kept.Volume == volume)
-        ?? throw new CliException($"That snapshot is gone; ./redoubt snapshot list {Options} lists the others.");
-
-    private bool IsSource(Guid volume) =>
-        All.Select(kept => kept.RestoredFrom).Append(host.Spec.RestoredFrom)
-            .Any(from => from is { IsOwn: true } && from.ClusterVolume == volume);
-
-    private Task<ClusterStatus.Member[]> DescribeAsync(IEnumerable<ManagedProcess> processes) =>
-        Task.WhenAll(processes.Select(host.Status.DescribeAsync));
-
-    private async Task<T> LockedAsync<T>(Func<Task<T>> work)
+    /// <summary>Nothing else starts, stops or removes a volume meanwhile.</summary>
+    public async Task<T> LockedAsync<T>(Func<Task<T>> work)
     {
         await _gate.WaitAsync(_stop.Token);
         try
@@ -177,29 +165,56 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
         }
     }
 
-    private async Task<KeptStorage> LeaseAsync(Guid volume)
-    {
-        var storage = await StartAsync(Find(volume));
-        storage.Renew();
-        Notify();
-        return storage;
-    }
-
-    private async Task<KeptStorage> StartAsync(KeptVolume kept)
+    /// <summary>Only inside <see cref="LockedAsync"/>.</summary>
+    public async Task<KeptStorage> StartAsync(KeptVolume kept)
     {
         var spec = kept.In(host.Spec);
         if (!_storage.TryGetValue(kept.Volume, out var storage))
         {
             VolumeSwitch.Prepare(host.Paths, spec);
             await StartSourceAsync(spec);
-            var processes = ClusterDefinition.Define(spec, host.Paths, pgBin: "", shim: "", port: 0).SkipLast(1)
+            var processes = KeptStorage.Define(spec, host.Paths)
                 .Select(process => host.NewProcess(process, KeptStorage.NameOf(process.Name, kept.Volume)));
             _storage[kept.Volume] = storage = new KeptStorage(spec, host.Paths, [.. processes], membership);
+            if (kept.Checked is not null)
+            {
+                // Files that have changed while nothing ran may be damaged anywhere.
+                var scrubbed = AreDisksChecked(kept) ? kept.ScrubbedAt : DateTimeOffset.UnixEpoch;
+                Change(kept.Volume, now => now with { Checked = null, ScrubbedAt = scrubbed });
+            }
         }
 
-        await storage.StartAsync();
+        await storage.StartAsync(host.Status, _held);
         return storage;
     }
+
+    /// <summary>Deletes a volume. Only inside <see cref="LockedAsync"/>.</summary>
+    public async Task RemoveAsync(KeptVolume kept)
+    {
+        if (_storage.TryRemove(kept.Volume, out var storage))
+        {
+            await storage.DisposeAsync();
+        }
+
+        ForgetBranches();
+        VolumeFolders.Release(host.Paths with { VolumeFolder = kept.VolumeFolder });
+        host.ChangeVolumes(spec =>
+            spec with { Kept = spec.Kept!.Where(k => k.Volume != kept.Volume).ToList() is [_, ..] rest ? rest : null });
+        host.Upgrades.SweepFolders();
+    }
+
+    /// <summary>Changes a volume's record.</summary>
+    public void Change(Guid volume, Func<KeptVolume, KeptVolume> change) =>
+        host.ChangeVolumes(spec => spec with { Kept = [.. spec.Kept!.Select(kept => kept.Volume == volume ? change(kept) : kept)] });
+
+    private IEnumerable<ClusterSpec> ReadersOf(Guid volume) => All.Select(kept => kept.In(host.Spec)).Append(host.Spec)
+        .Where(spec => spec.RestoredFrom is { IsOwn: true } from && from.ClusterVolume == volume);
+
+    private KeptHealth HealthOf(KeptVolume kept, InventoryCopy[] copies) =>
+        new(copies, host.Spec.WriteQuorum, [.. kept.Snapshots.Where(s => s.Id is not null).Select(s => (s.Id!, s.Name))]);
+
+    private ArchiveBacklog? BacklogOf(KeptVolume kept, InventoryCopy[] copies) => host.Spec.Archive is null ? null
+        : ArchiveBacklog.Of(copies, host.Spec.WriteQuorum, new Lsn(Math.Max(kept.Snapshots.Max(s => s.Lsn), kept.DeletedLsn ?? 0)));
 
     private async Task StartSourceAsync(ClusterSpec spec)
     {
@@ -216,20 +231,9 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
         while (true)
         {
             var next = _changed.Next;
-            bool isBusy = true;
-            try
-            {
-                isBusy = await LockedAsync(RoundAsync);
-            }
-            catch (Exception e) when (e is CliException or IOException or UnauthorizedAccessException or Win32Exception)
-            {
-                if (e.Message != _said)
-                {
-                    host.Note(_said = e.Message);
-                }
-            }
-
-            await (isBusy ? Task.Delay(PollInterval, _stop.Token) : next.WaitAsync(_stop.Token));
+            bool isBusy = await LockedAsync(RoundAsync);
+            await (isBusy ? Task.Delay(PollInterval, _stop.Token) : next.WaitAsync(IdlePoll, _stop.Token))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -243,37 +247,114 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
             return true;
         }
 
-        bool isBusy = false;
+        await TryAsync(async () =>
+        {
+            if (await ReleaseAsync(seen.RestoredFrom, host.Storage))
+            {
+                host.ChangeVolumes(spec => spec with { RestoredFrom = null });
+            }
+        });
         foreach (var kept in seen.Kept ?? [])
         {
-            if (!kept.IsSettled || kept.RestoredFrom is not null || IsSource(kept.Volume)
-                || _storage.GetValueOrDefault(kept.Volume)?.IsLeased == true)
+            await TryAsync(() => MaintainAsync(kept.Volume));
+        }
+
+        return !_storage.IsEmpty;
+    }
+
+    /// <summary>One volume's failure does not hold up the others.</summary>
+    private async Task TryAsync(Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception e) when (LocalUpgrades.IsFailure(e))
+        {
+            if (e.Message != _said)
             {
-                isBusy = true;
+                host.Note(_said = e.Message);
+            }
+        }
+    }
+
+    private async Task MaintainAsync(Guid volume)
+    {
+        var storage = StorageOf(volume) is null ? null : await StartAsync(Find(volume));
+        var copies = storage is null ? null : await KeptStorage.AskAsync(host.Status, storage.Processes);
+        if (storage is not null && await ReleaseAsync(Find(volume).RestoredFrom, storage.Processes))
+        {
+            Change(volume, now => now with { RestoredFrom = null });
+        }
+
+        bool hasLastState = storage is not null && await TakeLastSnapshotAsync(Find(volume), storage, copies!);
+
+        // In this order: a move changes the record before it ends.
+        bool isMoving = storage is { Move.IsCompleted: false };
+        var kept = Find(volume);
+        var health = copies is null ? null : HealthOf(kept, copies);
+        string? misplaced = KeptDisks.Misplaced(host.Paths, host.Spec, kept).FirstOrDefault(copy => !_held.Contains(copy));
+        if (misplaced is not null && !isMoving && health is { HasQuorum: true, Lost: [] })
+        {
+            storage!.BeginMove(host, misplaced, (disk, processes) => RecordMove(volume, misplaced, disk, processes));
+        }
+
+        var scrubbed = kept.ScrubbedAt ?? DateTimeOffset.FromUnixTimeMilliseconds(kept.Snapshots.Max(s => s.CreatedUnixMs));
+        var view = new KeptUpkeep.View
+        {
+            Runs = storage is not null,
+            IsInUse = kept.RestoredFrom is not null || IsSource(volume) || storage?.IsLeased == true || isMoving || misplaced is not null,
+            IsArchived = kept.IsSettled,
+            HasArchivedAll = !kept.IsSettled && hasLastState && BacklogOf(kept, copies!) is null,
+            AreDisksChecked = storage is null && AreDisksChecked(kept),
+            IsScrubDue = (DateTimeOffset.UtcNow - scrubbed).Duration() > KeptUpkeep.ScrubInterval,
+            IsWhole = health?.IsWhole == true,
+            IsScrubbed = health?.IsScrubbed == true,
+        };
+        foreach (var step in KeptUpkeep.Plan(view))
+        {
+            await DoAsync(step, kept);
+        }
+    }
+
+    private async Task DoAsync(KeptUpkeep.Step step, KeptVolume kept)
+    {
+        switch (step)
+        {
+            case KeptUpkeep.Step.RecordArchived:
+                ForgetBranches();
+                Change(kept.Volume, now => now with { IsSettled = true, Branches = null });
+                break;
+            case KeptUpkeep.Step.RecordScrub:
+                Change(kept.Volume, now => now with { ScrubbedAt = DateTimeOffset.UtcNow });
+                break;
+            case KeptUpkeep.Step.Stop:
+                await StopAsync(kept, _storage[kept.Volume]);
+                break;
+            default:
                 _ = await StartAsync(kept);
-            }
-            else if (_storage.TryGetValue(kept.Volume, out var idle))
-            {
-                await idle.StopAsync();
-            }
+                break;
         }
+    }
 
-        if (await ReleaseAsync(seen.RestoredFrom, host.Storage))
+    private async Task StopAsync(KeptVolume kept, KeptStorage storage)
+    {
+        try
         {
-            host.ChangeVolumes(spec => spec with { RestoredFrom = null });
+            await storage.DisposeAsync();
+            string? files = KeptDisks.Fingerprint(host.Paths, kept.In(host.Spec));
+            Change(kept.Volume, now => now with { Checked = storage.Processes.All(KeptStorage.HasFolder) ? files : null });
         }
-
-        foreach (var kept in seen.Kept?.Where(kept => kept is not { IsSettled: true, RestoredFrom: null }) ?? [])
+        finally
         {
-            if (await ReleaseAsync(kept.RestoredFrom, _storage[kept.Volume].Processes))
-            {
-                Change(kept.Volume, now => now with { RestoredFrom = null });
-            }
-
-            await (kept.IsSettled ? Task.CompletedTask : SettleAsync(kept));
+            _ = _storage.TryRemove(kept.Volume, out _);
         }
+    }
 
-        return isBusy;
+    private void RecordMove(Guid volume, string copy, string disk, IReadOnlyList<ManagedProcess> processes)
+    {
+        ReadersOf(volume).ToList().ForEach(reader => VolumeSwitch.Point(host.Paths, reader, processes));
+        Change(volume, now => now with { Folders = ClusterDefinition.Merge(now.Folders?.AsEnumerable() ?? [], [new(copy, disk)]) });
     }
 
     /// <summary>Once all copies have all pages, deletes the upgrade's branch that they have read.</summary>
@@ -287,7 +368,7 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
 
         if (from.Root is { } root)
         {
-            await source.StartAsync();
+            await source.StartAsync(host.Status, _held);
             await AskAsync(UpgradeSweep.DeleteBranchAsync(source.Client, root.ToString("D"), from.Volume.ToString("D"), _stop.Token));
         }
 
@@ -295,71 +376,29 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
         return true;
     }
 
-    private async Task SettleAsync(KeptVolume kept)
+    /// <returns>Whether all its snapshots are known.</returns>
+    private async Task<bool> TakeLastSnapshotAsync(KeptVolume kept, KeptStorage storage, InventoryCopy[] copies)
     {
-        var (storage, id) = (_storage[kept.Volume], kept.Volume.ToString("D"));
-        var members = await DescribeAsync(storage.Processes);
-        if (members.Count(member => member.State == ProcessStates.Ready) < host.Spec.WriteQuorum)
+        // Storage takes no snapshot of a volume that no primary has ever opened. It has no commit of its own either.
+        if (kept.IsSettled || kept.Snapshots.FirstOrDefault(snapshot => snapshot.Id is null) is not { } wanted
+            || copies.All(copy => copy.Answers && copy.Segments.All(segment => segment.Epoch == 0)))
         {
-            return;
+            return true;
         }
 
-        if (kept.Snapshots.FirstOrDefault(snapshot => snapshot.Id is null) is { } wanted)
+        if (copies.Count(copy => copy.Report?.State == ProcessStates.Ready) >= host.Spec.WriteQuorum)
         {
-            // Storage takes no snapshot of a volume that no primary has ever opened. It has no commit of its own either.
-            var reports = await Task.WhenAll(storage.Processes.Select(host.Status.AskStorageAsync));
-            if (reports.All(report => report is { Segments.Count: > 0 } && report.Segments.All(segment => segment.Epoch == 0)))
-            {
-                Change(kept.Volume, now => now with { IsSettled = true });
-                return;
-            }
-
+            string id = kept.Volume.ToString("D");
             _ = await AskAsync(storage.Client.CallAsync(id, new StorageCall.TakeSnapshot(id, wanted.Name, ""), _stop.Token));
             var all = VolumeSwitch.UsersOwn(await AskAsync(storage.Client.ListSnapshotsAsync(id, _stop.Token)));
             Change(kept.Volume, now => now with { Snapshots = [.. all] });
         }
 
-        if (host.Spec.Archive is null || IsArchived(host.Spec, members) || await IsLastStateArchivedAsync(Find(kept.Volume)))
-        {
-            Change(kept.Volume, now => now with { IsSettled = true, Branches = null });
-        }
+        return false;
     }
 
-    private async Task<string> RemoveAsync(KeptVolume kept, string name)
-    {
-        List<KeptSnapshot> others = [.. kept.Snapshots.Where(snapshot => snapshot.Name != name)];
-        string id = kept.Volume.ToString("D"), volume = $"The volume of PostgreSQL {kept.Postgres}";
-        if (others.Count == 0 && RestoreFiles.Needing(host.Paths, kept.In(host.Spec) with { Kept = null }) is [var reader, ..])
-        {
-            throw new CliException($"{reader} still copies pages from {name}; wait until that is done, or destroy {reader} first.");
-        }
-
-        // First, so that no rollback begins with a snapshot that is gone.
-        host.ChangeVolumes(spec => spec.Rollback?.Snapshot == name ? spec with { Rollback = null } : spec);
-        if (others.Count > 0)
-        {
-            _ = await AskAsync((await StartAsync(kept)).Client.CallAsync(id, new StorageCall.DropSnapshot(id, name), _stop.Token));
-            ulong deleted = kept.Snapshots.Except(others).Select(snapshot => snapshot.Lsn).Append(kept.DeletedLsn ?? 0).Max();
-            Change(kept.Volume, now => now with { Snapshots = others, DeletedLsn = deleted });
-            Notify();
-            return $"{volume} stays on disk for these snapshots: {string.Join(", ", others.Select(snapshot => snapshot.Name))}.";
-        }
-
-        if (_storage.TryRemove(kept.Volume, out var storage))
-        {
-            await storage.StopAsync();
-        }
-
-        ForgetBranches();
-        VolumeFolders.Release(host.Paths with { VolumeFolder = kept.VolumeFolder });
-        host.ChangeVolumes(spec =>
-            spec with { Kept = spec.Kept!.Where(k => k.Volume != kept.Volume).ToList() is [_, ..] rest ? rest : null });
-        host.Upgrades.SweepFolders();
-        return $"{volume} is deleted with it.";
-    }
+    private Task<ClusterStatus.Member[]> DescribeAsync(IEnumerable<ManagedProcess> processes) =>
+        Task.WhenAll(processes.Select(host.Status.DescribeAsync));
 
     private Task<T> AskAsync<T>(Task<T> call) => LocalStorage.AskAsync(call, host.Spec.Name, Options);
-
-    private void Change(Guid volume, Func<KeptVolume, KeptVolume> change) =>
-        host.ChangeVolumes(spec => spec with { Kept = [.. spec.Kept!.Select(kept => kept.Volume == volume ? change(kept) : kept)] });
 }

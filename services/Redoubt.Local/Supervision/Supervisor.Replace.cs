@@ -29,6 +29,8 @@ internal sealed partial class Supervisor
         try
         {
             await replacer.RunAsync(_stop.Token);
+            await _kept.DrillAsync("start", old.Is.Name); // its new disk is there, whatever a drill did to the old one
+            await _kept.Reports.AwaitMovedAsync(old.Is.Name);
             var next = replacer.Holder.Is;
             return $"{target} is a new process at {next.Endpoint} now, with its disk in {next.DataDir}; the old one has ended and its disk is empty";
         }
@@ -103,13 +105,7 @@ internal sealed partial class Supervisor
         }
 
         _successor = null;
-        foreach (var process in ProcessesAndReplicas())
-        {
-            process.Become(process.Is with
-            {
-                Environment = new Dictionary<string, string>(process.Is.Environment) { [Variables.Segments] = next.Environment[Variables.Segments] },
-            });
-        }
+        StorageSuccessor.Announce(successor, ProcessesAndReplicas());
 
         // A sleeping agent learns of the new address only when it wakes, from the copies that it knows.
         await WakeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -119,23 +115,9 @@ internal sealed partial class Supervisor
 
     private ManagedProcess.Definition Successor(ManagedProcess.Definition old)
     {
-        int[] ports = FreePorts.Take(2);
-        string listen = $"127.0.0.1:{ports[0]}", http = $"127.0.0.1:{ports[1]}", endpoint = $"{new Uri(old.Endpoint!).Scheme}://{listen}";
         string[] parts = _paths.NameOf(old.DataDir).Split('.');
         string folder = _paths.For(_spec).DataOf($"{parts[0]}.{(parts.Length > 1 ? int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture) : 0) + 1}");
-        return old with
-        {
-            DataDir = folder,
-            Http = http,
-            Endpoint = endpoint,
-            Environment = new Dictionary<string, string>(old.Environment)
-            {
-                [Variables.DataDir] = folder,
-                [Variables.HttpListen] = http,
-                [Variables.Listen] = listen,
-                [Variables.Segments] = old.Environment[Variables.Segments].Replace($"{old.Name}={old.Endpoint}", $"{old.Name}={endpoint}", StringComparison.Ordinal),
-            },
-        };
+        return StorageSuccessor.Of(old, folder);
     }
 
     private (IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor) StorageProcesses()

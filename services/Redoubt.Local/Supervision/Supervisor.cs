@@ -73,6 +73,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
         _reads = new ReadPort(spec.ReadPort, FreshReplicasAsync);
         _kept = new KeptVolumes(this, _membershipLog);
+        _spawner.Started += _kept.Resume;
         Upgrades = new LocalUpgrades(this);
         _hydration = Task.CompletedTask;
         if (spec.RestoredFrom is { IsOwn: false })
@@ -135,6 +136,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             supervisor.Change(now => now with { ReadPort = supervisor._reads.Port, Replicas = replicas });
         }
 
+        RollbackMarks.Reopen(paths, spec);
         await supervisor._kept.StartAsync();
         await supervisor._gateway.ApplyAsync(spec.Gateway);
         await Task.WhenAll(supervisor._processes.Concat(supervisor._replicas).Select(process => process.StartAsync()));
@@ -166,7 +168,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         var branches = Branches.StatusAsync();
         var (processes, replicas) = Places();
         var status = await WithPortsAsync(await _status.ReadAsync(_spec, processes, replicas, _port));
-        status = Upgrades.AddTo(status, _kept.Members);
+        status = Upgrades.AddTo(await _kept.Reports.AddToAsync(status), _kept.Members);
         return await Streams.AddToAsync(status with { Branches = await branches, Import = (await Import.ObserveAsync()).Status });
     }
 
@@ -179,6 +181,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             bool isLast = clock.Elapsed > StartingPatience;
             var (processes, replicas) = Places();
             var status = await WithPortsAsync(await _status.ReadStartingAsync(_spec, processes, replicas, _port, asksProgress: isLast));
+            status = await _kept.Reports.AddToAsync(status);
             if (status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Failed || isLast)
             {
                 return status;
@@ -287,6 +290,11 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
         // Only the primary can be cut off, whichever process that is by now.
         var targets = Find(kind is "partition" or "heal" && target == "compute" ? ProcessRoles.Primary : target);
+        foreach (var copy in targets.Where(t => t.Is.Role == ProcessRoles.Storage && kind is "kill" or "stop" or "start" or "wipe"))
+        {
+            await _kept.DrillAsync(kind, copy.Is.Name);
+        }
+
         switch (kind)
         {
             case "kill":
@@ -297,6 +305,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 _volume.Issuer.Resume();
                 return $"stopped {Names(targets)}; ./redoubt drill start {(targets is [var one] && target == ProcessRoles.Primary ? one.Is.Name : target)} brings it back";
             case "start":
+                RollbackMarks.Reopen(_paths, _spec);
                 await Task.WhenAll(targets.Select(t => t.StartAsync()));
                 return $"started {Names(targets)}";
             case "wipe":
@@ -434,6 +443,17 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private static string Names(List<ManagedProcess> processes) => string.Join(", ", processes.Select(p => p.Is.Name));
 
     private async Task PostAsync(ManagedProcess process, string drill)
+    {
+        // The processes of a kept volume still have the faults that they got before the upgrade.
+        foreach (var kept in drill.Split('?')[0] is "heal" or "archive" ? _kept.Beside(process.Is.Name) : [])
+        {
+            await PostToAsync(kept, drill).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await PostToAsync(process, drill);
+    }
+
+    private async Task PostToAsync(ManagedProcess process, string drill)
     {
         try
         {

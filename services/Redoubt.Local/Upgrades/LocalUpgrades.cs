@@ -76,7 +76,7 @@ internal sealed class LocalUpgrades(IUpgradeHost host) : IAsyncDisposable
     {
         if (_run?.IsClosing == true && request
             is { Command: "replica add" or "replica declare" or "replica remove" or "failover" or "switchover" or "gateway" or "layout" }
-            or { Command: "sleep" or "history" or "kept status" or "kept delete" }
+            or { Command: "sleep" or "history" or "kept status" or "kept delete" } or { Drain: true }
             or { Command: "start", Target: not ['s', 't', 'o', 'r', ..] }
             or { Branch.Verb: not (BranchVerb.List or BranchVerb.Show) } or { Stream.Verb: not StreamVerb.List }
             or { Import.Verb: not ImportVerb.Show })

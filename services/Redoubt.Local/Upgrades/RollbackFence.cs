@@ -59,14 +59,25 @@ internal static class RollbackFence
             }
         }
 
-        return lost.Commits == 0 ? ReopenAsync(host, Timeout, stop)
-            : throw new CliException($"{lost.Describe()} {host.Spec.Name} is unchanged; repeat the command with --force.");
+        if (lost.Commits != 0)
+        {
+            throw new CliException($"{lost.Describe()} {host.Spec.Name} is unchanged; repeat the command with --force.");
+        }
+
+        var reopening = ReopenAsync(host, Timeout, stop);
+        RollbackMarks.Close(host.Paths, host.Spec);
+        return reopening;
     }
 
     private static async Task ReopenAsync(IUpgradeHost host, TimeSpan after, CancellationToken stop)
     {
         await Task.Delay(after, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (stop.IsCancellationRequested ? Task.CompletedTask : host.Primary.StartAsync());
+        if (!stop.IsCancellationRequested)
+        {
+            RollbackMarks.Reopen(host.Paths, host.Spec);
+            await host.Primary.StartAsync();
+        }
+
         host.Changing.Release();
     }
 }

@@ -155,6 +155,7 @@ internal static class StatusEndpoints
             State = s.State,
             Message = s.Message,
             Quarantined = segment.IsQuarantined,
+            IsScrubbed = segment.IsScrubbed,
             Hydrating = s.Hydrating ? new HydrationReport((long)s.HydratedPages, (long)s.PagesToHydrate, segment.HydrationProblem) : null,
             Archive = segment.Archive is not { State: var a } ? null : new ArchiveReport
             {

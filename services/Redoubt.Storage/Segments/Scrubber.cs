@@ -28,7 +28,8 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     public long Rounds => Math.Min(_logRounds, _rowRounds);
 
     /// <summary>True while it must not slow down: some WAL has not been read since the start, or the disk has corrupted data.</summary>
-    public bool IsUrgent => context.Options.ScrubBytesPerSecond > 0 && (!_readAllOnce || context.Metrics.CorruptionFound > 0);
+    public bool IsUrgent => context.Options.ScrubBytesPerSecond > 0
+        && (!_readAllOnce || context.Metrics.CorruptionFound > 0 || (context.Options.ScrubsAtStart && Rounds == 0));
 
     /// <summary>In each round of upkeep: reads some log and some rows.</summary>
     public void RunSafely()

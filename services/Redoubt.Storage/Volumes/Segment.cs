@@ -158,6 +158,9 @@ internal sealed partial class Segment : IDisposable
     /// <summary>Whole rounds of the scrub since the start.</summary>
     public long ScrubRounds => _scrubber.Rounds;
 
+    /// <summary>Whether one has ended; null: scrubbing is off.</summary>
+    public bool? IsScrubbed => _context.Options.ScrubBytesPerSecond > 0 ? ScrubRounds > 0 : null;
+
     /// <summary>The page store that counts.</summary>
     public StoreSlot Store => _slot;
 

@@ -692,6 +692,14 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: RedoubtKeptVolumeIncomplete
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtKeptVolumeIncomplete.md
+        summary: A kept volume of {{ $labels.namespace }}/{{ $labels.name }} is incomplete
+      expr: redoubt_cluster_kept_volume_incomplete > 0
+      for: 15m
+      labels:
+        severity: warning
     - alert: RedoubtVolumesCannotGrow
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtVolumesCannotGrow.md

@@ -25,6 +25,8 @@ tests:
       - {series: 'redoubt_cluster_data_lost{namespace="n", name="good"}', values: '0x210'}
       - {series: 'redoubt_storage_disk_state{namespace="n", cluster="bad"}', values: '0x9 1x200'}
       - {series: 'redoubt_storage_disk_state{namespace="n", cluster="good"}', values: '0x210'}
+      - {series: 'redoubt_cluster_kept_volume_incomplete{namespace="n", name="bad"}', values: '0x9 1x200'}
+      - {series: 'redoubt_cluster_kept_volume_incomplete{namespace="n", name="good"}', values: '0x9 1 0x200'}
       - {series: 'redoubt_cluster_volumes_can_grow{namespace="n", name="bad"}', values: '1x9 0x200'}
       - {series: 'redoubt_cluster_volumes_can_grow{namespace="n", name="good"}', values: '1x9 0 1x200'}
       - {series: 'redoubt_storage_quarantined{namespace="n", cluster="bad"}', values: '0x9 1x200'}
@@ -90,6 +92,7 @@ tests:
           - {labels: '{alertname="RedoubtNoLeader"}', value: 1}
           - {labels: '{alertname="RedoubtSegmentsIncomplete"}', value: 1}
           - {labels: '{alertname="RedoubtVolumeNearlyFull"}', value: 1}
+          - {labels: '{alertname="RedoubtKeptVolumeIncomplete"}', value: 1}
           - {labels: '{alertname="RedoubtVolumesCannotGrow"}', value: 1}
           - {labels: '{alertname="RedoubtDiskLies"}', value: 1}
           - {labels: '{alertname="RedoubtBranchesIncomplete"}', value: 1}

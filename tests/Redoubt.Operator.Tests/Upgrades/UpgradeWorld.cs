@@ -164,12 +164,23 @@ internal sealed class UpgradeWorld
             () => Put(apply.Object),
         PlanStep.AnnotatePod mark =>
             () => mark.Annotations.ToList().ForEach(a => Find(typeof(V1Pod), mark.Key.Name)!.SetAnnotation(a.Key, a.Value)),
+        PlanStep.Annotate mark when mark.Type.Kind == V1PersistentVolumeClaim.KubeKind => () => mark.Annotations.ToList()
+            .ForEach(a => Find(typeof(V1PersistentVolumeClaim), mark.Key.Name)?.SetAnnotation(a.Key, a.Value)),
         PlanStep.Delete { Uid: { } uid } => () => _objects.Find(o => o.Uid() == uid)?.Metadata.DeletionTimestamp ??= Now,
         _ => null,
     };
 
     private bool IsNew(IKubernetesObject<V1ObjectMeta> value)
     {
+        // An apply keeps the annotations that a patch has set on a claim.
+        foreach (var (key, text) in (Find(value.GetType(), value.Name()) as V1PersistentVolumeClaim)?.Annotations()?.AsEnumerable() ?? [])
+        {
+            if (key != Names.RestoreAnnotation)
+            {
+                value.SetAnnotation(key, value.GetAnnotation(key) ?? text);
+            }
+        }
+
         static string Essence(IKubernetesObject<V1ObjectMeta>? o) =>
             KubernetesJson.Serialize(new object?[] { o?.Labels(), o?.Annotations(), (o as V1ConfigMap)?.Data, (o as V1Secret)?.Data });
         return Essence(value) != Essence(Find(value.GetType(), value.Name()));
@@ -180,16 +191,6 @@ internal sealed class UpgradeWorld
         var old = Find(value.GetType(), value.Name());
         (value.Metadata.Uid, value.Metadata.CreationTimestamp) = (old?.Uid() ?? $"uid-{_uids++}", Now);
         _objects.Remove(old!);
-
-        // An apply keeps the annotations that a patch has set.
-        foreach (var (key, text) in old?.Annotations()?.AsEnumerable() ?? [])
-        {
-            if (key == VolumeLedger.SnapshotsAnnotation || key.StartsWith(VolumeLedger.SnapshotOrder, StringComparison.Ordinal))
-            {
-                value.SetAnnotation(key, text);
-            }
-        }
-
         _objects.Add(value);
         if (value is V1Pod pod)
         {
@@ -241,7 +242,7 @@ internal sealed class UpgradeWorld
         Now = Now.AddSeconds(1);
         foreach (var pod in All<V1Pod>().Where(p => p.Status is null && !IsStuck(p)))
         {
-            pod.Spec.NodeName = "w1";
+            pod.Spec.NodeName = pod.GetLabel(Names.ZoneLabel) switch { "b" => "w2", "c" => "w3", _ => "w1" };
             pod.Status = new V1PodStatus { Phase = "Running", Conditions = [new V1PodCondition { Type = "Ready", Status = "True" }] };
         }
 

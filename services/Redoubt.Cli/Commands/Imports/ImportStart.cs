@@ -123,7 +123,7 @@ internal static class ImportStart
         var status = await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(null, uri, cancellation));
         if (status.Phase == ImportPhases.Refused)
         {
-            _ = await ClusterStop.RunAsync(paths, destroy: true, force: false, cancellation);
+            _ = await ClusterStop.RunAsync(paths, destroy: true, force: true, cancellation);
         }
 
         return status;

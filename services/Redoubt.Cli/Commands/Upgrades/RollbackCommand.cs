@@ -37,8 +37,17 @@ internal static class RollbackCommand
         {
             string options = paths.Options(spec.Name);
             var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
+            if (RollbackMarks.IsUnfinished(paths, spec))
+            {
+                var resumed = new Result(spec.Kept![^1].Postgres, spec.Postgres, null, false, "The rollback was interrupted, and goes on.");
+                Console.WriteLine(resumed.Message);
+                return await FinishAsync(spec, resumed);
+            }
+
             var point = await RequireAsync(spec, status, paths, cancellation);
-            var lost = await CountAsync(status, paths, point, cancellation);
+            var lost = RollbackMarks.IsClosed(paths, spec)
+                ? new LostCommits(Commits: 0, IsExact: true)
+                : await CountAsync(status, paths, point, cancellation);
             var result = new Result(spec.Postgres, point.Postgres, lost.Commits, lost.IsExact, lost.Describe());
             Console.WriteLine(result.Message);
             if (lost.Commits != 0 && !force)
@@ -49,30 +58,42 @@ internal static class RollbackCommand
             }
 
             await Prerequisites.PrepareAsync(spec with { Postgres = point.Postgres }, paths, Console.WriteLine, cancellation);
+            Console.WriteLine($"Reading the snapshot {point.Snapshot}");
+            await RollbackProof.RequireAsync(spec, paths, isRunning: status is not null, cancellation);
             var snapshots = status is null ? [] : await ListAsync(paths, cancellation);
-            if (!force)
+            bool wasClosed = RollbackMarks.IsClosed(paths, spec);
+            if (!force && !wasClosed)
             {
                 _ = await UpgradeClient.AskAsync(paths, new UpgradeRequest(UpgradeVerb.CloseForRollback), cancellation);
             }
 
+            // A supervisor of release 0.3.0 closes the primary without a mark.
+            bool needsMark = !force && (wasClosed || RollbackMarks.IsClosed(paths, spec));
             _ = status is null ? 0 : await ClusterStop.RunAsync(paths, destroy: false, force: false, CancellationToken.None);
-            var back = Switch(paths, snapshots);
-            string kept = back.Kept![^1].Snapshots[^1].Name;
+            return await FinishAsync(await SwitchAsync(paths, point, snapshots, needsMark), result);
+        }
+        finally
+        {
+            Console.SetOut(output);
+        }
+
+        async Task<int> FinishAsync(ClusterSpec back, Result result)
+        {
+            string kept = back.Kept![^1].Snapshots[^1].Name, options = paths.Options(back.Name);
             Console.WriteLine(
-                $"The state of PostgreSQL {spec.Postgres} is kept: ./redoubt snapshot restore {kept} --as NAME {options} opens it.");
+                $"The state of PostgreSQL {result.From} is kept: ./redoubt snapshot restore {kept} --as NAME {options} opens it.");
             Console.WriteLine(HowToFree(back, kept, options));
             foreach (string stream in new StreamFolder(paths).Names())
             {
                 Console.WriteLine($"Stream {stream} stops; delete it, and create one with another destination.");
             }
 
-            int exitCode = await ClusterStart.StartAsync(back, paths, detach: true, cancellation);
+            int exitCode = await (!ClusterStop.IsHeld(paths.Lock)
+                ? ClusterStart.StartAsync(back, paths, detach: true, cancellation)
+                : ClusterStart.JoinAsync(paths, cancellation));
+            RollbackMarks.Finish(paths, back);
             Print(result with { RolledBack = true, KeptSnapshot = kept });
             return exitCode;
-        }
-        finally
-        {
-            Console.SetOut(output);
         }
 
         void Print(Result result) => output.Write(json ? JsonSerializer.Serialize(result, ClusterSpec.Json) + "\n" : "");
@@ -138,12 +159,20 @@ internal static class RollbackCommand
     }
 
     /// <summary>The one write. The lock keeps a supervisor from starting with the file as it was.</summary>
-    private static ClusterSpec Switch(ClusterPaths paths, IReadOnlyList<Snapshot> snapshots)
+    private static async Task<ClusterSpec> SwitchAsync(
+        ClusterPaths paths, RollbackPoint point, IReadOnlyList<Snapshot> snapshots, bool needsMark)
     {
-        using var held = new FileStream(paths.Lock, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-        var spec = ClusterSpec.Load(paths.Spec) is { Rollback: not null } stopped ? stopped
+        await using var held = await ClusterStop.LockAsync(paths, CancellationToken.None);
+        var spec = ClusterSpec.Load(paths.Spec) is { } stopped && stopped.Rollback == point ? stopped
             : throw new CliException("Another command has just rolled the cluster back, or deleted its snapshot; see ./redoubt status.");
+        if (needsMark && !RollbackMarks.IsClosed(paths, spec))
+        {
+            throw new CliException(
+                $"{spec.Name} has served again since the count; run ./redoubt up {paths.Options(spec.Name)}, and repeat the command.");
+        }
+
         var back = VolumeSwitch.Back(spec, snapshots, [.. new BranchFolder(paths).Volumes]) with { Replacing = null };
+        RollbackMarks.Begin(paths, back);
         back.Save(paths.Spec);
         NativeIo.SyncDirectory(paths.Folder);
         return back;

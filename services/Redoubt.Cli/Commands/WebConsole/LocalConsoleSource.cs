@@ -39,9 +39,14 @@ internal sealed class LocalConsoleSource(ClusterPaths paths, string name) : ICon
         AsTypedAsync<IReadOnlyList<SnapshotView>>(async () =>
         {
             using var client = await SnapshotClient.OpenAsync(paths, cancellation);
+            var incomplete = (await ControlClient.StatusAsync(paths, cancellation)).Incomplete ?? [];
+            SnapshotView View(Protocol.V1.Snapshot snapshot, string? remark) =>
+                incomplete.FirstOrDefault(holding => holding.Lost && holding.Id == snapshot.Id) is { } lost
+                    ? LocalViews.Snapshot(snapshot) with { State = "Gone", Message = lost.Message }
+                    : LocalViews.Snapshot(snapshot) with { Message = remark ?? LocalViews.Snapshot(snapshot).Message };
             var kept = (Spec.Kept ?? []).SelectMany(volume => volume.Snapshots.Select(snapshot =>
-                LocalViews.Snapshot(snapshot.ToSnapshot()) with { Message = $"Of an earlier volume, PostgreSQL {volume.Postgres}" }));
-            return [.. kept, .. (await client.ListAsync(cancellation)).Select(LocalViews.Snapshot)];
+                View(snapshot.ToSnapshot(), $"Of an earlier volume, PostgreSQL {volume.Postgres}")));
+            return [.. kept, .. (await client.ListAsync(cancellation)).Select(snapshot => View(snapshot, null))];
         });
 
     public Task<LoadReport> ReadLoadAsync(string? branch, LoadQuery query, CancellationToken cancellation) => AsTypedAsync(async () =>

@@ -1,0 +1,94 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Kept;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Wal;
+
+namespace Redoubt.Operator.Planning;
+
+/// <summary>What the claims of a volume record for the time in which its storage does not run (docs/decisions/0228).</summary>
+/// <param name="present">The plan of the cluster.</param>
+/// <param name="volume">The cluster with that volume.</param>
+internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
+{
+    /// <summary>Reason when a volume stays only because the archive lacks its WAL.</summary>
+    public const string NotArchived = "WalNotArchived";
+
+    /// <summary>The user's order to delete the volume although the archive lacks WAL.</summary>
+    public const string DiscardWal = "redoubt.dev/discard-wal";
+
+    private const string Archived = "redoubt.dev/archived", Scrubbed = "redoubt.dev/scrubbed-at", Yes = "yes";
+
+    /// <summary>The claim's uid, then the id and the disks of the cluster's present volume. Empty: it is in doubt.</summary>
+    private const string Checked = "redoubt.dev/checked";
+
+    /// <summary>Those that are not being deleted.</summary>
+    public IReadOnlyList<V1PersistentVolumeClaim> All { get; } = [.. volume.Claims.Where(c => c.Metadata.DeletionTimestamp is null)];
+
+    public IReadOnlyList<InventoryCopy> Copies { get; } =
+        [.. volume.Copies.Select(copy => new InventoryCopy(copy.Name, copy.Zone, copy.Answers ? copy.Report!.Storage : null))];
+
+    public IReadOnlyList<V1Pod> Pods { get; } = [.. volume.Copies.Select(copy => copy.Pod).OfType<V1Pod>().Where(pod => pod.IsLiving())];
+
+    public bool IsWalDiscarded => All.Any(claim => claim.Metadata.Annotation(DiscardWal) == Yes);
+
+    /// <summary>No archive waits for its WAL.</summary>
+    public bool IsArchived => IsWalDiscarded || All.Any(claim => claim.Metadata.Annotation(Archived) == ArchivedMark);
+
+    /// <summary>What the archive lacks; null: nothing, or the volume has no archive.</summary>
+    public ArchiveBacklog? Backlog =>
+        present.Spec.ObjectStore is null || (Pods.Count == volume.Shape.Copies && !Pods.Any(HasArchive)) ? null
+        : ArchiveBacklog.Of(Copies, volume.Shape.WriteQuorum, LastState);
+
+    /// <summary>How a user gives that WAL up.</summary>
+    public string DiscardCommand =>
+        $"kubectl -n {present.Cluster.Namespace()} annotate pvc -l {Names.VolumeLabel}={volume.VolumeId} {DiscardWal}={Yes}";
+
+    /// <summary>UTC; null: it has not been stopped yet.</summary>
+    public DateTime? ScrubbedAt => All.Max(claim => DateTimeOffset.TryParse(
+        claim.Metadata.Annotation(Scrubbed), CultureInfo.InvariantCulture, out var at) ? at.UtcDateTime : (DateTime?)null);
+
+    /// <summary>The claims whose disks are as they were at the last check, as far as that can be seen without their pods.</summary>
+    public int CheckedCount => volume.Copies.Count(copy => copy.Claim is { Metadata.DeletionTimestamp: null, Status.Phase: "Bound" } claim
+        && claim.Metadata.Annotation(Checked)?.Split(' ') is [var uid, var beside, .. var disks] && uid == claim.Uid()
+        && (beside != present.VolumeId || !PresentDisks.Except(disks).Any()) && !RepairPlan.HasLostNode(volume, copy));
+
+    /// <summary>When a claim last came back from a backup of the objects, UTC; null: none has since the last check.</summary>
+    public DateTime? RestoredAt => All
+        .Where(claim => claim.Metadata.Annotation(Checked)?.Split(' ') is [var uid, _, ..] && uid != claim.Uid())
+        .Max(claim => claim.Metadata.CreationTimestamp);
+
+    /// <summary>A new one may mean that a node has lost a device, with a kept volume on it.</summary>
+    private IEnumerable<string> PresentDisks => present.Copies.Select(copy => copy.Segment(0)?.Disk).OfType<string>();
+
+    /// <summary>A present volume may be retained after all, and get more WAL under another cluster object.</summary>
+    private string ArchivedMark => volume.VolumeId == present.VolumeId ? present.Cluster.Uid() : Yes;
+
+    private Lsn? LastState =>
+        present.Snapshot.Snapshots?.FirstOrDefault(s => s.Name() == present.OldStatus.Restore?.Before)?.Status is { } last
+        && last.VolumeId == volume.VolumeId && Lsn.TryParse(last.Lsn, out var lsn) ? lsn : null;
+
+    /// <summary>Id and generation of each volume that the cluster had before.</summary>
+    public static IEnumerable<(string Id, int? Generation)> Volumes(PlanDraft draft) => draft.Snapshot.Claims
+        .Where(claim => claim.Metadata.DeletionTimestamp is null && claim.Metadata.Label(Names.VolumeLabel) is not null)
+        .Select(claim => (claim.Metadata.Label(Names.VolumeLabel)!, Generation: (int?)Names.StorageGeneration(draft.Name, claim.Name())))
+        .Where(kept => kept.Generation > 0 && kept.Generation < draft.StorageGeneration).Distinct().OrderBy(kept => kept.Generation);
+
+    public void RecordArchived() => Annotate(Archived, _ => ArchivedMark, "no archive waits for its WAL");
+
+    public void RecordScrub() =>
+        Annotate(Scrubbed, _ => present.Snapshot.Now.ToString("u", CultureInfo.InvariantCulture), "it is scrubbed");
+
+    public void RecordChecked() =>
+        Annotate(Checked, claim => string.Join(' ', [claim.Uid(), present.VolumeId, .. PresentDisks]), "every copy of its volume is whole");
+
+    public void RecordDoubt() => Annotate(Checked, _ => "", "its volume is incomplete");
+
+    private static bool HasArchive(V1Pod pod) => pod.Spec.Containers.Any(c => c.Env?.Any(e => e.Name == Variables.Archive) == true);
+
+    private void Annotate(string key, Func<V1PersistentVolumeClaim, string> value, string why) => present.Steps.AddRange(
+        All.Where(claim => claim.Metadata.Annotation(key) != value(claim)).Select(claim =>
+            new PlanStep.Annotate(ResourceType.Claims, ObjectKey.Of(claim), new Dictionary<string, string> { [key] = value(claim) }, why)));
+}

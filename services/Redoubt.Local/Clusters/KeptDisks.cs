@@ -1,0 +1,36 @@
+using System.Security.Cryptography;
+using System.Text;
+using Redoubt.Control.Environments;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>What the files tell of a kept volume's copies while its storage does not run.</summary>
+internal static class KeptDisks
+{
+    /// <summary>Changes when a file of any copy is removed, written or put back; null: the files cannot be listed.</summary>
+    public static string? Fingerprint(ClusterPaths paths, ClusterSpec volume)
+    {
+        try
+        {
+            var lines = Copies(volume).SelectMany(copy => VolumeFolders.DataIn(paths.Process(DiskOf(volume, copy)), volume.VolumeFolder))
+                .OfType<DirectoryInfo>().SelectMany(folder => folder.EnumerateFiles("*", SearchOption.AllDirectories))
+                .Select(file => $"{Path.GetRelativePath(paths.Folder, file.FullName)} {file.Length} {file.LastWriteTimeUtc.Ticks}");
+            return Convert.ToHexStringLower(
+                SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines.Order(StringComparer.Ordinal)))));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The name of the folder that has a copy of a spec's volume.</summary>
+    public static string DiskOf(ClusterSpec volume, string copy) => volume.Folders?.GetValueOrDefault(copy) ?? copy;
+
+    /// <summary>The copies of a kept volume that are on, or have left files on, a disk that the cluster has replaced.</summary>
+    public static IEnumerable<string> Misplaced(ClusterPaths paths, ClusterSpec spec, KeptVolume kept) => Copies(spec).Where(copy =>
+        DiskOf(kept.In(spec), copy) != DiskOf(spec, copy)
+        || VolumeFolders.OtherDisks(paths, DiskOf(spec, copy)).Any(disk => VolumeFolders.DataIn(disk, kept.VolumeFolder).Any()));
+
+    private static IEnumerable<string> Copies(ClusterSpec spec) => Enumerable.Range(0, spec.Copies).Select(StorageEnvironment.NameOf);
+}

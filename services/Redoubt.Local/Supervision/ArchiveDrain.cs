@@ -1,0 +1,136 @@
+using System.Diagnostics;
+using Grpc.Core;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Upgrades;
+using Redoubt.Orchestration.Kept;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Wal;
+
+namespace Redoubt.Local.Supervision;
+
+/// <summary>Lets the archive get all WAL of a volume before that is deleted.</summary>
+internal static class ArchiveDrain
+{
+    /// <summary>The supervisor's answer when it stops with all WAL archived.</summary>
+    public const string Done = "archived";
+
+    /// <summary>Storage retries a failing store every ten seconds at least.</summary>
+    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(12), StallTimeout = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), UsualUpload = TimeSpan.FromSeconds(3);
+
+    /// <summary>Waits for as long as the archive advances.</summary>
+    /// <returns>What it still lacks; null: nothing.</returns>
+    public static async Task<ArchiveBacklog?> AwaitAsync(Func<Task<ArchiveBacklog?>> observe, CancellationToken cancellation)
+    {
+        var (stalled, progress) = (Stopwatch.StartNew(), 0L);
+        while (await observe() is { } backlog)
+        {
+            if (backlog.Progress > progress)
+            {
+                (stalled, progress) = (Stopwatch.StartNew(), backlog.Progress);
+            }
+
+            if (stalled.Elapsed > (backlog.IsStalled ? FailureTimeout : StallTimeout))
+            {
+                return backlog;
+            }
+
+            await Task.Delay(PollInterval, cancellation);
+        }
+
+        return null;
+    }
+
+    /// <summary>Stops the writers of a running cluster, and returns when the archive has all WAL of all its volumes.</summary>
+    /// <exception cref="CliException">It does not get there; the cluster serves again.</exception>
+    public static async Task RunningAsync(IUpgradeHost host, KeptVolumes kept, CancellationToken stop)
+    {
+        foreach (var volume in host.Spec.Kept ?? [])
+        {
+            Require(host.Spec, await AwaitAsync(() => kept.BacklogAsync(volume.Volume), stop));
+        }
+
+        // No session is ended for a refusal that is certain.
+        Require(host.Spec, await AwaitAsync(FailingAsync, stop));
+        await host.Changing.WaitAsync(stop);
+        var writers = host.Branches.Computes.All.Select(branch => branch.Process).Append(host.Primary).OfType<ManagedProcess>()
+            .Where(process => process.Pid is not null).ToList();
+        try
+        {
+            await Task.WhenAll(writers.Select(process => process.StopAsync(TimeSpan.FromSeconds(60))));
+            await DrainAsync(host.Spec, host.Spec.Volume, host.Status, host.Storage, host.Client, stop);
+        }
+        catch (CliException)
+        {
+            await Task.WhenAll(writers.Select(process => process.StartAsync()));
+            throw;
+        }
+        finally
+        {
+            host.Changing.Release();
+        }
+
+        async Task<ArchiveBacklog?> FailingAsync() =>
+            ArchiveBacklog.Of(await KeptStorage.AskAsync(host.Status, host.Storage), host.Spec.WriteQuorum) is { IsStalled: true } failing
+                ? failing
+                : null;
+    }
+
+    /// <summary>The same for a stopped cluster, whose storage runs meanwhile.</summary>
+    /// <exception cref="CliException">The archive does not get all WAL.</exception>
+    public static async Task StoppedAsync(ClusterSpec spec, ClusterPaths paths, FileStream held, CancellationToken cancellation)
+    {
+        await using var offline = new OfflineStorage(spec, paths, held);
+        foreach (var volume in (spec.Kept ?? []).Where(kept => !kept.IsSettled).Select(kept => kept.Volume).Append(spec.Volume))
+        {
+            var storage = await offline.StartAsync(volume);
+            await DrainAsync(spec, volume, offline.Status, storage.Processes, storage.Client, cancellation);
+        }
+    }
+
+    private static async Task DrainAsync(
+        ClusterSpec spec, Guid volume, StatusReader status, IReadOnlyList<ManagedProcess> copies, StorageClient client,
+        CancellationToken cancellation)
+    {
+        var clock = Stopwatch.StartNew();
+        Lsn? last = null;
+        Require(spec, await AwaitAsync(ObserveAsync, cancellation));
+
+        async Task<ArchiveBacklog?> ObserveAsync()
+        {
+            var reports = await KeptStorage.AskAsync(status, copies);
+            if (clock.Elapsed > UsualUpload && reports.Count(copy => copy.IsIntact) >= spec.WriteQuorum)
+            {
+                last ??= await FindEndAsync(client, volume.ToString("D"), cancellation);
+            }
+
+            return ArchiveBacklog.Of(reports, spec.WriteQuorum, last);
+        }
+    }
+
+    /// <summary>A primary that was killed has told no copy where its commits end. A snapshot settles that.</summary>
+    private static async Task<Lsn?> FindEndAsync(StorageClient client, string volume, CancellationToken cancellation)
+    {
+        try
+        {
+            string name = $"end-{Guid.NewGuid():N}";
+            var taken = await client.CallAsync(volume, new StorageCall.TakeSnapshot(volume, name, "down --destroy"), cancellation);
+            _ = await client.CallAsync(volume, new StorageCall.DropSnapshot(volume, name), cancellation);
+            return new Lsn(taken.Snapshot!.Lsn);
+        }
+        catch (RpcException)
+        {
+            return null;
+        }
+    }
+
+    private static void Require(ClusterSpec spec, ArchiveBacklog? backlog)
+    {
+        if (backlog is not null)
+        {
+            throw new CliException($"{spec.Name} is not deleted, because the archive may lack some of its WAL ({backlog.Reason}); "
+                + "repeat the command when the archive has caught up, or with --force to give that WAL up.");
+        }
+    }
+}

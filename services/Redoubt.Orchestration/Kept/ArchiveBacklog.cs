@@ -1,0 +1,45 @@
+using Redoubt.Orchestration.Storage;
+using Redoubt.Wal;
+
+namespace Redoubt.Orchestration.Kept;
+
+/// <summary>What the archive would lack for good if a volume were deleted now.</summary>
+/// <param name="Reason">As a clause.</param>
+/// <param name="IsStalled">Archiving fails, so that waiting alone may not help.</param>
+/// <param name="Progress">Changes while something is uploaded.</param>
+internal sealed record ArchiveBacklog(string Reason, bool IsStalled, long Progress)
+{
+    /// <param name="copies">All of a volume that has an archive and no writer, by index.</param>
+    /// <param name="writeQuorum">Of the volume.</param>
+    /// <param name="last">Its last state, if that is known.</param>
+    /// <returns>Null: the copies prove that nothing would be lost.</returns>
+    public static ArchiveBacklog? Of(IReadOnlyList<InventoryCopy> copies, int writeQuorum, Lsn? last = null)
+    {
+        // No primary has ever opened these disks, so they have no commit.
+        if (copies.All(copy => copy.Answers && copy.Segments.All(segment => segment.Epoch == 0)))
+        {
+            return null;
+        }
+
+        var archives = copies.SelectMany(copy => copy.Segments).Select(segment => segment.Archive).ToList();
+        long progress = archives.Sum(archive => archive?.Bytes ?? 0);
+        var inventory = new Inventory(copies, writeQuorum);
+        if (inventory.IsArchived(last))
+        {
+            return null;
+        }
+
+        if (archives.Find(archive => archive?.Problem is not null) is { } failing)
+        {
+            return new($"archiving is stalled: {failing.Problem!.TrimEnd('.')}", true, progress);
+        }
+
+        if (inventory.UnarchivedBranches.Order(StringComparer.Ordinal).FirstOrDefault() is { } branch)
+        {
+            return new($"the backup of branch {branch} is not complete", false, progress);
+        }
+
+        bool hasQuorum = copies.Count(copy => copy.IsIntact) >= writeQuorum;
+        return new(hasQuorum ? "the upload has not finished" : "too few storage copies serve to tell", false, progress);
+    }
+}

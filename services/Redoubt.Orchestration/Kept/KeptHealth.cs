@@ -1,0 +1,76 @@
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Orchestration.Storage;
+
+namespace Redoubt.Orchestration.Kept;
+
+/// <summary>The <see cref="Inventory"/> of a kept volume, compared with the snapshots for which it is kept. No I/O.</summary>
+/// <param name="copies">All, by index.</param>
+/// <param name="writeQuorum">Of the volume.</param>
+/// <param name="snapshots">Their ids in storage, and the names that the user knows. Empty disks know of none.</param>
+internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQuorum, IReadOnlyList<(string Id, string Name)> snapshots)
+{
+    private readonly Inventory _inventory = new(copies, writeQuorum);
+
+    /// <summary>Every copy is a member and has its part of every snapshot.</summary>
+    public bool IsWhole => Shortage is null && _inventory.IsWhole;
+
+    /// <summary>Every copy has read all its data since its start, or has a release that does not say.</summary>
+    public bool IsScrubbed => copies.All(copy => copy.Answers && copy.Segments.All(segment => segment.IsScrubbed != false));
+
+    /// <summary>Enough copies serve it to rebuild the others.</summary>
+    public bool HasQuorum => copies.Count(copy => copy.IsIntact) >= writeQuorum;
+
+    /// <summary>The names of the snapshots that are lost.</summary>
+    public IReadOnlyList<string> Lost => [.. snapshots.Where(snapshot => IsLost(snapshot.Id)).Select(snapshot => snapshot.Name)];
+
+    /// <summary>The same for a status.</summary>
+    public IEnumerable<HoldingStatus> LostRows => snapshots.Where(snapshot => IsLost(snapshot.Id))
+        .Select(snapshot => new Holding(HoldingKinds.Snapshot, snapshot.Id, snapshot.Name, [[]], [[]], []) { IsLost = true }.ToStatus());
+
+    /// <summary>The fewest of any snapshot and shard.</summary>
+    public int Holders => snapshots.Select(snapshot => HoldersOf(snapshot.Id)).Append(_inventory.Root.Holders).Min();
+
+    /// <summary>What it lacks, as a clause; null: nothing.</summary>
+    public string? Shortage
+    {
+        get
+        {
+            if (Lost is [_, ..] lost)
+            {
+                return $"{string.Join(", ", lost)} {(lost.Count == 1 ? "is" : "are")} lost: some pages are on no storage copy";
+            }
+
+            var troubles = copies.Select((copy, index) => (copy.Name, Trouble: TroubleOf(index))).Where(copy => copy.Trouble is not null)
+                .GroupBy(copy => copy.Trouble, copy => copy.Name).Select(same => $"{string.Join(", ", same)}: {same.Key}").ToList();
+            return troubles.Count > 0 ? string.Join("; ", troubles) : null;
+        }
+    }
+
+    /// <summary>The copies that can serve a snapshot now, of the shard that has fewest.</summary>
+    public int HoldersOf(string id) => _inventory.Find(id)?.Holders ?? (_inventory.IsExact ? 0 : _inventory.Root.Holders);
+
+    private bool IsLost(string id) => copies.All(copy => copy.Answers && copy.Segments.All(s => s.State != SegmentStates.Failed))
+        && (_inventory.Root.IsLost || (_inventory.Find(id)?.IsLost ?? _inventory.IsExact));
+
+    private string? TroubleOf(int index)
+    {
+        var copy = copies[index];
+        if (!copy.Answers)
+        {
+            return "no answer";
+        }
+
+        if (copy.Segments.FirstOrDefault(segment => segment.State != SegmentStates.Complete) is { } incomplete)
+        {
+            return incomplete.Message is [_, ..] message ? message.TrimEnd('.') : "not complete";
+        }
+
+        if (copy.Segments.Any(segment => segment.Membership is not (null or MembershipStates.Member)))
+        {
+            return "not a member yet";
+        }
+
+        return _inventory.Lacks(index) ? "a snapshot or a branch is incomplete" : null;
+    }
+}

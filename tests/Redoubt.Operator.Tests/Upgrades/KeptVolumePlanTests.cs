@@ -1,0 +1,174 @@
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Operator.Planning;
+
+namespace Redoubt.Operator.Tests.Upgrades;
+
+/// <summary>What the operator does for the volume of the old version, and for WAL that the archive lacks.</summary>
+public sealed class KeptVolumePlanTests
+{
+    private static readonly ArchiveReport Archived =
+        new() { IsWriter = true, End = "0/2000000", At = "0/2000000", Window = new() { To = "0/2000000" } };
+
+    private static readonly ArchiveReport Stalled = new() { IsWriter = true, End = "0/1000000", LagMs = 60_000, Problem = "no answer" };
+
+    [Fact]
+    public void A_lost_claim_is_rebuilt_and_the_cluster_is_degraded_until_then()
+    {
+        var world = Upgraded();
+        Report(world, "demo-storage-1", segment => segment with { State = SegmentStates.Repairing });
+
+        world.Remove(o => o.Name() == "demo-storage-1");
+        for (int round = 0; round < 5; round++)
+        {
+            world.Round();
+            Assert.StartsWith("Degraded", world.Status.Phase);
+        }
+
+        var row = Assert.Single(world.Status.Incomplete!);
+        Assert.Equal((HoldingKinds.Volume, 2, 3), (row.Kind, row.Holders, OldPods(world).Count));
+        world.Vary = seen => seen;
+        world.Settle(5);
+        Assert.Equal(("Ready", 3, 0), (world.Status.Phase, OldClaims(world).Count, OldPods(world).Count));
+    }
+
+    [Fact]
+    public void No_empty_claim_takes_the_place_of_one_that_the_quorum_needs()
+    {
+        var world = Upgraded();
+        world.Remove(o => o.Name() is "demo-storage-1" or "demo-storage-2");
+        world.IsStuck = pod => !OldClaims(world).Exists(claim => claim.Name() == pod.Name());
+        world.Settle(5);
+
+        Assert.Single(OldClaims(world));
+        Assert.Contains("demo-storage-1, demo-storage-2: no answer", world.Status.Message);
+    }
+
+    [Fact]
+    public void It_is_scrubbed_every_week_while_the_cluster_stays_ready()
+    {
+        var world = Upgraded();
+        Report(world, "demo-storage-0", segment => segment with { IsScrubbed = false });
+
+        world.Now = world.Now.AddDays(8);
+        for (int round = 0; round < 5; round++)
+        {
+            world.Round();
+            Assert.Equal(("Ready", 3), (world.Status.Phase, OldPods(world).Count));
+        }
+
+        Assert.Equal("1", UpgradeWorld.Env(OldPods(world)[0], Variables.ScrubAtStart));
+        world.Vary = seen => seen;
+        world.Settle(3);
+        int made = world.Made.Count;
+        world.Settle(5);
+        Assert.Equal((0, made), (OldPods(world).Count, world.Made.Count));
+    }
+
+    [Fact]
+    public void A_snapshot_that_no_copy_has_is_lost()
+    {
+        var world = Upgraded();
+        Vary(world, "demo-storage-", report => report with { Holdings = [] });
+        world.Now = world.Now.AddDays(8);
+        world.Settle(5);
+
+        Assert.Equal("Degraded: data lost", world.Status.Phase);
+        var snapshot = Assert.Single(world.All<DatabaseSnapshot>());
+        Assert.Equal(SnapshotPhases.Gone, SnapshotPhases.Made(snapshot, world.Cluster, OldClaims(world), world.Now).Phase);
+        Release(world);
+        Assert.Equal(("Ready", 0), (world.Status.Phase, OldClaims(world).Count));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Its_claims_outlast_its_last_snapshot_until_a_branch_is_archived_or_given_up(bool givesUp)
+    {
+        var world = WithArchive();
+        Vary(world, "demo-storage-0", report => report with
+        {
+            Segments = [report.Segments[0] with { Scl = "0/2000000", Archive = Archived }],
+            Holdings = [new(HoldingKinds.Branch, "id", "dev", "0/1000000") { AwaitsBackup = true }],
+        });
+        world.Change(spec => spec.Postgres.Version = 18);
+        world.RunTo(UpgradePhases.Complete);
+
+        Release(world);
+        Assert.Equal((1, 1), (OldClaims(world).Count, OldPods(world).Count));
+        Assert.Contains("redoubt.dev/discard-wal=yes", world.Condition(ConditionTypes.Progressing)!.Message);
+
+        Resolve(world, givesUp);
+        Assert.Equal((0, 0), (OldClaims(world).Count, OldPods(world).Count));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_deleted_cluster_keeps_its_claims_until_its_WAL_is_archived_or_given_up(bool givesUp, bool inForeground)
+    {
+        var world = WithArchive();
+        Report(world, "demo-storage-0", segment => segment with { Scl = "0/2000000", Archive = Stalled });
+        world.Round();
+
+        world.Cluster.Metadata.DeletionTimestamp = world.Now;
+        world.Remove(o => inForeground && o is V1Pod);
+        world.Settle(10);
+        Assert.Equal(("Deleting: archive", 1, 0), (world.Status.Phase, OldClaims(world).Count, world.Pods(Names.Compute).Count));
+
+        Resolve(world, givesUp);
+        Assert.Empty(OldClaims(world));
+    }
+
+    private static UpgradeWorld Upgraded()
+    {
+        var world = new UpgradeWorld(spec => (spec.Storage.Copies, spec.Storage.AntiAffinity) = (3, "Preferred"));
+        world.Change(spec => spec.Postgres.Version = 18);
+        world.Settle();
+        Assert.Equal(("Ready", 3, 0), (world.Status.Phase, OldClaims(world).Count, OldPods(world).Count));
+        return world;
+    }
+
+    private static UpgradeWorld WithArchive() =>
+        new(spec => (spec.ObjectStore, spec.DeletionPolicy) = (new ArchiveSpec { Url = "s3://backups/demo" }, "Delete"));
+
+    /// <summary>Deletes the snapshots of the old volume.</summary>
+    private static void Release(UpgradeWorld world)
+    {
+        world.DeleteSnapshots();
+        world.Settle(10);
+    }
+
+    private static void Resolve(UpgradeWorld world, bool givesUp)
+    {
+        if (givesUp)
+        {
+            OldClaims(world)[0].SetAnnotation("redoubt.dev/discard-wal", "yes");
+        }
+        else
+        {
+            Report(world, "demo-storage-0", segment => segment with { Scl = "0/2000000", Archive = Archived });
+        }
+
+        world.Settle(10);
+    }
+
+    private static void Report(UpgradeWorld world, string pod, Func<SegmentReport, SegmentReport> change) =>
+        Vary(world, pod, report => report with { Segments = [change(report.Segments[0])] });
+
+    private static void Vary(UpgradeWorld world, string prefix, Func<StorageReport, StorageReport> change) => world.Vary = seen => seen with
+    {
+        Reports = seen.Reports.ToDictionary(
+            r => r.Key,
+            r => r.Key.StartsWith(prefix, StringComparison.Ordinal) ? r.Value with { Storage = change(r.Value.Storage!) } : r.Value),
+    };
+
+    private static List<V1Pod> OldPods(UpgradeWorld world) =>
+        world.Pods(Names.Storage).FindAll(pod => Names.StorageGeneration("demo", pod.Name()) == 1);
+
+    private static List<V1PersistentVolumeClaim> OldClaims(UpgradeWorld world) =>
+        world.All<V1PersistentVolumeClaim>().FindAll(claim => Names.StorageGeneration("demo", claim.Name()) == 1);
+}
