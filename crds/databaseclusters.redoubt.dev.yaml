@@ -2106,6 +2106,9 @@ spec:
                     request:
                       description: What was last asked of the primary.
                       type: string
+                    reached:
+                      description: The furthest milestone that it has passed. It does not run again on data from before that.
+                      type: string
                     answeredRequest:
                       description: The request that the other fields answer.
                       type: string

@@ -1,4 +1,5 @@
 using Redoubt.Control.Imports;
+using Redoubt.Orchestration.Imports;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Orchestration.Tests;
@@ -46,6 +47,15 @@ public sealed class LogicalImportTests
         Assert.Empty(Plan(new View(ImportGoal.Check, Stage.None) { IsChecked = true }));
     }
 
+    [Fact]
+    public void On_data_that_has_gone_back_in_time_no_goal_repeats_a_step() => Assert.All(Enum.GetValues<ImportGoal>(), goal =>
+    {
+        Assert.All(Enum.GetValues<Stage>(), stage =>
+            Assert.Equal(goal == ImportGoal.Cancel ? [Step.Abandon] : [], Plan(new View(goal, stage) { IsRewound = true })));
+        Assert.All([PhysicalImport.Stage.Empty, PhysicalImport.Stage.Following], stage =>
+            Assert.Equal([PhysicalImport.Step.Wait], PhysicalImport.Plan(new(stage, goal) { WasComplete = true })));
+    });
+
     /// <summary>Two databases. The open server commits once at every step.</summary>
     private sealed class Moving(bool reverse) : World<View, Step>
     {
@@ -69,7 +79,9 @@ public sealed class LogicalImportTests
         protected override void Do(Step action)
         {
             _sourceCommits += _isSourceOpen ? 1 : 0;
+            var before = MilestoneOf(_view.Stage, _view.IsReversed, _view.HasReverse);
             Change(action);
+            Assert.True(MilestoneOf(_view.Stage, _view.IsReversed, _view.HasReverse) >= before, "it looks as if the data had gone back");
             _view = action == Refuses ? _view with { IsRefused = true } : _view with
             {
                 IsChecked = _view.IsChecked || action == Step.Check,

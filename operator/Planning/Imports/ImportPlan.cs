@@ -90,7 +90,12 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
             Direction = isExport ? ImportDirection.Export : ImportDirection.Import,
             Method = Enum.Parse<ImportMethod>(spec.Method ?? nameof(ImportMethod.Logical)),
         };
-        return Steer(draft, spec, ImportStatus.Of(first) with { VolumeId = draft.VolumeId });
+
+        // An object without its status does not tell whether an earlier volume has met this spec, so only the volume's record may go on.
+        bool mayBeMet = draft is { OldStatus: { ObservedGeneration: null, Import: null }, StorageGeneration: > 1 }
+            && spec.Goal != nameof(ImportGoal.Check);
+        var status = ImportStatus.Of(first) with { VolumeId = draft.VolumeId, Reached = mayBeMet ? nameof(ImportMilestone.Begun) : null };
+        return Steer(draft, spec, status);
     }
 
     /// <summary>Adds the order to the cluster's ConfigMap, and makes the kubelets renew the mounts of the pods that have another.</summary>
@@ -175,6 +180,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
             Method = Enum.Parse<ImportMethod>(status.Method!),
             Goal = goal,
             Request = status.Request,
+            Reached = status.Milestone,
         });
     }
 }

@@ -185,6 +185,15 @@ internal sealed class PhysicalOrders(
         Show(Order is null ? null : report);
     }
 
+    /// <summary>Shows that the import has ended, and that the volume has gone back to before that.</summary>
+    public void ShowRewound()
+    {
+        const string Why = "storage is from before the cutover of the physical import, which does not run again; "
+            + "put back later disks, restore from the archive, or import into a new cluster";
+        status.Set(ProcessStates.Failed, Why);
+        Show(Report(ImportPhases.Complete) with { Warnings = [$"The cluster's {Why}."] });
+    }
+
     /// <summary>Answers the orders for a physical import while PostgreSQL runs.</summary>
     public async Task AnswerAsync(AgentLogin login, CancellationToken cancellation)
     {

@@ -33,6 +33,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
 
     private Stage Reached => _volume.Record?.Stage ?? Stage.Empty;
 
+    private bool WasComplete => orders.Order?.Reached == ImportMilestone.Complete;
+
     private bool IsConsistent => writer.Vdl >= _volume.Record?.BackupEnd;
 
     private string? RoomProblem => writer.MayGrow ? null
@@ -70,6 +72,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
             HasAllWal = _link?.Streaming is { IsCompletedSuccessfully: true },
             IsFailed = orders.Failure is not null,
             IsSlotDropped = orders.IsSlotDropped,
+            WasComplete = WasComplete,
         });
     }
 
@@ -310,6 +313,12 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
 
     private void Show()
     {
+        if (WasComplete && Reached < Stage.CutOver)
+        {
+            orders.ShowRewound();
+            return;
+        }
+
         var goal = orders.Order?.Goal;
         bool isRefused = orders.Refusal is not null;
         var (phase, message) = Reached switch

@@ -41,6 +41,9 @@ public sealed record ImportOrder
     /// </summary>
     public string? RefusedRequest { get; init; }
 
+    /// <summary>The platform's <see cref="ImportStatus.Milestone"/>. An agent whose volume is from before it takes no step.</summary>
+    public ImportMilestone? Reached { get; init; }
+
     /// <summary>Any text; a new one asks for a verification, and <see cref="ImportVerification.Request"/> echoes it.</summary>
     public string? VerifyRequest { get; init; }
 

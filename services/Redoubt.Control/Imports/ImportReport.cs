@@ -18,6 +18,9 @@ public sealed record ImportReport
     /// <summary>One of <see cref="ImportPhases"/>.</summary>
     public required string Phase { get; init; }
 
+    /// <summary>The last durable <see cref="ImportMilestone"/>; null: the phase tells it.</summary>
+    public string? Reached { get; init; }
+
     /// <summary>The other server, as <see cref="ServerUri.ToString"/> shows it.</summary>
     public string? Server { get; init; }
 

@@ -20,6 +20,9 @@ public sealed record ImportStatus
     /// <inheritdoc cref="ImportReport.Phase"/>
     [JsonPropertyName("phase")] public string? Phase { get; init; }
 
+    /// <summary>The furthest <see cref="ImportMilestone"/> that was reported; null: the phase tells it.</summary>
+    [JsonPropertyName("reached")] public string? Reached { get; init; }
+
     /// <inheritdoc cref="ImportReport.Server"/>
     [JsonPropertyName("server")] public string? Server { get; init; }
 
@@ -104,6 +107,10 @@ public sealed record ImportStatus
     public string? RefusedRequest =>
         IsPhysical && IsAnswered && Refusal is not null && Phase is ImportPhases.Following or ImportPhases.Copying ? Request : null;
 
+    /// <summary>For <see cref="ImportOrder.Reached"/>; null: it has not begun.</summary>
+    [JsonIgnore]
+    public ImportMilestone? Milestone => MilestoneOf(Reached, Phase) is not ImportMilestone.None and var reached ? reached : null;
+
     /// <summary>The status of an order that no agent has seen yet.</summary>
     public static ImportStatus Of(ImportOrder order) => new()
     {
@@ -119,6 +126,7 @@ public sealed record ImportStatus
     {
         AnsweredRequest = report.Request,
         Phase = report.Phase,
+        Reached = new[] { MilestoneOf(Reached, Phase), MilestoneOf(report.Reached, report.Phase) }.Max().ToString(),
         Server = report.Server ?? Server,
         Message = report.Message,
         Refusal = report.Refusal,
@@ -158,5 +166,15 @@ public sealed record ImportStatus
         (ImportGoal.Rollback, not (ImportPhases.Reversing or ImportPhases.CuttingOver or ImportPhases.RolledBack)) =>
             "A rollback needs a cutover with --reverse before it; before a cutover, use import cancel.",
         _ => null,
+    };
+
+    /// <summary>Physical imports, and releases up to 0.3.0, name no milestone.</summary>
+    private static ImportMilestone MilestoneOf(string? reached, string? phase) => phase switch
+    {
+        _ when Enum.TryParse(reached, out ImportMilestone named) => named,
+        ImportPhases.Indexing or ImportPhases.Following or ImportPhases.CuttingOver or ImportPhases.Failed => ImportMilestone.Begun,
+        ImportPhases.Reversing => ImportMilestone.Reversed,
+        ImportPhases.Cancelled or ImportPhases.Complete or ImportPhases.RolledBack => Enum.Parse<ImportMilestone>(phase),
+        _ => ImportMilestone.None,
     };
 }

@@ -14,11 +14,24 @@ namespace Redoubt.Local.Imports;
 /// </summary>
 internal sealed class LocalImport(StreamHost host, CancellationToken stop)
 {
+    private static readonly TimeSpan WatchPeriod = TimeSpan.FromSeconds(1);
+
     private readonly ImportFolder _folder = new(host.Paths);
     private readonly Lock _files = new();
+    private Task _watching = Task.CompletedTask;
 
     /// <summary>What the last Begin has replaced, until its copy is under way.</summary>
     private (ImportOrder? Order, string? Uri, ImportStatus? Status) _previous;
+
+    /// <summary>Call it before a compute starts: the order may lack a milestone that the status has.</summary>
+    public void Start()
+    {
+        if (File.Exists(_folder.OrderFile))
+        {
+            _ = Record(null);
+            Watch();
+        }
+    }
 
     /// <exception cref="CliException">The request does not fit the cluster or the present phase.</exception>
     public async Task<ImportAnswer> HandleAsync(ImportRequest request)
@@ -42,6 +55,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
                 break;
         }
 
+        Watch();
         return await ObserveAsync(wakes: true);
     }
 
@@ -66,6 +80,24 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
         (order.Direction, order.Method, ImportGoal.Follow) == (wanted.Direction, wanted.Method, wanted.Goal)
         && order.Goal != ImportGoal.Cancel && (wanted.Databases is null || wanted.Databases.ToHashSet().SetEquals(order.Databases ?? []));
 
+    /// <summary>A milestone is recorded also if no command waits for it.</summary>
+    private void Watch()
+    {
+        lock (_files)
+        {
+            _watching = _watching.IsCompleted ? WatchAsync() : _watching;
+        }
+
+        async Task WatchAsync()
+        {
+            do
+            {
+                await Task.Delay(WatchPeriod, stop);
+            }
+            while (await ObserveAsync() is { Order: not null, Status.IsSettled: false });
+        }
+    }
+
     private ImportAnswer Record(ImportReport? report)
     {
         lock (_files)
@@ -82,6 +114,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
                 : order.VerifyRequest is { } asked && status.Verification?.Request == asked ? order with { VerifyRequest = null }
                 : status.RefusedRequest is { } refused && refused != order.RefusedRequest ? order with { RefusedRequest = refused }
                 : order;
+            next = next is null || next.Reached == status.Milestone ? next : next with { Reached = status.Milestone };
             if (!ReferenceEquals(next, order) || Essence(status) != Essence(known))
             {
                 _folder.Save(next, _folder.Uri, status);

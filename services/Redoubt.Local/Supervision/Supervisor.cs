@@ -138,6 +138,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
         RollbackMarks.Reopen(paths, spec);
         await supervisor._kept.StartAsync();
+        supervisor.Import.Start();
         await supervisor._gateway.ApplyAsync(spec.Gateway);
         await Task.WhenAll(supervisor._processes.Concat(supervisor._replicas).Select(process => process.StartAsync()));
         supervisor.Branches.Start();

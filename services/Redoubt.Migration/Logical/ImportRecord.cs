@@ -53,6 +53,9 @@ internal sealed partial class ImportRecord
     [JsonIgnore]
     public bool HasEnded => Stage == Stage.Cancelled || (Stage == Stage.Released && !HasReverse);
 
+    [JsonIgnore]
+    public ImportMilestone Milestone => MilestoneOf(Stage, IsReversed, HasReverse);
+
     /// <summary>Null when the cluster has none.</summary>
     /// <exception cref="MigrationException">It is of a newer release.</exception>
     public static async Task<ImportRecord?> LoadAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>

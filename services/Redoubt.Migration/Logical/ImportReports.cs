@@ -6,7 +6,15 @@ namespace Redoubt.Migration.Logical;
 /// <summary>Words the state of an import.</summary>
 internal static class ImportReports
 {
-    public static ImportReport Of(ImportRun run, ImportSteps steps, Follower follower)
+    /// <summary>Null while a milestone is being saved: whoever sees the phase after it must learn of the milestone too.</summary>
+    public static ImportReport? Of(ImportRun run, ImportSteps steps, Follower follower)
+    {
+        var recorded = run.Recorded;
+        var report = run.Rewound?.Report(run.Order) ?? OfRecord(run, steps, follower) with { Reached = recorded.ToString() };
+        return run.Record.Milestone > recorded && run.Problem is null ? null : report;
+    }
+
+    private static ImportReport OfRecord(ImportRun run, ImportSteps steps, Follower follower)
     {
         var (order, record) = (run.Order, run.Record);
         var view = steps.ViewOf(order);

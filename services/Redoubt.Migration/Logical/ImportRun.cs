@@ -24,6 +24,12 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     /// <summary>Its stage is <see cref="Stage.None"/> until the import begins.</summary>
     public ImportRecord Record { get; private set; } = New(order);
 
+    /// <summary>The milestone that is durable. <see cref="Record"/> is ahead of it while it is being saved.</summary>
+    public ImportMilestone Recorded { get; private set; }
+
+    /// <summary>Null unless the data has gone back in time. <see cref="Record"/> is then empty, so that nothing acts on it.</summary>
+    public RewoundImport? Rewound { get; private set; }
+
     public bool IsLoaded { get; private set; }
 
     /// <summary>What the present step does or waits for.</summary>
@@ -53,14 +59,18 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         await using var cluster = await host.OpenAsync(cancellation);
         await ImportRecord.AwaitWritersAsync(cluster, cancellation);
         var found = await ImportRecord.LoadAsync(cluster, cancellation);
-        Record = found?.Id == Order.Id ? found : New(Order);
+        var record = found?.Id == Order.Id ? found : New(Order);
+        Rewound ??= Order.Reached is { } reached && record.Milestone < reached ? new RewoundImport(this, record, reached) : null;
+        (Recorded, Record) = (record.Milestone, Rewound is null ? record : New(Order));
         IsLoaded = true;
     }
 
     public async Task SaveAsync(CancellationToken cancellation)
     {
         await using var cluster = await host.OpenAsync(cancellation);
+        var milestone = Record.Milestone;
         await Record.SaveAsync(cluster, cancellation);
+        Recorded = milestone;
     }
 
     public Task SaveAsync(Stage stage, CancellationToken cancellation)

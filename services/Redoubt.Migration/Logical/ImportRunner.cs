@@ -82,9 +82,13 @@ public sealed class ImportRunner(IImportHost host)
                 }
 
                 run.Order = order;
-                if (run.IsLoaded || run.Problem is not null)
+                if (run is { IsLoaded: true, Rewound: null } && order.Reached > run.Recorded)
                 {
-                    var report = ImportReports.Of(run, steps, follower);
+                    return; // the milestone has come late, and the next run compares the record with it
+                }
+
+                if ((run.IsLoaded || run.Problem is not null) && ImportReports.Of(run, steps, follower) is { } report)
+                {
                     IsBusy = !report.IsSettled || steps.Current is not null;
                     host.Report(report);
                 }

@@ -63,6 +63,8 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             IsChecked = _checked == request,
             IsPrepared = _prepared == request,
             IsDrained = _drained == request,
+            IsRewound = _run.Rewound is not null,
+            IsAbandoned = _run.Rewound?.IsAbandoned == true,
         };
     }
 
@@ -116,6 +118,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             Step.ClearTarget => ClearTargetAsync(cancellation),
             Step.ClearSource => ClearSourceAsync(cancellation),
             Step.RecordCancelled => _run.SaveAsync(Stage.Cancelled, cancellation),
+            Step.Abandon => _run.Rewound!.AbandonAsync(cancellation),
             _ => throw new UnreachableException(),
         });
 

@@ -19,12 +19,15 @@ internal static class LogicalImport
     {
         Check, Begin, CopyRoles, Claim, CopyRows, BuildIndexes, Subscribe, RecordFollowing, Verify,
         Prepare, RecordLock, Lock, Drain, Unlock, RemoveReverse, RecordSwitch, Open, ReleaseSource, Reverse,
-        RecordCancel, ClearTarget, ClearSource, RecordCancelled,
+        RecordCancel, ClearTarget, ClearSource, RecordCancelled, Abandon,
     }
 
     /// <summary>No step means that it follows the source, or has ended.</summary>
     public static Step[] Plan(View view) => view switch
     {
+        // The other server has not gone back with the data: a repeated step would lock its clients out, or drop what they have written.
+        { IsRewound: true } => view is { Goal: ImportGoal.Cancel, IsAbandoned: false } ? [Step.Abandon] : [],
+
         { Stage: Stage.None, Goal: ImportGoal.Cancel or ImportGoal.Rollback } or { Stage: Stage.None, IsRefused: true } => [],
         { Stage: Stage.None, IsChecked: false } => [Step.Check],
         { Stage: Stage.None } => view.Goal == ImportGoal.Check ? [] : [Step.Begin],
@@ -61,6 +64,16 @@ internal static class LogicalImport
         _ => [],
     };
 
+    /// <summary>How far a record has come. No step lowers it.</summary>
+    public static ImportMilestone MilestoneOf(Stage stage, bool isReversed, bool hasReverse) => stage switch
+    {
+        Stage.None => ImportMilestone.None,
+        Stage.Cancelled => isReversed ? ImportMilestone.Complete : ImportMilestone.Cancelled,
+        Stage.Released when !hasReverse => isReversed ? ImportMilestone.RolledBack : ImportMilestone.Complete,
+        Stage.Switched or Stage.Opened or Stage.Released => isReversed ? ImportMilestone.SwitchedBack : ImportMilestone.Switched,
+        _ => isReversed ? ImportMilestone.Reversed : ImportMilestone.Begun,
+    };
+
     /// <summary><see cref="IsChecked"/>, <see cref="IsPrepared"/> and <see cref="IsDrained"/> are lost in a kill.</summary>
     public sealed record View(ImportGoal Goal, Stage Stage)
     {
@@ -88,6 +101,12 @@ internal static class LogicalImport
 
         /// <summary>The target has all that the locked source has.</summary>
         public bool IsDrained { get; init; }
+
+        /// <summary>The record is from before <see cref="ImportOrder.Reached"/>.</summary>
+        public bool IsRewound { get; init; }
+
+        /// <summary>The replication that such a record names is removed. A kill loses this too.</summary>
+        public bool IsAbandoned { get; init; }
 
         public bool WantsSwitch => !IsRefused && Goal == (IsReversed ? ImportGoal.Rollback : ImportGoal.Cutover);
     }

@@ -18,6 +18,7 @@ internal static class PhysicalImport
     {
         { Stage: Stage.Complete } => [],
         { Stage: Stage.CutOver } => [Step.Complete],
+        { WasComplete: true } => [Step.Wait],
         { HasAllWal: true } => [Step.RecordCutover],
         { Goal: null } => view.Stage == Stage.Empty ? [] : [Step.Wait],
         { Stage: Stage.Empty, Goal: ImportGoal.Cancel } => view.IsSlotDropped ? [] : [Step.DropSlot],
@@ -59,5 +60,8 @@ internal static class PhysicalImport
         public bool IsFailed { get; init; }
 
         public bool IsSlotDropped { get; init; }
+
+        /// <summary>The platform has seen its end, so an earlier stage is that of disks that were put back.</summary>
+        public bool WasComplete { get; init; }
     }
 }

@@ -151,6 +151,34 @@ public sealed class ImportPlanTests
     }
 
     [Fact]
+    public void The_order_keeps_the_end_that_an_agent_has_reported_whatever_a_later_one_reports()
+    {
+        var seen = Observations.Of(Following);
+        var order = OrderIn(seen.Reconcile())!;
+        Assert.Equal(ImportMilestone.Begun, order.Reached);
+        Assert.Equal(ImportMilestone.Complete, OrderIn(Answer(seen, order, ImportPhases.Complete).Reconcile())!.Reached);
+        Assert.Equal(ImportMilestone.Complete, OrderIn(Answer(seen, order, ImportPhases.Checking).Reconcile())!.Reached);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void On_a_later_volume_an_export_does_not_begin_for_an_object_that_has_lost_its_status(bool isLost)
+    {
+        var world = new Upgrades.UpgradeWorld();
+        world.Change(spec => spec.Postgres.Version = 18);
+        world.Settle();
+        world.Change(spec => spec.Export = new ImportSpec { SecretName = "new", Goal = nameof(ImportGoal.Cutover) });
+        if (isLost)
+        {
+            (world.Cluster.Status, world.Cluster.Metadata.Annotations) = (null, null);
+        }
+
+        world.Settle(3);
+        Assert.Equal(isLost ? ImportMilestone.Begun : null, world.Status.Import!.Milestone);
+    }
+
+    [Fact]
     public void A_sleeping_primary_is_woken_for_an_order()
     {
         var seen = GatewayCases.Of(Following);

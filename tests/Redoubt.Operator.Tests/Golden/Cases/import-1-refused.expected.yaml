@@ -84,6 +84,7 @@ status:
     direction: Import
     method: Logical
     phase: Refused
+    reached: None
     server: postgresql://admin@old:5432/postgres
     refusal: The check has failed.
     findings:

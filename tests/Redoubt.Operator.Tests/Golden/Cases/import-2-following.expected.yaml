@@ -84,6 +84,7 @@ status:
     direction: Import
     method: Logical
     phase: Following
+    reached: Begun
     server: postgresql://admin@old:5432/postgres
     databases:
       - shop

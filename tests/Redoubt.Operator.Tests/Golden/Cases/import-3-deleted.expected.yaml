@@ -63,6 +63,7 @@ status:
     direction: Import
     method: Logical
     phase: Following
+    reached: Begun
     server: postgresql://admin@old:5432/postgres
     request: /Cancel/2
     answeredRequest: //Follow/1
