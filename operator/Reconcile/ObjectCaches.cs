@@ -240,6 +240,7 @@ public sealed class ObjectCaches
             V1PodDisruptionBudget => DisruptionBudgets.Get(key),
             V1NetworkPolicy => NetworkPolicies.Get(key),
             DatabaseSnapshot => Snapshots.Get(key),
+            DatabaseBranch => Branches.Get(key),
             _ => null,
         };
     }

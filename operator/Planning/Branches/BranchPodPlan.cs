@@ -67,7 +67,8 @@ internal static class BranchPodPlan
 
         var demand = new BranchDemand.View(
             mayRun, current is not null,
-            draft.View.IsWanted || (current is null && (DetachPlan.AwaitsScripts(draft) || BranchUpgradePlan.IsPending(draft))),
+            draft.View.IsWanted || (current is null
+                && (DetachPlan.AwaitsScripts(draft) || TrialPlan.AwaitsScripts(draft) || BranchUpgradePlan.IsPending(draft))),
             Report(draft, current) is { IsReachable: true } report ? report.Compute : null,
             BranchBuilder.Delay(draft.Spec.Compute.ReleasePodAfter));
         if (current is not null)

@@ -34,6 +34,9 @@ public sealed record BranchView
     /// <summary>What <c>spec.parent</c> names; null: it is not there.</summary>
     public DatabaseBranch? Parent { get; init; }
 
+    /// <summary>The branch with the name under which its reset is rehearsed; null: there is none.</summary>
+    public DatabaseBranch? Trial { get; init; }
+
     /// <summary>What <c>spec.snapshot</c> names; null: it is not there.</summary>
     public DatabaseSnapshot? Snapshot { get; init; }
 

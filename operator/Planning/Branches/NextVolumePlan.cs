@@ -42,6 +42,7 @@ internal static class NextVolumePlan
         draft.Status = draft.Status with { Next = null };
         if (!(IsCalledFor(draft) || IsUnderWay(draft, recorded)) || draft.Cluster.Spec.GatewayInForce() is null)
         {
+            TrialPlan.Remove(draft);
             return;
         }
 
@@ -66,6 +67,11 @@ internal static class NextVolumePlan
             Reset = IsCalledFor(draft) ? draft.Spec.Reset : recorded!.Reset,
             Scripts = (parent?.Scripts ?? 0) + (draft.Spec.Script is null ? 0 : 1),
         });
+        if (next != recorded && !IsUnderWay(draft, recorded) && !TrialPlan.Passes(draft, next))
+        {
+            return;
+        }
+
         draft.Status = draft.Status with { Next = next };
         var result = draft.ResultOf(new StorageCall.Create(new CreateBranchRequest { Volume = next.VolumeId }));
         bool hasScripts = next == recorded && ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, next.VolumeId))) is not null;

@@ -12,6 +12,9 @@ namespace Redoubt.Local.Branches;
 /// <summary>Creates, resets, updates and deletes branches. The caller holds the catalog's lock.</summary>
 internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, BranchComputes computes)
 {
+    /// <summary>For the trial branch of a supervisor that is killed.</summary>
+    private static readonly TimeSpan TrialLifetime = TimeSpan.FromDays(1);
+
     public async Task<Branch> CreateAsync(BranchRequest request)
     {
         string name = request.Name!;
@@ -41,20 +44,23 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
     public async Task<Branch> ResetAsync(BranchRequest request)
     {
         var old = RequireOpen(await catalog.RequireAsync(request.Name!));
-        var record = host.Folder.Require(old);
-        var parent = old.ParentVolume == host.Root ? null : ParentOf(old, record);
-        var inherited = parent is null ? [] : host.Folder.Require(parent).Scripts;
-        var wanted = new CreateBranchRequest { Name = old.Name, MaxBytes = old.MaxBytes, Replaces = old.Volume };
-        wanted.Backup = old.Backup is not null;
-        wanted.PgVersion = host.VersionOf(old) > (parent is null ? host.Spec.Postgres : host.VersionOf(parent)) ? old.PgVersion : 0;
-        var made = await MakeAsync(wanted, parent, request.At, volume => record with
-        {
-            Scripts = [.. inherited, .. record.Scripts.Where(s => s.Id == old.Volume).Select(script => script with { Id = volume })],
-            ExpiresUnixMs = old.ExpiresUnixMs,
-        });
+        var (wanted, parent, recordOf) = Successor(old);
+        (wanted.Name, wanted.Replaces, wanted.Backup) = (old.Name, old.Volume, old.Backup is not null);
+        var made = await MakeAsync(wanted, parent, request.At, recordOf);
         await computes.StopAsync(old.Volume);
         host.Folder.Delete(old.Volume);
         return made;
+    }
+
+    /// <summary>Makes under another name what a reset would; null: that has neither a script nor a major upgrade to rehearse.</summary>
+    public async Task<Branch?> CreateTrialAsync(BranchRequest request, string name)
+    {
+        var old = RequireOpen(await catalog.RequireAsync(request.Name!));
+        var (wanted, parent, recordOf) = Successor(old);
+        wanted.Name = name;
+        long expires = (DateTimeOffset.UtcNow + TrialLifetime).ToUnixTimeMilliseconds();
+        return wanted.PgVersion == 0 && recordOf(old.Volume).Scripts.Count == 0 ? null
+            : await MakeAsync(wanted, parent, request.At, volume => recordOf(volume) with { Name = name, ExpiresUnixMs = expires });
     }
 
     public async Task<Branch> UpdateAsync(Branch branch, BranchRequest request)
@@ -123,6 +129,21 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
             throw new CliException($"A branch's backup needs the cluster's archive, and {host.Spec.Name} runs without one; "
                 + $"run ./redoubt down {host.Options}, then ./redoubt up --archive URL {host.Options}");
         }
+    }
+
+    private (CreateBranchRequest Wanted, Branch? Parent, Func<string, BranchRecord> RecordOf) Successor(Branch old)
+    {
+        var record = host.Folder.Require(old);
+        var parent = old.ParentVolume == host.Root ? null : ParentOf(old, record);
+        var inherited = parent is null ? [] : host.Folder.Require(parent).Scripts;
+        uint version = host.VersionOf(old) > (parent is null ? host.Spec.Postgres : host.VersionOf(parent)) ? old.PgVersion : 0;
+        return (new CreateBranchRequest { MaxBytes = old.MaxBytes, PgVersion = version }, parent, RecordOf);
+
+        BranchRecord RecordOf(string volume) => record with
+        {
+            Scripts = [.. inherited, .. record.Scripts.Where(s => s.Id == old.Volume).Select(script => script with { Id = volume })],
+            ExpiresUnixMs = old.ExpiresUnixMs,
+        };
     }
 
     /// <summary>The parent as it is now, which may have been reset.</summary>

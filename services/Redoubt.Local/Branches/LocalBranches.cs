@@ -70,7 +70,7 @@ internal sealed class LocalBranches : IAsyncDisposable
             return await (request.Verb switch
             {
                 BranchVerb.Create => ChangeAsync(() => _changes.CreateAsync(request)),
-                BranchVerb.Reset => ChangeAsync(() => _changes.ResetAsync(request)),
+                BranchVerb.Reset => ResetAsync(request),
                 BranchVerb.Update => ChangeAsync(async () => await _changes.UpdateAsync(await RequireOpenAsync(request), request)),
                 BranchVerb.List => ListAsync(),
                 BranchVerb.Show => ShowAsync(request),
@@ -106,6 +106,12 @@ internal sealed class LocalBranches : IAsyncDisposable
         _catalog.Find(request.Name!) ?? await _catalog.LockedAsync(() => _catalog.RequireAsync(request.Name!));
 
     private async Task<BranchAnswer> ChangeAsync(Func<Task<Branch>> change) => await AnswerAsync([await _catalog.LockedAsync(change)]);
+
+    private async Task<BranchAnswer> ResetAsync(BranchRequest request)
+    {
+        await new TrialBranch(_catalog, Computes, _changes, request).RunAsync(_host.Stopping);
+        return await ChangeAsync(() => _changes.ResetAsync(request));
+    }
 
     private async Task<BranchAnswer> ListAsync() =>
         await AnswerAsync(await _catalog.LockedAsync(() => Task.FromResult(_catalog.Live), refresh: true));

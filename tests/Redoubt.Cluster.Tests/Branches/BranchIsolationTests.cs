@@ -32,6 +32,20 @@ public sealed class BranchIsolationTests(BranchCluster cluster)
     }
 
     [Fact]
+    public async Task A_reset_whose_script_would_fail_leaves_the_branch_its_data()
+    {
+        await cluster.ParentAsync("CREATE TABLE cards AS SELECT '4111' AS number");
+        string uri = await cluster.CreateAsync("worked", "--script", await cluster.WriteAsync("cards.sql", "UPDATE cards SET number = ''"));
+        Assert.Equal("mine", await SqlAsync(uri, "UPDATE cards SET number = 'mine' RETURNING number"));
+        await cluster.ParentAsync("ALTER TABLE cards RENAME number TO pan");
+
+        Assert.Contains("column \"number\"", await cluster.RefusedAsync(1, "branch", "reset", "worked"));
+        Assert.Equal("mine", await SqlAsync(uri, "SELECT number FROM cards"));
+        Assert.DoesNotContain("reset-", await cluster.OnAsync("branch", "list"));
+        await cluster.DeleteAsync("worked");
+    }
+
+    [Fact]
     public async Task Nobody_gets_into_a_branch_whose_script_fails_or_is_lost()
     {
         string script = await cluster.WriteAsync("bad.sql", "SELECT 1;\nUPDATE no_such_table SET i = 0;");

@@ -2,6 +2,7 @@ using Grpc.Core;
 using k8s.Models;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
@@ -43,6 +44,10 @@ public sealed class BranchBackupPlanTests
         Assert.Equal("last", Assert.IsType<StorageCall.SetBackup>(BranchPlanner.Plan(view).Call).Request.LastScript);
 
         view.Branch.Spec = view.Branch.Spec with { Reset = "again", Script = new BranchScriptSpec { Sql = "SELECT" } };
+        var trial = BranchPlanner.Plan(view).Steps.OfType<PlanStep.Create>().Select(s => s.Object).OfType<DatabaseBranch>().Single();
+        Assert.Null(trial.Spec.Backup);
+        trial.Status = new DatabaseBranchStatus { VolumeId = "trial", Scripts = 1, ScriptsDone = true };
+        view = view with { Trial = trial };
         view.Branch.Status = BranchPlanner.Plan(view).Status!;
         view = view with { Secrets = [.. view.Secrets, Scripts(view, view.Branch.Status.Next!.VolumeId)] };
         var create = Assert.IsType<StorageCall.Create>(BranchPlanner.Plan(view).Call).Request;

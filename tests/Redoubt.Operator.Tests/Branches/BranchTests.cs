@@ -111,6 +111,29 @@ public sealed class BranchTests
     }
 
     [Fact]
+    public async Task A_reset_whose_script_would_fail_leaves_the_branch_its_data()
+    {
+        await using var harness = await BranchHarness.StartAsync();
+        string trial = "reset-ef260e9aa3c673af";
+        harness.ApplyBranch("dev", "script: {sql: SELECT 1}");
+        string? volume = (await harness.PhaseAsync("dev", BranchPhases.Sleeping)).VolumeId;
+
+        harness.Node.More[$"{trial}-branch-1"] = new JsonObject { ["state"] = "failed", ["scriptError"] = "line 1: no column email" };
+        harness.ApplyBranch("dev", "script: {sql: SELECT 1}, reset: first");
+        var refused = await harness.PhaseAsync("dev", BranchPhases.Failed);
+        Assert.Contains("no column email", refused.Message, StringComparison.Ordinal);
+        Assert.Equal((volume, volume, null), (refused.VolumeId, harness.Branches.Stored["dev"].Volume, refused.Refusal));
+
+        await harness.StopOperatorAsync();
+        harness.Node.More[$"{trial}-branch-1"] = [];
+        harness.ApplyBranch("dev", "script: {sql: SELECT 2}, reset: second");
+        harness.StartOperator();
+        await harness.UntilAsync(
+            () => harness.Branch("dev")!.Status!.Reset == "second" && harness.Branch(trial) is null, () => "the reset is over");
+        Assert.NotEqual(volume, Assert.Single(harness.Branches.Stored).Value.Volume);
+    }
+
+    [Fact]
     public async Task A_volume_is_made_once_and_neither_loss_nor_expiry_makes_another()
     {
         await using var harness = await BranchHarness.StartAsync();

@@ -152,7 +152,7 @@ rules:
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
     resources: [databasebranches]
-    verbs: [get, list, watch, patch, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
     resources: [changestreams]
     verbs: [get, list, watch, patch]

@@ -1,0 +1,92 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Upgrades;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Branches;
+using static Redoubt.Orchestration.Branches.ResetRehearsal;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary><see cref="ResetRehearsal"/> on Kubernetes: the trial is a DatabaseBranch that belongs to the one which is reset.</summary>
+internal static class TrialPlan
+{
+    /// <summary>On a trial: the name of its branch.</summary>
+    private const string Annotation = "redoubt.dev/rehearses";
+
+    /// <summary>The trial's changes do not reach the branch's queue.</summary>
+    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1), LookAgainAfterFailure = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether a branch is a trial that needs a pod without a client.</summary>
+    public static bool AwaitsScripts(BranchDraft draft) =>
+        draft.Branch.Metadata.Annotation(Annotation) is not null && draft.Status is { Scripts: > 0, ScriptsDone: not true };
+
+    /// <summary>Deletes the trial once the reset is over or withdrawn.</summary>
+    public static void Remove(BranchDraft draft)
+    {
+        if (Own(draft) is { Metadata.DeletionTimestamp: null } trial)
+        {
+            draft.Steps.Add(new PlanStep.Delete(ResourceType.DatabaseBranches, ObjectKey.Of(trial), trial.Uid(), null, "it has served"));
+        }
+    }
+
+    /// <returns>Whether the reset may begin. A branch that cannot open has nothing to lose.</returns>
+    public static bool Passes(BranchDraft draft, NextVolumeStatus next)
+    {
+        if (next is { Scripts: 0, Upgrades: null } || draft.View.Stored is []
+            || draft.Status is { VolumeId: null } or { ScriptError: not null } or { Upgrade.Stage: UpgradeStages.Failed })
+        {
+            return true;
+        }
+
+        string name = NameOf(draft.Name);
+        var trial = Own(draft);
+        switch (ResetRehearsal.Plan(StateOf(trial, next)))
+        {
+            case []:
+                return true;
+            case [Step.Delete]:
+                Remove(draft);
+                break;
+            case [Step.Create]:
+                draft.Steps.Add(new PlanStep.Create(Build(draft, name), "it rehearses the reset"));
+                break;
+            case [Step.Refuse]:
+                string? why = trial!.Status!.ScriptError ?? trial.Status.Upgrade?.Failure ?? trial.Status.Message;
+                draft.Fail(
+                    BranchPhases.Failed, "ResetFailed",
+                    $"The branch keeps its data, because it would not open after the reset ({why?.TrimEnd('.')}). "
+                    + $"Remove spec.reset, or fix that, then: {draft.ResetAdvice}");
+                draft.Waits(LookAgainAfterFailure);
+                return false;
+        }
+
+        draft.NotReady(BranchPhases.Resetting, BranchPhases.Resetting, $"Rehearsing the reset in DatabaseBranch {name}");
+        draft.Waits(LookAgain);
+        return false;
+    }
+
+    private static DatabaseBranch? Own(BranchDraft draft) =>
+        draft.View.Trial?.Metadata.Annotation(Annotation) == draft.Name ? draft.View.Trial : null;
+
+    private static Trial StateOf(DatabaseBranch? trial, NextVolumeStatus next) => trial switch
+    {
+        null => Trial.None,
+        _ when trial.Spec.Reset != next.Reset || trial.Metadata.DeletionTimestamp is not null => Trial.Outdated,
+        { Status.Phase: BranchPhases.Failed or BranchPhases.Lost } => Trial.Failed,
+        { Status: { Scripts: > 0, ScriptsDone: not true } or { Upgrade.Stage: not UpgradeStages.Done } } => Trial.Starting,
+        _ => trial.Status?.VolumeId is null ? Trial.Starting : Trial.Open,
+    };
+
+    private static DatabaseBranch Build(BranchDraft draft, string name) => new()
+    {
+        Metadata = new V1ObjectMeta
+        {
+            Name = name,
+            NamespaceProperty = draft.Branch.Metadata.NamespaceProperty,
+            Annotations = new Dictionary<string, string> { [Annotation] = draft.Name },
+            OwnerReferences = [Owners.Reference(draft.Branch)],
+        },
+        Spec = draft.Spec with { Backup = null, ExpiresAfter = null, DeleteOnExpiry = false },
+    };
+}

@@ -1,0 +1,69 @@
+using Redoubt.Local.Requests;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Branches;
+using Redoubt.Protocol.V1;
+using static Redoubt.Orchestration.Branches.ResetRehearsal;
+
+namespace Redoubt.Local.Branches;
+
+/// <summary><see cref="ResetRehearsal"/> for a command. The catalog's lock is free while the scripts run.</summary>
+internal sealed class TrialBranch(BranchCatalog catalog, BranchComputes computes, BranchChanges changes, BranchRequest request)
+    : IPlatform<Trial, Step>
+{
+    private readonly string _name = NameOf(request.Name!);
+    private Trial _state = Trial.Outdated;
+    private Branch? _trial;
+    private string? _failure;
+
+    /// <exception cref="CliException">The branch would not open after the reset.</exception>
+    public Task RunAsync(CancellationToken cancellation) => Workflow.RunAsync(Plan, this, cancellation);
+
+    public Task<Trial> ObserveAsync(CancellationToken cancellation) => Task.FromResult(_state);
+
+    public async Task DoAsync(Step step, CancellationToken cancellation)
+    {
+        switch (step)
+        {
+            case Step.Delete:
+                await DeleteAsync();
+                _state = Trial.None;
+                break;
+            case Step.Create:
+                _trial = await catalog.LockedAsync(() => changes.CreateTrialAsync(request, _name));
+                _state = _trial is null ? Trial.Open : Trial.Starting;
+                break;
+            case Step.Await:
+                _failure = await FailureAsync(_trial!);
+                await DeleteAsync();
+                _state = _failure is null ? Trial.Open : Trial.Failed;
+                break;
+            case Step.Refuse:
+                throw new CliException($"Branch {request.Name} is unchanged, because it would not open after the reset "
+                    + $"({_failure!.TrimEnd('.')}); fix that, or delete the branch and create it anew.");
+        }
+    }
+
+    private async Task<string?> FailureAsync(Branch trial)
+    {
+        try
+        {
+            _ = await computes.ReadyAsync(trial);
+            return null;
+        }
+        catch (CliException e)
+        {
+            return computes.FailureOf(trial.Volume) ?? e.Message.Split("; see ")[0];
+        }
+    }
+
+    /// <summary>A later command for the same branch may have replaced this one's trial.</summary>
+    private async Task DeleteAsync() => await catalog.LockedAsync(async () =>
+    {
+        if (catalog.Find(_name) is { } found && (_trial ?? found).Volume == found.Volume)
+        {
+            await changes.DeleteAsync(found);
+        }
+
+        return true;
+    });
+}
