@@ -1,3 +1,5 @@
+using k8s.Models;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
 using Redoubt.Operator.Planning.Builders;
@@ -18,8 +20,9 @@ internal static class FinderPlan
     public static LocatedTarget? Find(PlanDraft draft, RestoreSpec restore, bool blocks)
     {
         string field = blocks || draft.IsFollowing ? "spec.bootstrap.restore" : "spec.restoreTo";
-        var wanted = ObjectStoreParts.Finder(draft.Cluster, restore, draft.Snapshot.Options.RunAsUser, draft.StorageImage);
         var pod = draft.Snapshot.Pods.FirstOrDefault(p => p.Role() == Names.Restore);
+        var wanted = ObjectStoreParts.Finder(
+            draft.Cluster, restore, draft.Snapshot.Options.RunAsUser, draft.StorageImage, blocks ? null : Proof(draft, pod));
         draft.Activities.Add("Looking for the recovery target in the archive");
         string end = $"The operator keeps retrying; fix the object store or {field}";
         if (pod?.IsTerminal() != true && draft.OldStatus.ObservedGeneration == draft.Cluster.Metadata.Generation
@@ -65,6 +68,10 @@ internal static class FinderPlan
     /// <summary>What the resource's status keeps of an answer.</summary>
     public static RestoreStatus StatusOf(LocatedTarget found) =>
         new() { VolumeId = found.Volume, Lsn = found.Lsn, Time = found.Time, Base = new Lsn(found.Archive.Base).ToString() };
+
+    /// <summary>What the pod of a cluster that serves must read. A standby's LSN moves on, and no pod is replaced for that.</summary>
+    private static string Proof(PlanDraft draft, V1Pod? pod) => !draft.IsFollowing ? "on"
+        : pod?.Spec.Containers[0].Env?.FirstOrDefault(e => e.Name == Variables.RestoreProve)?.Value ?? draft.OldStatus.Vdl ?? "0/0";
 
     /// <summary>The sentence of before out of a condition, which may hold others too.</summary>
     private static string? Before(string? message, string end) =>

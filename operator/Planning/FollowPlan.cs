@@ -57,6 +57,10 @@ internal static class FollowPlan
                 draft.Activities.Add($"Waiting for WAL up to {view.End} before the cluster is promoted; current LSN: {report?.Vdl ?? "unknown"}. spec.promote: Now skips the wait");
                 draft.CheckAgain(TimeSpan.FromMilliseconds(500));
                 break;
+            case [StandbyPromotion.Step.Record] when !view.IsForced && draft.Inventory.AgainstNewPrimary is { } why:
+                draft.Activities.Add($"Waiting with the promotion, because {why}. spec.promote: Now skips the wait");
+                draft.CheckAgain(TimeSpan.FromSeconds(1));
+                break;
             case [StandbyPromotion.Step.Record]:
                 draft.Restore = draft.Restore!.With(r => r.Follows = false);
                 draft.Event("Promoted", $"The standby cluster stops following {place} and is promoted, with WAL up to {report?.Vdl ?? draft.OldStatus.Vdl}");

@@ -35,6 +35,12 @@ internal static class InPlacePlan
                     return true;
                 }
 
+                if (SnapshotProof.Of(draft, decided) is { Obstacle: { } lost, IsPending: false })
+                {
+                    draft.Event("RestoreCancelled", $"The cluster stays as it is for now: {lost}", warning: true);
+                    return true;
+                }
+
                 draft.Restoring = decided;
                 return false;
             }
@@ -67,13 +73,32 @@ internal static class InPlacePlan
             return true;
         }
 
-        if ((wanted.Snapshot is null ? InArchive(draft, wanted) : InSnapshot(draft, wanted.Snapshot)) is { } moment)
+        if ((wanted.Snapshot is null ? InArchive(draft, wanted) : InSnapshot(draft, wanted.Snapshot)) is { } moment
+            && IsProven(draft, moment))
         {
             moment.Id = wanted.Id;
             Decide(draft, moment);
         }
 
         return true;
+    }
+
+    private static bool IsProven(PlanDraft draft, RestoreStatus target)
+    {
+        var proof = SnapshotProof.Of(draft, target);
+        if (proof.IsPending)
+        {
+            draft.Activities.Insert(0, $"{What(target)}: waiting for the storage of DatabaseSnapshot {draft.Spec.RestoreTo?.Snapshot}");
+        }
+        else if (proof.Obstacle is { } why)
+        {
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {why}")
+            {
+                IsTransient = true,
+            });
+        }
+
+        return proof.Obstacle is null;
     }
 
     private static void Regroup(PlanDraft draft, int groups)
@@ -122,10 +147,15 @@ internal static class InPlacePlan
 
         draft.ComputeGeneration = ComputePlan.Newest(draft);
         draft.ChosenComputeImages = draft.OldComputeImages;
+        if (!IsProven(draft, decided))
+        {
+            return StatusPlan.Finish(draft);
+        }
+
         bool isRunning = VolumeChange.StopComputes(draft, What(decided));
         var before = draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Metadata.Name == decided.Before);
         var kept = before?.Status is { Phase: SnapshotPhases.Ready } ready && ready.VolumeId == draft.VolumeId ? ready : null;
-        var steps = InPlace.Plan(new(IsRecorded: true, isRunning, kept is not null || decided.Before is null));
+        var steps = InPlace.Plan(new(IsProven: true, IsRecorded: true, isRunning, kept is not null || decided.Before is null));
         if (steps is [InPlace.Step.StopComputes])
         {
             return StatusPlan.Finish(draft);

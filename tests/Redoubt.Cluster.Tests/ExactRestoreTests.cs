@@ -94,6 +94,15 @@ public sealed class ExactRestoreTests : IAsyncDisposable
             "restore", "--from", Archive, "--follow", "--as", "made", "--as-dir", folder, "--port", FreePort(), "--detach")));
         string uri = await UriAsync(Made);
         Assert.Equal(true, await ExecuteAsync(uri, "SELECT pg_is_in_recovery() AND to_regclass('t') IS NULL"));
+
+        // The heartbeat tells that there was more, so this is no end. Without it, the archive is one whose cluster died early.
+        Assert.Contains("lacks the WAL", (await RunAsync("promote", "--dir", promoted)).Error, StringComparison.Ordinal);
+        Assert.Equal(true, await ExecuteAsync(await UriAsync(promoted), "SELECT pg_is_in_recovery()"));
+        File.Delete(Path.Combine(Path.GetDirectoryName(log)!, "heartbeat"));
+        await DrillAsync(promoted, "stop", "storage-0");
+        Assert.Contains("no write quorum", (await RunAsync("promote", "--dir", promoted)).Error, StringComparison.Ordinal);
+        await DrillAsync(promoted, "start", "storage-0");
+        await TestCluster.UntilAsync(async () => (await ClusterStatusAsync(promoted)).Phase == "Ready", "its storage");
         await SucceedAsync("promote", "--dir", promoted);
         await ExecuteAsync(await UriAsync(promoted), "CREATE TABLE t (i int)");
 

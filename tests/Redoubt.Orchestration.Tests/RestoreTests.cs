@@ -63,20 +63,29 @@ public sealed class RestoreTests
     /// <summary>Without the record, the computes start again with their orchestrator.</summary>
     private sealed class Replaced : World<InPlace.View, InPlace.Step>
     {
-        private InPlace.View _view = new(IsRecorded: false, HasComputes: true, IsKept: false);
+        private InPlace.View _view = new(IsProven: false, IsRecorded: false, HasComputes: true, IsKept: false);
         private int _commits, _kept;
 
         protected override InPlace.View Observe() => _view;
 
         protected override void Do(InPlace.Step action)
         {
+            if (action == InPlace.Step.Prove)
+            {
+                _view = _view with { IsProven = true };
+                return;
+            }
+
+            Assert.True(_view.IsProven || _view.IsKept, "the cluster is given up for a target that may be gone");
             Assert.True(_view.IsRecorded || action == InPlace.Step.Record, "the cluster stops before there is a target");
             _kept = action == InPlace.Step.KeepPresent ? _commits : _kept;
             _view = new(
-                true, _view.HasComputes && action != InPlace.Step.StopComputes, _view.IsKept || action == InPlace.Step.KeepPresent,
-                action == InPlace.Step.Switch);
+                _view.IsProven, true, _view.HasComputes && action != InPlace.Step.StopComputes,
+                _view.IsKept || action == InPlace.Step.KeepPresent, action == InPlace.Step.Switch);
             _commits += _view.HasComputes ? 1 : 0;
         }
+
+        protected override void Restart() => _view = _view with { IsProven = false };
 
         protected override void AssertEnd() => Assert.Equal((_commits, true, false), (_kept, _view.IsKept, _view.HasComputes));
     }

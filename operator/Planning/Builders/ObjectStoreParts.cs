@@ -60,7 +60,7 @@ public static class ObjectStoreParts
     }
 
     /// <summary>The pod that finds a moment in an archive. It ends with the answer, or with a sentence.</summary>
-    public static V1Pod Finder(DatabaseCluster cluster, RestoreSpec restore, long? userId, string image)
+    public static V1Pod Finder(DatabaseCluster cluster, RestoreSpec restore, long? userId, string image, string? prove = null)
     {
         return PodParts.Hashed(cluster, new V1Pod
         {
@@ -85,6 +85,7 @@ public static class ObjectStoreParts
                             .. Optional(Variables.RestoreLsn, restore.Lsn),
                             .. Optional(Variables.RestoreTime, restore.Time),
                             .. Optional(Variables.RestoreFollow, restore.Follow == true ? "on" : null),
+                            .. Optional(Variables.RestoreProve, prove),
                             PodParts.Env(Variables.AnswerFile, "/dev/termination-log"),
                             PodParts.Env(Variables.LogFormat, "json"),
                             PodParts.Env("DOTNET_EnableDiagnostics", "0"),

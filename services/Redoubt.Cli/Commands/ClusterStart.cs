@@ -39,6 +39,7 @@ internal static class ClusterStart
     /// <summary>Applies what of a manifest needs a running cluster, and prints the result.</summary>
     public static async Task<int> FinishAsync(ClusterStatus status, Manifest? manifest, ClusterPaths paths, CancellationToken cancellation)
     {
+        InPlaceRecord.Delete(paths);
         (status, bool isComplete) = await DeclaredReplicas.ApplyAsync(manifest, status, paths, cancellation);
         return Math.Max(Print(status), isComplete ? 0 : CliException.Failed);
     }

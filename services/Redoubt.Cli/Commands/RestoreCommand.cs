@@ -7,6 +7,7 @@ using Redoubt.Local.Archives;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Snapshots;
+using Redoubt.Local.Supervision;
 using Redoubt.Local.Up;
 using Redoubt.Wal;
 
@@ -62,6 +63,19 @@ internal static class RestoreCommand
 
             var (target, understood) = follows ? (new RecoveryTarget.Standby(), null) : TargetOf(parsed.GetValue(lsn), parsed.GetValue(time), DateTimeOffset.UtcNow);
             var paths = puts ? ClusterOptions.Paths(parsed, name, dir, destructive: true) : ClusterPaths.Of(made!, parsed.GetValue(restoredDir));
+            string typed = $"{parsed.GetValue(from)} {parsed.GetValue(lsn)}{parsed.GetValue(time)}".Trim();
+            if (puts && await InPlaceRestore.ResumeAsync(paths, typed, cancellation))
+            {
+                if (!ClusterStop.IsHeld(paths.Lock))
+                {
+                    return await ClusterStart.StartAsync(ClusterSpec.Load(paths.Spec)!, paths, parsed.GetValue(detach), cancellation);
+                }
+
+                int exitCode = await ClusterStart.JoinAsync(paths, cancellation);
+                InPlaceRecord.Delete(paths);
+                return exitCode;
+            }
+
             var before = puts ? await InPlaceRestore.RequireAsync(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths, cancellation) : null;
             if (!puts)
             {
@@ -129,7 +143,8 @@ internal static class RestoreCommand
                     Console.WriteLine($"{spec.Name} ran PostgreSQL {spec.Postgres} then, and does so again.");
                 }
 
-                await InPlaceRestore.RunAsync(before!, paths, folder => ArchiveRestore.Write(folder, spec, archive, point), cancellation);
+                await InPlaceRestore.RunAsync(
+                    before!, paths, new Lsn(point.At), typed, folder => ArchiveRestore.Write(folder, spec, archive, point), cancellation);
             }
             else
             {

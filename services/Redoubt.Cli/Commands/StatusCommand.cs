@@ -86,6 +86,17 @@ internal static class StatusCommand
     /// <summary>Also of a cluster that is stopped.</summary>
     public static async Task<ClusterStatus> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
     {
+        if (InPlaceRecord.Unfinished(paths) is not { } restore)
+        {
+            return await ReadFolderAsync(paths, cancellation);
+        }
+
+        var status = await ReadFolderAsync(File.Exists(paths.Spec) ? paths : InPlaceRecord.Prepared(paths), cancellation);
+        return status with { Message = status.Message is { } other ? $"{other}. {restore.Describe(paths)}" : restore.Describe(paths) };
+    }
+
+    private static async Task<ClusterStatus> ReadFolderAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
         if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } status })
         {
             return status;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Control.Values;
 using Redoubt.Local;
+using Redoubt.Local.Archives;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Requests;
@@ -112,6 +113,7 @@ internal static class UpCommand
 
     private static async Task<int> RunAsync(UpRequest request, bool isNamed, ClusterPaths paths, bool detach, CancellationToken cancellation)
     {
+        _ = await InPlaceRestore.ResumeAsync(paths, request: null, cancellation);
         var existing = ClusterSpec.Load(paths.Spec);
         request = ManifestBootstrap.AssignKeys(request);
         using var secrets = request.Manifest is null ? null : new DesiredSecrets(request, existing, paths);

@@ -30,6 +30,11 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
         timeout.CancelAfter(StatusTimeout);
         try
         {
+            if (!File.Exists(paths.Spec) && InPlaceRecord.Unswitched(paths) is { } restore)
+            {
+                return row with { Message = restore.Describe(paths) };
+            }
+
             var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"{paths.Spec} is not a file.");
             if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), timeout.Token) is { Status: { } status })
             {

@@ -27,6 +27,7 @@ public sealed class ReplicaAgent(
 
     /// <summary>After so long a replica that was prepared has dirty pages again.</summary>
     private const int PreparedForMs = 30_000;
+    private const int ProbeEveryMs = 200;
     private readonly Lock _gate = new();
     private readonly ServerSettings _settings = new(options, account, status, logger);
     private readonly StandbyMinimums _minimums = new(options.PgVersion);
@@ -97,6 +98,7 @@ public sealed class ReplicaAgent(
                     if (await life.ReachesWriteQuorumAsync().ConfigureAwait(false))
                     {
                         Volatile.Write(ref _preparedUntil, Environment.TickCount64 + PreparedForMs);
+                        _ = StayPreparedAsync(life);
                     }
                 });
             }
@@ -194,4 +196,22 @@ public sealed class ReplicaAgent(
 
     /// <inheritdoc/>
     public Task<bool> ReloadAsync(CancellationToken cancellationToken) => _life?.ReloadAsync(cancellationToken) ?? Task.FromResult(true);
+
+    /// <summary>The primary may be stopped at any time while this replica is prepared, so storage is asked again and again.</summary>
+    private async Task StayPreparedAsync(ReplicaLife life)
+    {
+        long until = Volatile.Read(ref _preparedUntil);
+        try
+        {
+            do
+            {
+                await Task.Delay(ProbeEveryMs, _promoted.Token).ConfigureAwait(false);
+            }
+            while (Environment.TickCount64 < until && _life == life && await life.ReachesWriteQuorumAsync().ConfigureAwait(false));
+        }
+        finally
+        {
+            _ = Interlocked.CompareExchange(ref _preparedUntil, 0, until);
+        }
+    }
 }

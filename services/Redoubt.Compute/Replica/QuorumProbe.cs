@@ -5,7 +5,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Replica;
 
-/// <summary>Asks the copies of one group whether a promotion would find its quorum now.</summary>
+/// <summary>Asks the copies of one group whether a promotion would find its quorum, and a holder of every page, now.</summary>
 internal static class QuorumProbe
 {
     /// <param name="copies">Of the group.</param>
@@ -16,12 +16,14 @@ internal static class QuorumProbe
         IReadOnlyList<ISegment> copies, VolumeConfiguration? known, VolumeShape shape, TimeSpan timeout)
     {
         var votes = new List<Vote?>();
+        var held = Partitions.None;
         var calls = copies.Select(copy => TimedCalls.TryAsync(copy.GetStateAsync, timeout, TimeProvider.System, CancellationToken.None));
         await foreach (var state in TimedCalls.AsTheyArrive(calls).ConfigureAwait(false))
         {
             known = state?.Configuration.IsNewerThan(known) == true ? state.Configuration : known;
             votes.Add(state is { Joined: true } ? state.Vote : null);
-            if (new Quorum(known, shape, copies[0].Group).IsMet(QuorumKind.Recovery, votes))
+            held |= state is { Joined: true, StoreDamaged: false } ? state.Pages() : Partitions.None;
+            if (held == Partitions.All && new Quorum(known, shape, copies[0].Group).IsMet(QuorumKind.Recovery, votes))
             {
                 return true;
             }

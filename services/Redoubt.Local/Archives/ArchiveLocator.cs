@@ -100,6 +100,13 @@ internal sealed class ArchiveLocator : IDisposable
         }
     }
 
+    /// <summary>Runs a check of the archive; what goes wrong is one sentence.</summary>
+    public Task RequireAsync(Func<VolumeArchive, Task> check) => AskAsync(async archive =>
+    {
+        await check(archive);
+        return true;
+    });
+
     /// <summary>The names of the branches that have archives under the store's URL.</summary>
     public async Task<IReadOnlyList<string>> BranchesAsync(CancellationToken cancellation)
     {

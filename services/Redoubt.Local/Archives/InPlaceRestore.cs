@@ -5,19 +5,14 @@ using Redoubt.Control.Restores;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Imports;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Streams;
-using Redoubt.Local.Supervision;
-using Redoubt.Orchestration;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Archives;
 
 /// <summary>Puts a cluster back to an earlier moment under its own name. What it is now stays, whole, as a cluster beside it that is stopped.</summary>
-internal sealed class InPlaceRestore(ClusterSpec before, ClusterPaths paths, ClusterPaths kept, ClusterPaths made, Action<ClusterPaths> write) : IPlatform<InPlace.View, InPlace.Step>
+internal static class InPlaceRestore
 {
-    private InPlace.View _view = new(IsRecorded: false, HasComputes: true, IsKept: false);
-
     /// <summary>The cluster as it is to be made again.</summary>
     /// <exception cref="CliException">There is none, or another one is copied from it, or it still copies itself.</exception>
     public static async Task<ClusterSpec> RequireAsync(string name, ClusterPaths paths, CancellationToken cancellation)
@@ -52,71 +47,41 @@ internal sealed class InPlaceRestore(ClusterSpec before, ClusterPaths paths, Clu
         ? new VolumeFork(before.Volume.ToString("D"), point.Base.Volume, new Lsn(point.At).ToString(), point.Time == 0 ? null : TransactionTime.ToMoment(point.Time))
         : throw new CliException($"The archive is from PostgreSQL {point.Base.PgVersion}, and {before.Name} has {before.Postgres}; restore it as a new cluster, with --as.");
 
-    /// <summary>Stops a cluster, puts it aside, and puts another one in its place.</summary>
+    /// <summary>Proves the target, stops a cluster, puts it aside, and puts another one in its place.</summary>
     /// <param name="before">The cluster.</param>
     /// <param name="paths">Where it is.</param>
+    /// <param name="target">The recovery target.</param>
+    /// <param name="request">For <see cref="InPlaceRecord.Request"/>.</param>
     /// <param name="write">Writes the other one's files.</param>
-    /// <param name="cancellation">Gives up; only before anything has changed.</param>
-    /// <exception cref="CliException">It does not stop, or its folder cannot be renamed.</exception>
-    public static async Task RunAsync(ClusterSpec before, ClusterPaths paths, Action<ClusterPaths> write, CancellationToken cancellation)
+    /// <param name="cancellation">Gives up; only before the cluster is put aside.</param>
+    /// <exception cref="CliException">The target cannot be restored, the cluster does not stop, or a folder cannot be renamed.</exception>
+    public static async Task RunAsync(
+        ClusterSpec before, ClusterPaths paths, Lsn target, string request, Action<ClusterPaths> write, CancellationToken cancellation)
     {
         string name = before.Name, kept = string.Create(CultureInfo.InvariantCulture, $"{name[..Math.Min(name.Length, 18)]}-until-{DateTime.UtcNow:yyyyMMddHHmmss}");
-        string folder = Path.Combine(Path.GetDirectoryName(paths.Folder)!, kept);
-        var made = new ClusterPaths(folder + ".new");
-        try
-        {
-            await Workflow.RunAsync(InPlace.Plan, new InPlaceRestore(before, paths, new ClusterPaths(folder), made, write), cancellation);
-        }
-        catch (IOException e)
-        {
-            if (!Directory.Exists(paths.Folder))
-            {
-                Directory.Move(folder, paths.Folder);
-            }
-
-            throw new CliException($"{paths.Folder} cannot be renamed ({e.Message.TrimEnd('.')}); {name} is unchanged; ./redoubt status {paths.Options(name)} says whether it runs.");
-        }
-        finally
-        {
-            if (Directory.Exists(made.Folder))
-            {
-                Directory.Delete(made.Folder, recursive: true);
-            }
-        }
-
-        // It archives no more: what it is told from now on is nobody's past. Beside the restored cluster it is a copy.
-        (ClusterSpec.Load(new ClusterPaths(folder).Spec)! with { Name = kept, Archive = null, CopyId = Guid.NewGuid() }).Save(new ClusterPaths(folder).Spec);
-        StreamCompatibility.HandOver(new ClusterPaths(folder), paths);
+        using var steps = new InPlaceSteps(paths, new(InPlaceRecord.CurrentFormat, name, before.Volume, kept, target.ToString(), request));
+        await steps.RunAsync(write, cancellation);
     }
 
-    public Task<InPlace.View> ObserveAsync(CancellationToken cancellation) => Task.FromResult(_view);
-
-    public async Task DoAsync(InPlace.Step step, CancellationToken cancellation)
+    /// <summary>Takes a restore that was killed as far as the start of its cluster.</summary>
+    /// <param name="paths">The cluster.</param>
+    /// <param name="request">Only the restore with this <see cref="InPlaceRecord.Request"/>; null: any.</param>
+    /// <param name="cancellation">Gives up; only before the cluster is put aside.</param>
+    /// <returns>Whether there was one.</returns>
+    public static async Task<bool> ResumeAsync(ClusterPaths paths, string? request, CancellationToken cancellation)
     {
-        switch (step)
+        if (InPlaceRecord.Unfinished(paths) is not { } record || (request ?? record.Request) != record.Request)
         {
-            case InPlace.Step.Record:
-                write(made);
-                new SecretFolder(paths).CopyTo(new SecretFolder(made));
-                _view = _view with { IsRecorded = true };
-                break;
-            case InPlace.Step.StopComputes:
-                await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation);
-                _view = _view with { HasComputes = false };
-                break;
-            case InPlace.Step.KeepPresent:
-                string name = Path.GetFileName(kept.Folder);
-                StreamCompatibility.Copy(paths, made);
-                new ImportFolder(paths).Save(null, null, null);
-                Console.WriteLine($"The previous state of {before.Name} is kept as a stopped cluster. To undo: ./redoubt down {paths.Options(before.Name)}, then ./redoubt up --name {name} --dir {kept.Folder}");
-                Console.WriteLine($"The snapshots stay with {name}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL" + (before.ArchiveKey is null ? "." : " --archive-key FILE."))}");
-                Directory.Move(paths.Folder, kept.Folder);
-                _view = _view with { IsKept = true };
-                break;
-            case InPlace.Step.Switch:
-                Directory.Move(made.Folder, paths.Folder);
-                _view = _view with { IsSwitched = true };
-                break;
+            return false;
         }
+
+        Console.WriteLine($"Finishing the in-place restore of {record.Name} to {record.Lsn}");
+        if (InPlaceRecord.Unswitched(paths) is not null)
+        {
+            using var steps = new InPlaceSteps(paths, record);
+            await steps.RunAsync(write: null, cancellation);
+        }
+
+        return true;
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Redoubt.Archive;
 using Redoubt.Archive.Lineage;
+using Redoubt.Archive.Targets;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Orchestration;
@@ -56,7 +57,8 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
                     Console.WriteLine($"WAL is replayed up to {new Lsn(_end.At)}{newest}");
                 }
 
-                Console.WriteLine((await ControlClient.AskAsync(paths, new ControlRequest("promote"), cancellation)).Done);
+                var request = new ControlRequest("promote", isForced ? "force" : null);
+                Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
                 _isDone = true;
                 break;
         }
@@ -69,6 +71,8 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
             using var archive = await ArchiveLocator.OpenAsync(followed.Url, followed.KeyFile, followed.Volume, cancellation);
             _end = await archive.AskAsync(a => new RestorePlanner(a).EndAsync(cancellation));
             _successor = await archive.AskAsync(a => archive.Catalog.SuccessorAsync(a.Volume, cancellation));
+            ulong replayed = Lsn.TryParse(_status!.Vdl, out var vdl) ? vdl.Value : 0;
+            await archive.RequireAsync(a => new TargetProof(a).RequireEndAsync(replayed, cancellation));
         }
         catch (CliException e)
         {

@@ -47,6 +47,6 @@ internal static class Folders
     }
 
     /// <remarks>In /proc/self/mountinfo, where the fifth field is the mount point with octal escapes.</remarks>
-    private static bool IsMountPoint(string folder) =>
+    public static bool IsMountPoint(string folder) =>
         File.ReadLines("/proc/self/mountinfo").Any(l => l.Split(' ')[4].Replace("\\040", " ", StringComparison.Ordinal) == Path.GetFullPath(folder));
 }

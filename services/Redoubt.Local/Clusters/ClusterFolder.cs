@@ -49,6 +49,7 @@ internal static partial class ClusterFolder
     public static (List<string> MountPoints, List<string> Foreign) Destroy(ClusterPaths paths)
     {
         StoredFormats.RemoveSharedSecret(paths);
+        _ = InPlaceRecord.Prepared(paths).Folder is var prepared && Directory.Exists(prepared) ? Folders.Delete(prepared) : null;
         List<string> mounts =
         [
             .. Delete(paths.Logs, LogFileName()),
@@ -140,7 +141,7 @@ internal static partial class ClusterFolder
     private static partial Regex TlsEntry();
 
     [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
-        + @"|import-(uri|(order|status)\.json)(\.new)?"
+        + @"|in-place\.json(\.new)?|import-(uri|(order|status)\.json)(\.new)?"
         + @"|supervisor\.lock|control\.sock|volume-(created|released(\.new)?)|" + SecretFolder.Name + @")\z")]
     private static partial Regex ClusterFile();
 }

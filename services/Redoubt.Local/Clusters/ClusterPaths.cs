@@ -168,7 +168,8 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>The clusters in <see cref="RepositoryLayout.Home"/>, by name.</summary>
     public static IEnumerable<ClusterPaths> InHome() =>
         (Directory.Exists(RepositoryLayout.Home) ? Directory.GetDirectories(RepositoryLayout.Home) : [])
-        .Order(StringComparer.Ordinal).Select(folder => new ClusterPaths(folder)).Where(paths => Path.Exists(paths.Spec));
+        .Order(StringComparer.Ordinal).Select(folder => new ClusterPaths(folder)).Where(paths => Path.Exists(paths.Spec))
+        .Select(InPlaceRecord.OwnerOf).Distinct();
 
     [GeneratedRegex(@"^[a-z0-9][a-z0-9-]{0,39}\z")]
     private static partial Regex NamePattern();

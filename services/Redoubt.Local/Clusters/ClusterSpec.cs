@@ -220,7 +220,9 @@ public sealed record ClusterSpec
     {
         if (!File.Exists(file))
         {
-            return null;
+            // Between the two renames of an in-place restore, no command may take the folder for a free one.
+            var paths = new ClusterPaths(Path.GetDirectoryName(file)!);
+            return InPlaceRecord.Unswitched(paths) is { } restore ? throw new CliException(restore.Describe(paths)) : null;
         }
 
         try

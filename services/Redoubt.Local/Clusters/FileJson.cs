@@ -7,6 +7,7 @@ namespace Redoubt.Local.Clusters;
 [JsonSerializable(typeof(ClusterSpec))]
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(BranchRecord))]
+[JsonSerializable(typeof(InPlaceRecord))]
 [JsonSerializable(typeof(StreamRecord))]
 [JsonSerializable(typeof(Control.Imports.ImportStatus))]
 internal sealed partial class FileJson : JsonSerializerContext

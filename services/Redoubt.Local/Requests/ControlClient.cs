@@ -45,8 +45,8 @@ internal static class ControlClient
     /// <exception cref="CliException">No supervisor runs, or it refused.</exception>
     public static async Task<ControlAnswer> AskAsync(ClusterPaths paths, ControlRequest request, CancellationToken cancellation) =>
         await TryAskAsync(paths, request, cancellation)
-        ?? throw new CliException(File.Exists(paths.Spec)
-            ? $"The cluster in {paths.Folder} is not running; start it with ./redoubt up {paths.Options(ClusterSpec.Load(paths.Spec)!.Name)}"
+        ?? throw new CliException(ClusterSpec.Load(paths.Spec) is { } stopped
+            ? $"The cluster in {paths.Folder} is not running; start it with ./redoubt up {paths.Options(stopped.Name)}"
             : $"There is no cluster in {paths.Folder}; make one with ./redoubt up");
 
     /// <summary>The running cluster's status.</summary>

@@ -9,7 +9,7 @@ namespace Redoubt.Local.Requests;
 /// or a drill.
 /// </param>
 /// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add;
-/// the volume of kept status; the snapshot of kept delete.</param>
+/// the volume of kept status; the snapshot of kept delete; force, of promote.</param>
 /// <param name="Amount">Of a drill.</param>
 /// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
 /// <param name="Branch">Of branch.</param>

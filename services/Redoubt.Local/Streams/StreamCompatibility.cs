@@ -33,6 +33,7 @@ internal static class StreamCompatibility
     public static void Copy(ClusterPaths current, ClusterPaths prepared)
     {
         var (from, to) = (new StreamFolder(current), new StreamFolder(prepared));
+        _ = Directory.Exists(prepared.Streams) ? Children.Folders.Delete(prepared.Streams) : null; // of an attempt that was killed
         foreach (var record in from.Names().Select(from.TryRead).OfType<StreamRecord>())
         {
             to.Add(record, from.ReadSecrets(record.Definition.Name));
@@ -40,18 +41,19 @@ internal static class StreamCompatibility
     }
 
     /// <summary>
-    /// After that replacement, events inside the folder follow their streams, which learn from the position there that the volume has
+    /// In that replacement, events inside the folder follow their streams, which learn from the position there that the volume has
     /// changed. The previous cluster drops the streams' slots when it is started: two clusters must not share a destination.
     /// </summary>
     /// <param name="previous">The cluster that was put aside.</param>
-    /// <param name="restored">The one in its place, not started yet.</param>
-    public static void HandOver(ClusterPaths previous, ClusterPaths restored)
+    /// <param name="restored">The one that is about to take its place.</param>
+    /// <param name="place">That place, which the streams' destinations name.</param>
+    public static void HandOver(ClusterPaths previous, ClusterPaths restored, ClusterPaths place)
     {
         var from = new StreamFolder(previous);
         foreach (var record in from.Names().Select(from.TryRead).OfType<StreamRecord>())
         {
             from.Write(record with { IsDeleting = true });
-            if (record.Definition.Folder is { } folder && StreamDestination.EntryIn(restored, folder) is { } entry
+            if (record.Definition.Folder is { } folder && StreamDestination.EntryIn(place, folder) is { } entry
                 && Directory.Exists(previous.Process(entry)))
             {
                 Directory.Move(previous.Process(entry), restored.Process(entry));

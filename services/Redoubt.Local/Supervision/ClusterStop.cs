@@ -9,11 +9,16 @@ namespace Redoubt.Local.Supervision;
 /// <summary>Ends the supervisor of a cluster from another process.</summary>
 internal static class ClusterStop
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(100);
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(100);
 
     /// <summary>Stops a cluster, and deletes it when that is asked for.</summary>
     public static async Task<int> RunAsync(ClusterPaths paths, bool destroy, bool force, CancellationToken cancellation)
     {
+        if (!File.Exists(paths.Spec) && InPlaceRecord.Unswitched(paths) is { } restore)
+        {
+            throw new CliException(restore.Describe(paths));
+        }
+
         var spec = !destroy ? null : force ? paths.TryLoad() : ClusterSpec.Load(paths.Spec);
         string? name = paths.TryLoad()?.Name ?? (File.Exists(paths.Spec) ? $"The cluster in {paths.Folder}" : null);
         if (spec is not null && !force && RestoreFiles.Needing(paths, spec) is { Count: > 0 } needing)

@@ -63,7 +63,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "replica declare" => new(null, 0, null, await _supervisor.AddReplicaAsync(request.Replica!.AsOf, request.Replica.Name)),
                 "replica remove" => new ControlAnswer(null, 0, null, await _supervisor.RemoveReplicaAsync(request.Target ?? "")),
                 "failover" or "switchover" => new ControlAnswer(null, 0, null, await _supervisor.FailoverAsync(request.Target, request.Command == "switchover")),
-                "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync()),
+                "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync(request.Target == "force")),
                 "replace" => new ControlAnswer(null, 0, null, await _supervisor.ReplaceAsync(request.Target ?? "")),
                 "gateway" => await DoneAsync(_supervisor.SetGatewayAsync(request.Gateway)),
                 "layout" => new ControlAnswer(null, 0, null, _supervisor.SetLayout(request.PageCopies, request.PageShards ?? 1)),

@@ -75,7 +75,8 @@ internal sealed class LocalHandover(
                 _ = ProcessTree.Signal(_successor.Pid ?? 0, PromoteSignal);
                 break;
             case Handover.Step.AwaitPrepared when _clock.Elapsed > Deadline:
-                string fault = _report?.State == ProcessStates.Ready ? "does not reach a write quorum" : "does not answer";
+                string fault = _report?.State == ProcessStates.Ready ? "does not reach a write quorum and a holder of every shard"
+                    : "does not answer";
                 throw new CliException($"{name} {fault}, so the primary stays; {see}");
             case Handover.Step.AwaitPromotion when _report is null && _successor.Failure is { } failure:
                 throw new CliException($"{name} cannot start as the primary: {failure.TrimEnd('.')}; see {paths.LogOf(name)}.");

@@ -40,6 +40,13 @@ internal sealed partial class Supervisor
                 await WakeAsync();
             }
 
+            // A primary goes on with its cache while a shard has no holder. Its successor could not start, with a write quorum either.
+            if (_spec.PageCopies < _spec.Copies && await ReportAsync(old) is { State: ProcessStates.Ready }
+                && await _status.InventoryAsync(StorageProcesses().Copies, _spec.WriteQuorum) is { Root.Holders: 0 })
+            {
+                throw new CliException("Some pages have no current holder, so the primary stays; bring their storage back first.");
+            }
+
             var handover = new LocalHandover(old, next, isPlanned ? Handover.Primary.Serving : Handover.Primary.Failed, () => Swap(old, next!), _status, _paths);
             double took;
             try
@@ -66,7 +73,7 @@ internal sealed partial class Supervisor
 
     /// <summary>Ends the following of an archive: the compute becomes the primary, with all that is here.</summary>
     /// <exception cref="CliException">It follows none, or did not become ready in time; then it goes on becoming it.</exception>
-    public async Task<string> PromoteAsync()
+    public async Task<string> PromoteAsync(bool isForced)
     {
         await _changing.WaitAsync(_stop.Token);
         try
@@ -74,6 +81,11 @@ internal sealed partial class Supervisor
             if (_spec.Follows is not { } followed)
             {
                 throw new CliException($"{_spec.Name} follows no archive: it has a primary.", CliException.WrongUsage);
+            }
+
+            if (!isForced && (await _status.InventoryAsync(StorageProcesses().Copies, _spec.WriteQuorum)).AgainstNewPrimary is { } why)
+            {
+                throw new CliException($"{_spec.Name} is not promoted, because {why}; start its storage, or add --force.");
             }
 
             // First for ever: whatever dies from here on starts again as the primary, and never takes up log of the other one behind its own.

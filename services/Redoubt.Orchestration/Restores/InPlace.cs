@@ -1,14 +1,16 @@
+using Redoubt.Orchestration.Storage;
+
 namespace Redoubt.Orchestration.Restores;
 
 /// <summary>
-/// Restores a cluster under its own name: the target is recorded, PostgreSQL stops, the present state is kept, and only then the cluster
-/// gets the new volume. No byte of the old one changes.
+/// Restores a cluster under its own name: the target is proven and recorded, PostgreSQL stops, the present state is kept, and only then the
+/// cluster gets the new volume. No byte of the old one changes.
 /// </summary>
 internal static class InPlace
 {
     public enum Obstacle { Standby, NoDatabase, StillCopying, Branches, Import }
 
-    public enum Step { Record, StopComputes, KeepPresent, Switch }
+    public enum Step { Prove, Record, StopComputes, KeepPresent, Switch }
 
     /// <summary>
     /// Why a cluster cannot get another volume now; null: it can. Branches would stay with the old one, and the other server of an
@@ -18,9 +20,21 @@ internal static class InPlace
         isStandby ? Obstacle.Standby : !hasDatabase ? Obstacle.NoDatabase : isCopying ? Obstacle.StillCopying
         : hasBranches ? Obstacle.Branches : hasImport ? Obstacle.Import : null;
 
+    /// <summary>Why a snapshot cannot be read now, as a clause; null: it can. Storage up to release 0.3.0 lists no snapshots.</summary>
+    public static string? AgainstSnapshot(Inventory volume, string id) => volume.Find(id) switch
+    {
+        _ when volume.Root.Holders == 0 => "some pages of its volume are on no storage copy that answers",
+        null when volume.IsExact => "the storage of its volume does not have it",
+        { Holders: 0 } => "some of its pages are on no storage copy that answers",
+        _ => null,
+    };
+
     public static Step[] Plan(View view) => view switch
     {
         { IsSwitched: true } => [],
+
+        // A record can outlive its target, so whoever takes the restore up again proves that anew.
+        { IsProven: false, IsKept: false } => [Step.Prove],
         { IsRecorded: false } => [Step.Record],
 
         // What a compute still commits must be kept, so its end is waited for, on a lost node too.
@@ -29,5 +43,5 @@ internal static class InPlace
         _ => [Step.Switch],
     };
 
-    public sealed record View(bool IsRecorded, bool HasComputes, bool IsKept, bool IsSwitched = false);
+    public sealed record View(bool IsProven, bool IsRecorded, bool HasComputes, bool IsKept, bool IsSwitched = false);
 }

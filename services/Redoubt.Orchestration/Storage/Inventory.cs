@@ -60,6 +60,14 @@ internal sealed class Inventory
     public IEnumerable<string> UnarchivedBranches =>
         _copies.SelectMany(copy => copy.Report?.Holdings ?? []).Where(h => h.AwaitsBackup).Select(h => h.Name).Distinct();
 
+    /// <summary>Why a new primary could not serve the volume now, as a clause; null: it could.</summary>
+    public string? AgainstNewPrimary => this switch
+    {
+        _ when _copies.Count(copy => copy.Answers) < _writeQuorum => "no write quorum of its storage answers",
+        { Root.Holders: 0 } => "some of its pages have no current holder",
+        _ => null,
+    };
+
     /// <summary>The worst of <see cref="Incomplete"/>, as a clause; null: there is none.</summary>
     public string? Shortage => Incomplete switch
     {

@@ -30,6 +30,7 @@ internal static class MomentFinder
             var catalog = new ArchiveCatalog(store, ObjectSeal.FromFile(keyFile));
             string volume = await VolumeAsync(catalog, url, settings.Optional(Variables.RestoreVolume), cancellation).ConfigureAwait(false);
             var point = await new TargetFinder(catalog, Console.WriteLine).FindAsync(volume, target, cancellation).ConfigureAwait(false);
+            await ProveAsync(new TargetProof(catalog.Open(point.Base.Volume)), point, settings, cancellation).ConfigureAwait(false);
             var found = new LocatedTarget(
                 point.Base.Volume, new ArchivePoint(url, keyFile, point.Base.At, point.At), new Lsn(point.At).ToString(),
                 point.Time == 0 ? null : TransactionTime.ToMoment(point.Time).ToString("yyyy-MM-ddTHH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture),
@@ -44,6 +45,15 @@ internal static class MomentFinder
             throw new ConfigurationException(e.Message);
         }
     }
+
+    private static Task ProveAsync(TargetProof proof, RestorePoint point, Settings settings, CancellationToken cancellation) =>
+        settings.Optional(Variables.RestoreProve) switch
+        {
+            null => Task.CompletedTask,
+            "on" => proof.RequireRestorableAsync(point.Base.At, point.At, cancellation),
+            var text when Lsn.TryParse(text, out var replayed) => proof.RequireEndAsync(replayed.Value, cancellation),
+            var text => throw new FormatException($"{Variables.RestoreProve} is {text}; write on, or an LSN such as 0/1A2B3C4"),
+        };
 
     private static async Task<string> VolumeAsync(ArchiveCatalog catalog, string url, string? wanted, CancellationToken cancellation)
     {

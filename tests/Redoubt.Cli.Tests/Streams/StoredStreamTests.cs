@@ -137,8 +137,11 @@ public sealed class StoredStreamTests : IDisposable
     public async Task An_in_place_restore_keeps_the_streams_with_their_positions_and_the_previous_cluster_drops_them()
     {
         var record = Add("s", Path.Combine(_paths.Events, "s"));
-        await InPlaceRestore.RunAsync(
-            _spec, _paths, made => (_spec with { Volume = Guid.NewGuid() }).Save(new ClusterPaths(Create(made.Folder)).Spec), default);
+        using var steps = new InPlaceSteps(_paths, new(InPlaceRecord.CurrentFormat, "demo", _spec.Volume, "demo-until-1", "0/1", ""));
+        steps.Claim(made => (_spec with { Volume = Guid.NewGuid() }).Save(made.Spec));
+        StreamCompatibility.Copy(_paths, InPlaceRecord.Prepared(_paths)); // by an attempt that was killed
+        await steps.DoAsync(Orchestration.Restores.InPlace.Step.KeepPresent, default);
+        await steps.DoAsync(Orchestration.Restores.InPlace.Step.Switch, default);
 
         Assert.Equal((record.Definition.Id, false), (_streams.Read("s").Definition.Id, _streams.Read("s").IsDeleting));
         Assert.Equal("secret", _streams.ReadSecrets("s")[KafkaTarget.PasswordFile]);

@@ -62,6 +62,7 @@ public sealed class LostHolderTests : IAsyncDisposable
         Assert.Equal((ClusterPhases.Unavailable, 0), (status.Phase, status.PageLayout!.CurrentHolders));
         Assert.Contains("shard 1 has no current holder", status.Message);
         Assert.Equal(0, await Layouts.SumAsync(Dir, """redoubt_storage_shard_current{shard="1"}"""));
+        Assert.Contains("so the primary stays", (await RunAsync("failover", "--dir", Dir)).Error);
 
         (count.CommandText, count.CommandTimeout) = (Layouts.CountRows, 0);
         var failure = await Assert.ThrowsAsync<PostgresException>(() => count.ExecuteScalarAsync());

@@ -41,6 +41,17 @@ public sealed class QuorumProbeTests
         Assert.False(await IsMetAsync(next, Copy(0, next, isAway: true), Copy(1, First), Copy(2, First)));
     }
 
+    [Fact]
+    public async Task A_quorum_is_not_enough_while_no_copy_that_answers_can_serve_a_shard()
+    {
+        ScriptedSegment[] copies = [Copy(0, First), Copy(1, First), Copy(2, First)];
+        copies[0].State.AbsentPartitions = copies[1].State.AbsentPartitions = Partitions.Shards[1].Bits;
+        Assert.True(await IsMetAsync(First, copies));
+        copies[2].State.StoreDamaged = true;
+        Assert.False(await IsMetAsync(First, copies));
+        Assert.False(await IsMetAsync(First, copies[0], copies[1], Copy(2, First, isAway: true)));
+    }
+
     private static ScriptedSegment Copy(int copy, VolumeConfiguration configuration, bool isAway = false) =>
         new(copy) { Configuration = configuration, IsAway = isAway, State = { Joined = true } };
 

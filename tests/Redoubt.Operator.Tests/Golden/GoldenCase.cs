@@ -132,7 +132,8 @@ internal sealed class GoldenCase
 
         if (Finder is not null)
         {
-            var pod = ObjectStoreParts.Finder(cluster, cluster.Spec.RestoreTo?.In(cluster.Spec.ObjectStore!, volume) ?? cluster.Spec.Bootstrap.Restore!, options.RunAsUser, options.StorageImage);
+            var pod = ObjectStoreParts.Finder(cluster, cluster.Spec.RestoreTo?.In(cluster.Spec.ObjectStore!, volume) ?? cluster.Spec.Bootstrap.Restore!, options.RunAsUser, options.StorageImage,
+                cluster.Spec.RestoreTo is null ? null : "on");
             Finder.Describe(pod, "127.0.9.8", "w1");
             pods.Add(pod);
         }
