@@ -92,8 +92,8 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         };
 
         // An object without its status does not tell whether an earlier volume has met this spec, so only the volume's record may go on.
-        bool mayBeMet = draft is { OldStatus: { ObservedGeneration: null, Import: null }, StorageGeneration: > 1 }
-            && spec.Goal != nameof(ImportGoal.Check);
+        bool mayBeMet = draft is { OldStatus.Import: null, StorageGeneration: > 1 } && spec.Goal != nameof(ImportGoal.Check)
+            && draft.OldStatus is { VolumeId: null } or { Phase: Adoption.ClusterAdoption.Adopting };
         var status = ImportStatus.Of(first) with { VolumeId = draft.VolumeId, Reached = mayBeMet ? nameof(ImportMilestone.Begun) : null };
         return Steer(draft, spec, status);
     }

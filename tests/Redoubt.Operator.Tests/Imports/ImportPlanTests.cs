@@ -174,7 +174,8 @@ public sealed class ImportPlanTests
             (world.Cluster.Status, world.Cluster.Metadata.Annotations) = (null, null);
         }
 
-        world.Settle(3);
+        world.Round();
+        world.RunUntil(() => world.Cluster.Status?.Import is not null);
         Assert.Equal(isLost ? ImportMilestone.Begun : null, world.Status.Import!.Milestone);
     }
 
