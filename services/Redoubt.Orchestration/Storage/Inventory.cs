@@ -30,7 +30,7 @@ internal sealed class Inventory
         ];
         Pages = PagePlacement.Of(
         [
-            .. copies.Select((c, i) => new PagePlacement.Copy(c.Name, c.Zone, c.Segments is [var only] ? only : null, Lacks(i))
+            .. copies.Select((c, i) => new PagePlacement.Copy(c.Name, c.Zone, c.Segments is [var first, ..] ? first : null, Lacks(i))
             {
                 HasEverything = shard => Others.All(h => h.IsLost || h.Kind == HoldingKinds.Wal || h.Current[shard].Contains(i)),
             }),
