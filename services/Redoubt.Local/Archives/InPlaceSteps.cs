@@ -75,7 +75,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
                 break;
             case InPlace.Step.StopComputes:
                 _ = await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation);
-                _previousLock = await AwaitStopAsync(cancellation);
+                _previousLock = await ClusterStop.LockAsync(paths, cancellation);
                 break;
             case InPlace.Step.KeepPresent:
                 new SecretFolder(paths).CopyTo(new SecretFolder(_prepared));
@@ -112,22 +112,6 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
     {
         Directory.Move(from.Folder, to.Folder);
         NativeIo.SyncDirectory(Path.GetDirectoryName(to.Folder)!);
-    }
-
-    /// <summary>A supervisor that a killed command has told to stop answers no more, while its processes still write.</summary>
-    private async Task<FileStream> AwaitStopAsync(CancellationToken cancellation)
-    {
-        for (var clock = System.Diagnostics.Stopwatch.StartNew(); ; await Task.Delay(50, cancellation))
-        {
-            try
-            {
-                return Hold(paths, $"The supervisor of {record.Name} does not stop; see {paths.Logs}.");
-            }
-            catch (CliException) when (clock.Elapsed < ClusterStop.Deadline)
-            {
-                // It still runs.
-            }
-        }
     }
 
     private void RequireSameVolume(ClusterSpec? now)

@@ -9,7 +9,7 @@ namespace Redoubt.Local.Supervision;
 /// <summary>Ends the supervisor of a cluster from another process.</summary>
 internal static class ClusterStop
 {
-    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(100);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(100);
 
     /// <summary>Stops a cluster, and deletes it when that is asked for.</summary>
     public static async Task<int> RunAsync(ClusterPaths paths, bool destroy, bool force, CancellationToken cancellation)
