@@ -86,7 +86,7 @@ public sealed partial class Schedule
         // Swarm testing: half of the schedules leave kinds of faults out, so that the others come in longer runs.
         bool isSwarm = _random.Next(2) == 0;
         _faultKinds = [.. Enumerable.Range(0, FaultKinds).Where(kind => !isSwarm || kind == 9 || _random.Next(3) == 0)];
-        _snapshots = new Snapshots(_shape, _time, _network, _random, _nodes, _truth, Violated, trace);
+        _snapshots = new Snapshots(_shape, _time, _network, _random, _nodes, _processes, _truth, Violated, trace);
         Tree = !_processes.HaveBranches ? null
             : new BranchTree(new World(_shape, _time, _network, _random, _processes, _issuer, trace), _truth);
     }

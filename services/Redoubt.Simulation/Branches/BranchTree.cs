@@ -114,6 +114,7 @@ internal sealed partial class BranchTree(World world, Truth root)
         bool wasDeleted = parent?.Fate == BranchFate.Deleted;
         replaces?.OpenResets += 1;
         Creating++;
+        var pin = new PinWatch(world.Processes, isPast: past is not null);
         var (made, refusal) = await Client.AskAsync(
             (b, ct) => b.Maker.CreateAsync(request, ct), attempts, request.Lsn != 0 ? SeedingDeadline : null).ConfigureAwait(false);
         Creating--;
@@ -121,6 +122,11 @@ internal sealed partial class BranchTree(World world, Truth root)
         {
             _open.Add(creation);
             return null;
+        }
+
+        if (made is not null)
+        {
+            pin.Confirmed($"branch {made.Name} of the {(past is null ? "present" : "past")}", made.ParentVolume, made.Volume, made.Lsn);
         }
 
         Require(made is null || !wasDeleted, $"branch {request.Name} was made of a deleted parent");

@@ -7,7 +7,7 @@ namespace Redoubt.Simulation.Volume;
 
 /// <summary>Somebody who makes, reads and deletes snapshots all the time, and knows what is in them.</summary>
 /// <remarks>It is a process of its own that asks one storage process or another; that one asks all of them.</remarks>
-internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNode[] nodes, Truth truth, Action<string> violated, Action<string>? trace)
+internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNode[] nodes, StorageNodes processes, Truth truth, Action<string> violated, Action<string>? trace)
 {
     private const int Number = 90;
     private const int Most = 6;
@@ -54,6 +54,11 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
                         return $"{copy.Ledger.State().Segment.Group}: a copy does not know snapshot {name} of {at:X}";
                     }
 
+                    if (!pin.IsHeld && copy.Pages.Held != Partitions.None)
+                    {
+                        return $"{copy.Context.Name} has not regained snapshot {name} of {at:X}";
+                    }
+
                     foreach (int page in pin.IsHeld ? copy.Pages.HeldCells : [])
                     {
                         if (copy.Pages.Value(page, at) is var value && value != truth.Value(g, page, at))
@@ -97,6 +102,7 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
         string name = $"s{++_names}";
         var node = nodes[random.Next(nodes.Length)];
         ulong acknowledged = truth.End;
+        var pin = new PinWatch(processes, isPast: false);
         _isBusy = true;
         try
         {
@@ -107,6 +113,7 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
                 violated($"snapshot {name} is of {made.Lsn:X}; up to {acknowledged:X} was acknowledged before it was asked for");
             }
 
+            pin.Confirmed($"snapshot {name}", StorageNodes.Root, made.Id, made.Lsn);
             _made.Add((made.Id, name, made.Lsn));
             Made++;
         }
