@@ -6,11 +6,14 @@ namespace Redoubt.Simulation;
 
 /// <summary>
 /// Takes a snapshot of all disks among the faults of a schedule, and puts them all back when the schedule has ended. A replica runs from
-/// the snapshot on.
+/// the snapshot on. An archive keeps its URL, and the copies no longer keep WAL for it, as when their budget for that is used up.
 /// </summary>
 internal sealed class Disaster
 {
     private const int PatienceSeconds = 90;
+
+    /// <summary>Longer than an archiver pauses after a refusal, and then takes for a base backup.</summary>
+    private const int ArchiverSeconds = 20;
     private readonly Schedule _schedule;
     private readonly Random _random;
     private Backup? _backup;
@@ -41,6 +44,7 @@ internal sealed class Disaster
 
         // A replica that is cut off sees neither the epoch nor the WAL's end go back.
         _schedule.Network.CutOff(Replica.Number, _random.Next(2) == 0);
+        ulong undoneEnd = _schedule.AcknowledgedEnd;
         _schedule.Restore(_backup);
         if (_random.Next(3) == 0)
         {
@@ -60,6 +64,11 @@ internal sealed class Disaster
             return _schedule.Violation ?? "nothing commits after all disks were put back";
         }
 
+        if (_schedule.Archive is not null)
+        {
+            Outrun(undoneEnd);
+        }
+
         _schedule.RunFor(_random.NextDouble());
         writer.FallSilent();
         _schedule.Network.CutOff(Replica.Number, false);
@@ -70,6 +79,23 @@ internal sealed class Disaster
             wrong = writer.IsIdle ? _schedule.WhatCopyIsNotWhole() ?? _replica!.WhatDiffers : wrong;
         }
 
+        if (wrong is null && _schedule.Archive is { } archive)
+        {
+            _schedule.RunFor(ArchiverSeconds);
+            wrong = archive.WhatIsMixed();
+        }
+
         return _schedule.Violation ?? (wrong is null ? null : $"after all disks were put back, {wrong}");
+    }
+
+    /// <summary>Writes until a copy has no WAL left to compare with the archive's. Some copies then lose what was only in memory.</summary>
+    private void Outrun(ulong undoneEnd)
+    {
+        _schedule.RunUntil(() => _schedule.Nodes.Any(node => node.Groups.All(copy => copy.Ledger.LogStart > undoneEnd)), PatienceSeconds);
+        foreach (var node in _schedule.Nodes.Where(_ => _random.Next(3) == 0))
+        {
+            node.Crash(power: false);
+            node.Start();
+        }
     }
 }

@@ -13,6 +13,9 @@ public sealed partial class Schedule
 
     internal Issuer Issuer => _issuer;
 
+    /// <summary>Null: the volume has no archive.</summary>
+    internal Archived? Archive => _archived;
+
     internal IReadOnlyList<StorageNode> Nodes => _nodes;
 
     /// <summary>True while no copy moves to another process.</summary>
@@ -78,6 +81,7 @@ public sealed partial class Schedule
 
         // Copying the disks takes longer than any message is under way.
         RunFor(seconds: 10);
+        _archived?.KeepHistory();
         backup.UndoTruth();
         foreach (var (node, disk) in _nodes.Zip(backup.Disks))
         {

@@ -178,8 +178,8 @@ public sealed partial class Schedule
             NextFaultyRequest();
         }
 
-        // The models of the archive and of branches cannot go back.
-        var disaster = Seed % 4 == 3 && Tree is null && _archived is null ? new Disaster(this, _time, _random, _profile.Faults) : null;
+        // The model of branches cannot go back.
+        var disaster = Seed % 4 == 3 && Tree is null ? new Disaster(this, _time, _random, _profile.Faults) : null;
         while (_violation is null && _time.Failure is null && !IsOver() && _time.Step())
         {
             Events++;
@@ -306,7 +306,7 @@ public sealed partial class Schedule
         Attempt(() => node.Do(group =>
         {
             group.Pages.Apply();
-            group.Upkeep(flush, trim, mark);
+            group.Upkeep(flush, trim, mark, waitsForArchive: !_isRestored);
             group.Scrub(8 << 10);
         }));
         Attempt(() => Tree?.KeepHouse(node, flush, trim, mark));

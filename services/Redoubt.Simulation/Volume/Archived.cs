@@ -25,6 +25,8 @@ internal sealed class Archived
     private readonly Action<string> _violated;
     private readonly DrillState _drills = new();
     private bool _isPeace;
+    private Truth? _undone;
+    private string? _foreign;
     private readonly VolumeArchive _seen;
     private readonly (ulong Begin, ulong End, TimeSpan Since)[] _groups;
 
@@ -78,9 +80,10 @@ internal sealed class Archived
     private async Task RestoreAsync(VolumeArchive archive, ulong lsn)
     {
         var point = await new RestorePlanner(archive).AtLsnAsync(new Lsn(lsn), default).ConfigureAwait(false);
-        if (point.At != _truth.EndUpTo(lsn))
+        var truth = lsn <= _undone?.End ? _undone : _truth;
+        if (point.At != truth.EndUpTo(lsn))
         {
-            _violated($"of the archive {point.At:X} is restored for {lsn:X}; it is {_truth.EndUpTo(lsn):X}");
+            _violated($"of the archive {point.At:X} is restored for {lsn:X}; it is {truth.EndUpTo(lsn):X}");
         }
 
         for (int g = 0; g < _shape.Groups; g++)
@@ -126,9 +129,9 @@ internal sealed class Archived
 
             for (int page = 0; page < values.Length; page++)
             {
-                if (values[page] != _truth.Value(g, page, point.At))
+                if (values[page] != truth.Value(g, page, point.At))
                 {
-                    _violated($"page {page} of group {g} at {point.At:X} is restored as {values[page]:X} from the base of {point.Base.At:X}; it is {_truth.Value(g, page, point.At):X}");
+                    _violated($"page {page} of group {g} at {point.At:X} is restored as {values[page]:X} from the base of {point.Base.At:X}; it is {truth.Value(g, page, point.At):X}");
                 }
             }
         }
@@ -163,6 +166,12 @@ internal sealed class Archived
     {
         if (!LogObject.TryParse(name[(Volume.Length + 1)..], out var piece))
         {
+            return;
+        }
+
+        if (_undone is not null)
+        {
+            _foreign ??= piece.To > _undone.GroupEnd(piece.Group) ? name : null;
             return;
         }
 
@@ -239,6 +248,32 @@ internal sealed class Archived
 
         Records = records;
         return WhatIsNotRestored();
+    }
+
+    /// <summary>All disks are about to be put back. The archive has the history so far, and must take no other.</summary>
+    public void KeepHistory() => _undone = _truth.Copy();
+
+    /// <summary>After <see cref="KeepHistory"/>: what the archive has lost of that history, or taken of the next; null: nothing.</summary>
+    public string? WhatIsMixed()
+    {
+        foreach (ulong lsn in new RestorePlanner(_seen).CompleteBasesAsync(default).Result.Append(_undone!.End))
+        {
+            try
+            {
+                RestoreAsync(_seen, lsn).GetAwaiter().GetResult();
+                _foreign ??= lsn > _undone.End ? $"a base backup at {lsn:X}" : null;
+            }
+            catch (ArchiveException e) when (lsn == _undone.End && _foreign is null)
+            {
+                return $"the archive no longer restores {lsn:X}: {e.Message}";
+            }
+            catch (ArchiveException)
+            {
+                // In a gap.
+            }
+        }
+
+        return _foreign is null ? null : $"the archive has the undone history up to {_undone.End:X}, and {_foreign} of the new one";
     }
 
     /// <summary>All that is in the archive can be restored: each base, the end, and what is between.</summary>

@@ -201,7 +201,7 @@ internal sealed class GroupCopy
     }
 
     /// <summary>What <c>Housekeeper</c> does once a second: horizon, mark, flush, and removing log.</summary>
-    public void Upkeep(bool flush, bool trim, bool mark)
+    public void Upkeep(bool flush, bool trim, bool mark, bool waitsForArchive = true)
     {
         (Ledger.HasWork ? (Action)Budget.Wake : Budget.BeginIdleIfDue)();
         Ledger.PersistHorizon();
@@ -219,7 +219,7 @@ internal sealed class GroupCopy
 
         var limit = _retention.Limits();
         if (trim && Ledger.BeginLogBehind(
-            Ledger.Log.Finished(), Pages.Flushed, end => _archive is null || end <= Ledger.Archived ? limit(end) : long.MaxValue) is var (last, begins))
+            Ledger.Log.Finished(), Pages.Flushed, end => _archive is null || !waitsForArchive || end <= Ledger.Archived ? limit(end) : long.MaxValue) is var (last, begins))
         {
             Ledger.Log.RemoveUpTo(last, spares: 2);
             _logger.LogTrimmed(Group, new Lsn(begins), (long)Pages.Flushed);

@@ -66,9 +66,16 @@ internal sealed class Truth(int groups)
     /// <returns>Undoes everything since, as putting all disks back does.</returns>
     public Action Save()
     {
-        var saved = new Truth(groups);
-        saved.CopyFrom(this);
+        var saved = Copy();
         return () => CopyFrom(saved);
+    }
+
+    /// <summary>What clients have been told so far, unaffected by what follows.</summary>
+    public Truth Copy()
+    {
+        var copy = new Truth(groups);
+        copy.CopyFrom(this);
+        return copy;
     }
 
     /// <summary>A writer has recovered the volume.</summary>
