@@ -65,7 +65,7 @@ public sealed class ArchiveTests : IDisposable
             await GoOnAsync(bank);
             await Task.WhenAll(new[] { "zone-a", "zone-b", "zone-c", "compute" }.Select(target => DrillAsync(old, "stop", target)));
             await stop.CancelAsync();
-            await SucceedAsync("down", "--dir", old, "--destroy");
+            await SucceedAsync("down", "--dir", old, "--destroy", "--force");
             await clients;
             await SucceedAsync("archive", "check", "--to", archive);
             var before = await RunAsync("restore", "--from", archive, "--to-time", "2001-01-01", "--as", "made", "--as-dir", made, "--detach");
