@@ -27,6 +27,7 @@ internal static class ClusterStart
         await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
         await Prerequisites.PrepareAsync(spec, paths, Console.WriteLine, cancellation);
         StoredFormats.RemoveSharedSecret(paths);
+        spec = spec with { FormerArchive = null };
         spec.Save(paths.Spec);
         return detach ? await DetachAsync(spec, manifest, paths, cancellation) : await FollowAsync(spec, manifest, paths, cancellation);
     }

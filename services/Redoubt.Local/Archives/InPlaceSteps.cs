@@ -169,7 +169,8 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         new ImportFolder(_kept).Save(null, null, null);
         StreamCompatibility.HandOver(_kept, _prepared, paths);
         var previous = ClusterSpec.Load(_kept.Spec)!;
-        (previous with { Name = record.Kept, Archive = null, CopyId = Guid.NewGuid() }).Save(_kept.Spec);
+        string? archive = previous.Archive ?? previous.FormerArchive;
+        (previous with { Name = record.Kept, Archive = null, FormerArchive = archive, CopyId = Guid.NewGuid() }).Save(_kept.Spec);
         NativeIo.SyncDirectory(_kept.Folder);
 
         string key = previous.ArchiveKey is null ? "" : " --archive-key FILE";

@@ -86,6 +86,9 @@ public sealed record ClusterSpec
     /// <summary>URL of the archive that storage writes all the time; null: none.</summary>
     public string? Archive { get; init; }
 
+    /// <summary>The archive that it had when an in-place restore put it aside; null once it has run again.</summary>
+    public string? FormerArchive { get; init; }
+
     /// <summary>The archive comes from <c>spec.objectStore</c>, and ends when the manifest has none any more.</summary>
     [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
     public bool ArchiveIsDeclared { get; init; }

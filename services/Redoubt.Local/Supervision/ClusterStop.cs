@@ -33,7 +33,9 @@ internal static class ClusterStop
         bool isClean = !destroy || await ImportAtStop.CancelAsync(paths, spec, cancellation);
         var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
         await ImportAtStop.WarnAsync(destroy ? null : status);
-        bool mustDrain = !force && spec?.Archive is not null && (spec.Kept is not null || HasDatabase(paths.For(spec), spec));
+        string? archive = spec?.Archive ?? (status is null ? spec?.FormerArchive : null);
+        bool mustDrain = !force && spec is not null && archive is not null
+            && (spec.Kept is not null || HasDatabase(paths.For(spec), spec));
         if (status?.SupervisorPid is { } pid)
         {
             var answer = await ControlClient.TryAskAsync(paths, new ControlRequest("down") { Drain = mustDrain }, cancellation);
@@ -60,7 +62,8 @@ internal static class ClusterStop
 
         if (mustDrain)
         {
-            await ArchiveDrain.StoppedAsync(ClusterSpec.Load(paths.Spec)!, paths, await LockAsync(paths, cancellation), cancellation);
+            var stopped = ClusterSpec.Load(paths.Spec)! with { Archive = archive };
+            await ArchiveDrain.StoppedAsync(stopped, paths, await LockAsync(paths, cancellation), cancellation);
         }
 
         if (spec is not null)

@@ -59,6 +59,24 @@ public sealed class UnarchivedWalTests
     }
 
     [Fact]
+    public async Task The_previous_state_of_an_in_place_restore_completes_its_archive_when_it_is_destroyed()
+    {
+        await using var cluster = new UpgradingCluster();
+        await StartAsync(cluster);
+        var (volume, time) = (cluster.Spec.Volume, await cluster.MarkAsync("a"));
+        await cluster.MarkAsync("b");
+        await Archives.CaughtUpAsync(cluster.Paths.Folder);
+        await cluster.OnAsync("drill", "archive", "down");
+        await cluster.MarkAsync("c");
+        await cluster.OnAsync("restore", "--in-place", "--to-time", time, "--detach");
+
+        await SucceedAsync("down", "--destroy", "--dir", Directory.GetDirectories(cluster.Clusters.Dir(""), "*-until-*").Single());
+
+        await SucceedAsync(["restore", "--from", $"{ArchiveOf(cluster)}/{volume}", .. cluster.Clusters.As("undone")]);
+        Assert.Equal("17 a b c", await cluster.StateAsync("undone"));
+    }
+
+    [Fact]
     public async Task Force_gives_the_WAL_up()
     {
         await using var cluster = new UpgradingCluster();
