@@ -1,5 +1,8 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Lineage;
+using Redoubt.Archive.Stores;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Segments;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests.Archiving;
@@ -63,6 +66,20 @@ public sealed class ArchiveTrustTests
         Assert.Equal(problem is null ? 0 : 1, report.Problems.Count);
         Assert.All(report.Problems, found => Assert.Contains($"{volumes[1]}: {problem}", found, StringComparison.Ordinal));
         Assert.Contains($"{volumes[0]}: it has no archive", Assert.Single(report.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_stored_claim_is_read_with_its_token_and_its_manifest()
+    {
+        string data = Path.Combine(ReleaseFixture.Releases, "claim-format-1");
+        var file = SegmentFile.Read(RealDisk.Instance, Path.Combine(data, "group-0"))!;
+        using var store = new FolderStore(Path.Combine(data, "archive"));
+        var archive = new VolumeArchive(store, new ObjectSeal(), file.Volume);
+        var claim = (await ArchiveClaim.ListAsync(archive, 0, Token))[^1];
+        Assert.Contains(new HistoryToken(claim.Epoch, claim.Token), file.ArchiveTokens!);
+        Assert.True(await claim.ExistsAsync(archive, Token));
+        var manifest = (await new ArchiveAudit(archive).NewestAsync(0, Token))!;
+        Assert.Equal(manifest.At, manifest.ChainFrom);
     }
 
     private static ArchiveTrust TrustOf(VolumeArchive archive) => new(archive, new ArchiveAudit(archive));
