@@ -206,7 +206,7 @@ internal sealed class Episode
         await working;
     }
 
-    private Task ChangeLayoutAsync(Random random)
+    private Task<string> ChangeLayoutAsync(Random random)
     {
         var (copies, shards) = random.GetItems(PageLayouts.Except([WantedLayout()]).ToArray(), 1)[0];
         return _subject.OnAsync("up", "--detach", "--page-copies", $"{copies}", "--page-shards", $"{shards}");
