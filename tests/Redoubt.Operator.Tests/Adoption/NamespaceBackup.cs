@@ -66,11 +66,13 @@ internal sealed class NamespaceBackup(Registry registry)
         {
             registry.Create(type, "default", value, new WriteOptions("velero"));
         }
-        catch (ApiException e) when (e.Code == 409 && type != ResourceType.Claims && type != ResourceType.Secrets)
+        catch (ApiException e) when (e.Code == 409 && type != ResourceType.Claims && (type != ResourceType.Secrets || IsIssued(value)))
         {
-            // Velero skips what exists. Only claims and Secrets cannot be made again.
+            // Velero skips what exists. Only claims, passwords and the CA cannot be made again.
         }
     }
+
+    private static bool IsIssued(JsonObject secret) => Names.IsTlsSecret("demo", secret.Name());
 
     private static void Remove(JsonObject? from, params string[] keys) => Array.ForEach(keys, key => from?.Remove(key));
 

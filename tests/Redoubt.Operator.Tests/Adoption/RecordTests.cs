@@ -59,7 +59,8 @@ public sealed class RecordTests
         world.Events.Clear();
         world.Settle();
         Assert.Equal(
-            ("Ready", before.VolumeId, "demo-before-18"), (world.Status.Phase, world.Status.VolumeId, world.Status.Upgrade?.Rollback?.Snapshot));
+            ("Ready", before.VolumeId, "demo-before-18"),
+            (world.Status.Phase, world.Status.VolumeId, world.Status.Upgrade?.Rollback?.Snapshot));
         Assert.Equal(claims, world.NamesOf<V1PersistentVolumeClaim>());
         Assert.DoesNotContain("UpgradeRehearsing", world.Events);
     }
