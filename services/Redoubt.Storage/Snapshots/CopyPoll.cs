@@ -75,7 +75,8 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
     {
         for (long begun = time.GetTimestamp(); ;)
         {
-            var answers = await PollAsync(call, voteOf, QuorumKind.Write, failed, StragglerWait, shards, cancellation).ConfigureAwait(false);
+            var answers = await PollAsync(call, voteOf, QuorumKind.Write, failed, StragglerWait, shards, cancellation)
+                .ConfigureAwait(false);
             if (answers.IsQuorum || !answers.MetOtherGeneration || time.GetElapsedTime(begun) > CallTimeout)
             {
                 return answers;

@@ -736,6 +736,24 @@ spec:
       for: 5m
       labels:
         severity: critical
+    - alert: RedoubtDataAtRisk
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtDataAtRisk.md
+        summary: A branch, a snapshot or unarchived WAL of {{ $labels.namespace }}/{{
+          $labels.name }} has fewer than two holders
+      expr: redoubt_cluster_data_at_risk > 0
+      for: 5m
+      labels:
+        severity: critical
+    - alert: RedoubtDataLost
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtDataLost.md
+        summary: '{{ $value }} branches or snapshots of {{ $labels.namespace }}/{{ $labels.name
+          }} are lost'
+      expr: redoubt_cluster_data_lost > 0
+      for: 2m
+      labels:
+        severity: critical
     - alert: RedoubtCopySlow
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtCopySlow.md
