@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Status;
+using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using static Redoubt.Cluster.Tests.Commands;
 
@@ -79,10 +80,10 @@ public sealed class LostHolderTests : IAsyncDisposable
         await _clusters.OnAsync(Name, "up", "--gateway-port", FreePort(), "--detach");
         await _clusters.OnAsync(Name, "branch", "create", "dev", "--start");
         string branch = (await _clusters.OnAsync(Name, "uri", "--branch", "dev")).Trim();
-        await ExecuteAsync(branch, "INSERT INTO wide SELECT * FROM wide");
+        await OnBranchAsync(branch, "INSERT INTO wide SELECT * FROM wide");
         await Wait.UntilAsync("every copy to trim the branch's log", async () =>
         {
-            await ExecuteAsync(branch, "SELECT pg_logical_emit_message(true, 'x', repeat('y', 1000000))");
+            await OnBranchAsync(branch, "SELECT pg_logical_emit_message(true, 'x', repeat('y', 1000000))");
             return Enumerable.Range(0, 6).All(copy => Layouts.HasLogged(Dir, $"storage-{copy}", "'dev': group 0: removed log up to"));
         });
         await DrillAsync(Dir, "stop", "branch-dev");
@@ -94,7 +95,7 @@ public sealed class LostHolderTests : IAsyncDisposable
         }
 
         await DrillAsync(Dir, "wipe", "branch-dev");
-        await Layouts.AssertRowsAsync(branch, 2 * Layouts.Rows);
+        Assert.Equal(2 * Layouts.Rows, await OnBranchAsync(branch, Layouts.CountRows));
 
         await StopAsync(Dir);
         Array.ForEach(holders, holder => Directory.Delete(Path.Combine(holder.DataDir, "volumes"), recursive: true));
@@ -105,7 +106,15 @@ public sealed class LostHolderTests : IAsyncDisposable
 
         await _clusters.OnAsync(Name, "branch", "reset", "dev");
         await Layouts.ReachedAsync(Dir, 3, 2);
-        await Layouts.AssertRowsAsync(branch);
+        Assert.Equal(Layouts.Rows, await OnBranchAsync(branch, Layouts.CountRows));
+    }
+
+    private static async Task<object?> OnBranchAsync(string uri, string sql)
+    {
+        await using var connection = new NpgsqlConnection(BranchUri.ConnectionString(uri));
+        await connection.OpenAsync();
+        await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
+        return await command.ExecuteScalarAsync();
     }
 
     private async Task<ClusterStatus> StartAsync(Func<ClusterSpec, ClusterSpec>? change = null)
