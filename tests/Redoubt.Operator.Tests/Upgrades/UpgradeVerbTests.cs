@@ -58,11 +58,23 @@ public sealed class UpgradeVerbTests
     }
 
     [Fact]
-    public async Task A_temporary_branch_that_no_status_names_is_deleted()
+    public async Task A_temporary_branch_that_no_status_names_is_reported_and_deleted_by_order()
     {
         await using var harness = await BranchHarness.StartAsync();
-        harness.Branches.Stored["left"] = new Branch { Name = "left", Volume = "lost", Owner = UpgradeCall.Owner };
+        string volume = $"{Guid.NewGuid()}", order = $"delete.redoubt.dev/branch-{volume}";
+        harness.Branches.Stored["left"] = new Branch { Name = "left", Volume = volume, Owner = UpgradeCall.Owner };
         harness.ApplyBranch("pr-1");
+        await harness.UntilAsync(
+            () =>
+            {
+                harness.Clock.Skip(TimeSpan.FromMilliseconds(harness.IsIdle ? 500 : 0));
+                return harness.Condition(ConditionTypes.Orphans)?.Message.Contains(order, StringComparison.Ordinal) == true;
+            },
+            () => "it is reported");
+        Assert.True(harness.Branches.Stored.ContainsKey("left"));
+
+        harness.Registry.Change(
+            BuiltInTypes.Claims, "default", "demo-storage-0", claim => claim.Child("metadata").Child("annotations")[order] = "yes");
         await harness.UntilAsync(() => harness.Branches.Stored.Keys.SequenceEqual(["pr-1"]), () => "only the user's branch is left");
     }
 
