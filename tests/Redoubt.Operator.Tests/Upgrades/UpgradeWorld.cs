@@ -205,7 +205,8 @@ internal sealed class UpgradeWorld
     {
         if (pod.Role() is Names.Compute or Names.Replica or Names.Storage)
         {
-            var claim = All<V1PersistentVolumeClaim>().First(c => c.GetLabel(Names.VolumeLabel) == Env(pod, Variables.Volume));
+            var claim = All<V1PersistentVolumeClaim>().OrderBy(c => c.Name() != pod.Name())
+                .First(c => c.GetLabel(Names.VolumeLabel) == Env(pod, Variables.Volume));
             Assert.Null(claim.GetLabel(Names.ReservedLabel));
             Assert.Equal($"{ClaimBuilder.VersionOf(claim)}", Env(pod, Variables.PgVersion));
             Assert.EndsWith(pod.IsCompute() ? Env(pod, Variables.PgVersion) : "", pod.Spec.Containers[0].Image);
