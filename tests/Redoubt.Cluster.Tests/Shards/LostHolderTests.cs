@@ -95,6 +95,7 @@ public sealed class LostHolderTests : IAsyncDisposable
         }
 
         await DrillAsync(Dir, "wipe", "branch-dev");
+        await DrillAsync(Dir, "start", "branch-dev");
         Assert.Equal(2 * Layouts.Rows, await OnBranchAsync(branch, Layouts.CountRows));
 
         await StopAsync(Dir);
