@@ -73,6 +73,41 @@ public sealed class ChainTests
         Assert.False(chain.HasRunsUpTo(3));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Files_go_although_each_ends_inside_a_record(bool shareFrames)
+    {
+        // Each file has the second part of one record, and the first part of the next.
+        var frames = new List<(ulong From, LogAddress At)>();
+        for (ulong file = 1, end = 0; file <= 4; file++)
+        {
+            EntryMark[] marks = [new((file * 100) - 99, file * 100), new((file * 100) + 1, (file * 100) + 50, EndsRecord: false)];
+            foreach (var frame in marks.Chunk(shareFrames ? 2 : 1))
+            {
+                _frames[frames.Count] = frame;
+                frames.Add((end, new LogAddress(file, frames.Count, 100)));
+                end = frame[^1].End;
+            }
+        }
+
+        var chain = Open(0, 0, firstFile: 1);
+        Assert.Null(chain.TrimPoint(4));
+        Assert.Equal(new ChainEnd(300, 201, 300), chain.TrimPoint(2));
+        chain.Trim(2);
+        Assert.Equal((300UL, 300UL, 450UL, false), (chain.Base, chain.Runs[0].From, chain.Scl, chain.HasRunsUpTo(2)));
+        Assert.Equal(Open(chain.Base, chain.BaseStart, firstFile: 3).Runs, chain.Runs);
+        Assert.Equal(400UL, chain.TrimPoint(3)?.To);
+
+        SegmentChain Open(ulong baseEnd, ulong baseStart, ulong firstFile)
+        {
+            var opened = new SegmentChain(at => _frames[at.Offset]);
+            opened.Reset(baseEnd, baseStart, First);
+            frames.FindAll(f => f.At.File >= firstFile).ForEach(f => opened.Offer(1, f.From, _frames[f.At.Offset], f.At));
+            return opened;
+        }
+    }
+
     [Fact]
     public void What_counts_because_pages_were_copied_may_have_been_acknowledged()
     {

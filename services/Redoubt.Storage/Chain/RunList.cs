@@ -19,11 +19,20 @@ internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
     /// <summary>Runs of the first chunk that have been removed.</summary>
     private int _first;
 
+    /// <summary>The first run counts only from here on.</summary>
+    private ulong _begins;
+
     public int Count { get; private set; }
 
-    public LogRun this[int index] => (uint)index < (uint)Count
-        ? Chunk((_first + index) / ChunkLength)[(_first + index) % ChunkLength]
-        : throw new ArgumentOutOfRangeException(nameof(index));
+    public LogRun this[int index]
+    {
+        get
+        {
+            ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count, nameof(index));
+            var run = Chunk((_first + index) / ChunkLength)[(_first + index) % ChunkLength];
+            return run.From < _begins ? run with { From = _begins } : run;
+        }
+    }
 
     public void Add(LogRun run)
     {
@@ -48,6 +57,14 @@ internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
         _packed.Clear();
         _plain.Clear();
         _first = Count = 0;
+        _begins = 0;
+    }
+
+    /// <summary>Removes all up to a position, which may be inside a run.</summary>
+    public void RemoveUpTo(ulong position)
+    {
+        RemoveFirst(IndexAfter(position));
+        _begins = position;
     }
 
     public void RemoveFirst(int count)

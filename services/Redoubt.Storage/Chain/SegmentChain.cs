@@ -190,33 +190,28 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
         return true;
     }
 
-    /// <summary>Forgets the beginning of the chain: all runs that lie in files up to <paramref name="lastFile"/> at its front.</summary>
+    /// <summary>Forgets the beginning of the chain: all runs that lie in files up to <paramref name="lastFile"/> at its front, and the rest of their last record.</summary>
     public void Trim(ulong lastFile)
     {
         int count = CountAtFront(lastFile);
         if (count > 0)
         {
-            var end = _runs[count - 1].End;
-            if (end.RecordEnd != end.To)
-            {
-                throw new ChainException($"the log cannot begin at {end.To:X}, inside a record");
-            }
-
+            var end = RecordEndFrom(count - 1) ?? throw new ChainException($"the log cannot begin at {_runs[count - 1].To:X}, inside a record");
             Base = end.To;
             BaseStart = end.RecordStart;
-            for (int i = 0; i < count; i++)
+            for (int i = 0, gone = IndexAfter(Base); i < gone; i++)
             {
                 Count(_runs[i].At.File, -1);
             }
 
-            _runs.RemoveFirst(count);
+            _runs.RemoveUpTo(Base);
         }
     }
 
     /// <summary>True when any run of the chain lies in a file up to <paramref name="lastFile"/>.</summary>
     public bool HasRunsUpTo(ulong lastFile) => _files.Count > 0 && _files.First().Key <= lastFile;
 
-    /// <summary>Where the chain would begin after <see cref="Trim"/>; null when that is inside a record, nothing would go, or a run further back lies in one of
+    /// <summary>Where the chain would begin after <see cref="Trim"/>; null when that record has not all come, nothing would go, or a run further back lies in one of
     /// these files too.</summary>
     public ChainEnd? TrimPoint(ulong lastFile)
     {
@@ -232,7 +227,7 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
             inFiles += runs;
         }
 
-        return count > 0 && count == inFiles && _runs[count - 1].End is var end && end.RecordEnd == end.To ? end : null;
+        return count > 0 && count == inFiles ? RecordEndFrom(count - 1) : null;
     }
 
     /// <summary>Index of the first run with entries that end above <paramref name="position"/>; <c>Runs.Count</c> when there is none.</summary>
@@ -366,6 +361,20 @@ public sealed class SegmentChain(Func<LogAddress, EntryMark[]?> readMarks)
         }
 
         return count;
+    }
+
+    /// <summary>The end of a record, at or soon after the end of a run. With long records of one size, every file may end inside one.</summary>
+    private ChainEnd? RecordEndFrom(int index)
+    {
+        for (ulong least = _runs[index].To; index < _runs.Count; index++)
+        {
+            if (_runs[index].End is var end && end.RecordEnd >= least)
+            {
+                return end with { To = end.RecordEnd };
+            }
+        }
+
+        return null;
     }
 
     private LogRun? Clip(LogRun run, ulong limit)

@@ -70,7 +70,7 @@ internal sealed partial class SegmentLedger
         }
     }
 
-    /// <summary>Moves the log's beginning behind the newest of some files at its front behind which a record begins.</summary>
+    /// <summary>Moves the log's beginning behind some files at its front, to where a record begins.</summary>
     /// <param name="finished">Log files, oldest first.</param>
     /// <param name="flushed">What the page store would come back to after a crash.</param>
     /// <param name="limit">Of a file that ends at an LSN: it may go while more bytes than this are kept.</param>
@@ -110,6 +110,7 @@ internal sealed partial class SegmentLedger
     {
         long total = finished.Sum(f => (long)f.Size);
         var removable = new Stack<ulong>();
+        ulong unneeded = 0;
         foreach (var (sequence, size, maxEnd) in finished)
         {
             if (total <= limit(maxEnd) || maxEnd > flushed || _damage.Count > 0 || _core.Chain.Waiting.Any(w => w.At.File <= sequence))
@@ -118,6 +119,7 @@ internal sealed partial class SegmentLedger
             }
 
             removable.Push(sequence);
+            unneeded = Math.Max(unneeded, maxEnd);
             total -= size;
         }
 
@@ -128,7 +130,7 @@ internal sealed partial class SegmentLedger
                 return (last, null);
             }
 
-            if (_core.Chain.TrimPoint(last) is { } end)
+            if (_core.Chain.TrimPoint(last) is { } end && end.To <= unneeded)
             {
                 return (last, end);
             }
