@@ -143,6 +143,17 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         }
     }
 
+    /// <summary>
+    /// Whether a claimed database may have commits of its own. A copy is empty or read-only until its cutover, of which a record that has
+    /// gone back in time knows nothing.
+    /// </summary>
+    public async Task<bool> IsInUseAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        await using var target = database.Copy == Copy.New ? null : await run.Target.OpenIfThereAsync(database.Name, cancellation);
+        return target is not null && !await Holds.IsReadOnlyAsync(target, cancellation)
+            && await Emptiness.FirstObjectAsync(target, cancellation) is not null;
+    }
+
     /// <summary>Records and applies what a subscriber needs.</summary>
     public static async Task HoldAsync(ImportRun run, DatabaseRecord database, NpgsqlConnection subscriber, CancellationToken cancellation)
     {
@@ -250,6 +261,12 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
 
     private async Task ReplaceAsync(DatabaseRecord database, string? create, CancellationToken cancellation)
     {
+        if (await IsInUseAsync(database, cancellation))
+        {
+            throw new MigrationException(
+                $"Database \"{database.Name}\" of the target takes writes, and may have commits of its own; drop it, or cancel.");
+        }
+
         await using var target = await run.Target.OpenBesideAsync(database.Name, cancellation);
 
         // A drop that was interrupted leaves an invalid database, and altering that ends the session.

@@ -92,6 +92,14 @@ internal static class Holds
     public static Task<Hold> ReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         SettingAsync(connection, "default_transaction_read_only=on", ofUser: false, cancellation);
 
+    /// <summary>Whether <see cref="ReadOnlyAsync"/> is applied.</summary>
+    public static Task<bool> IsReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) => connection.ScalarAsync<bool>(
+        """
+        SELECT 'default_transaction_read_only=on' = ANY (setconfig) FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
+        WHERE datname = current_database() AND setrole = 0
+        """,
+        cancellation);
+
     /// <summary>What keeps a source's writers out once their sessions have ended.</summary>
     public static async Task<List<Hold>> OfSourceAsync(NpgsqlConnection source, CancellationToken cancellation)
     {

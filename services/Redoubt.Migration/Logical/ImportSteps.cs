@@ -266,6 +266,11 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             if (!_run.Record.IsReversed)
             {
                 await Publisher.RemoveAsync(_run.Target, database, cancellation); // a reverse slot prevents the drop
+                if (await _copy.IsInUseAsync(database, cancellation))
+                {
+                    continue;
+                }
+
                 await _copy.DropAsync(database, cancellation);
                 database.Copy = Copy.New;
                 await _run.SaveAsync(cancellation);
@@ -287,8 +292,13 @@ internal sealed class ImportSteps : IPlatform<View, Step>
 
         if (!_run.Record.IsReversed)
         {
+            var kept = _run.Record.Databases.FindAll(database => database.Copy != Copy.New);
             _run.Record.Warnings = [];
-            await new RoleCopy(_run).DropAsync(cancellation);
+            kept.ForEach(database => _run.Warn($"Database \"{database.Name}\" of the target takes writes, so it and the roles are kept."));
+            if (kept.Count == 0)
+            {
+                await new RoleCopy(_run).DropAsync(cancellation);
+            }
         }
     }
 

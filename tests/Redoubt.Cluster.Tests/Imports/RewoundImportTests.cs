@@ -7,6 +7,8 @@ namespace Redoubt.Cluster.Tests.Imports;
 /// <summary>The cluster's data, and the record in it, go back in time under an order that stays.</summary>
 public sealed class RewoundImportTests
 {
+    private const string Comment = "SELECT quote_literal(description) FROM pg_shdescription WHERE description ~ 'stage'";
+
     [Fact]
     public async Task An_export_that_an_earlier_release_has_finished_does_not_run_again_after_a_rollback()
     {
@@ -42,7 +44,6 @@ public sealed class RewoundImportTests
     public async Task A_record_from_before_the_cutover_repeats_nothing_and_its_cancel_drops_no_database(
         ImportDirection direction, string reached, string rewound, string cancelled)
     {
-        const string Comment = "SELECT quote_literal(description) FROM pg_shdescription WHERE description ~ 'stage'";
         await using var import = await StockImport.StartAsync(17);
         var (source, target) = direction == ImportDirection.Export ? (import.Cluster, import.Other) : (import.Other, import.Cluster);
         await source.ExecuteAsync("CREATE TABLE t (id int PRIMARY KEY)");
@@ -52,17 +53,38 @@ public sealed class RewoundImportTests
         var status = ImportStatus.Of(import.Order).With(await import.ReachAsync(ImportGoal.Cutover, reached));
         await target.ExecuteAsync("INSERT INTO t VALUES (1)");
 
-        // Under another order the runner forgets this one, as in a restart.
-        var kept = import.Order with { Reached = status.Milestone };
-        import.Change(_ => new ImportOrder { Id = "idle", Goal = ImportGoal.Cancel });
-        await import.UntilAsync("the other order", _ => true);
-        await import.Cluster.ExecuteAsync($"BEGIN READ WRITE; COMMENT ON TABLESPACE pg_global IS {following}; COMMIT");
-        import.Change(_ => kept);
+        await RewindAsync(import, following, import.Order with { Reached = status.Milestone });
         Assert.Equal(rewound, (await import.UntilAsync("the answer", _ => true)).Phase);
 
         await import.ReachAsync(ImportGoal.Cancel, cancelled);
         Assert.Equal(1, await target.QueryAsync<int>("SELECT id FROM t"));
         await StockImport.AssertCleanAsync(source);
         await StockImport.AssertCleanAsync(target);
+    }
+
+    [Fact]
+    public async Task An_order_that_goes_back_with_the_data_drops_no_database_that_was_opened()
+    {
+        await using var export = await StockImport.StartAsync(17);
+        await export.Cluster.ExecuteAsync("CREATE TABLE t (id int PRIMARY KEY)");
+        export.Change(order => order with { Id = "moved", Direction = ImportDirection.Export });
+        await export.FollowAsync();
+        var (record, order) = (await export.Cluster.QueryAsync<string>(Comment, "template1"), export.Order);
+        await export.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        await export.Other.ExecuteAsync("INSERT INTO t VALUES (1)");
+
+        await RewindAsync(export, record, order with { Goal = ImportGoal.Cancel });
+        var status = ImportStatus.Of(order).With(await export.ReachAsync(ImportGoal.Cancel, ImportPhases.Cancelled));
+        Assert.Equal(1, await export.Other.QueryAsync<int>("SELECT id FROM t"));
+        Assert.Contains(status.WarningLines(), line => line.Contains("takes writes", StringComparison.Ordinal));
+    }
+
+    /// <summary>Under another order the runner forgets this one, as in a restart.</summary>
+    private static async Task RewindAsync(StockImport import, string record, ImportOrder order)
+    {
+        import.Change(_ => new ImportOrder { Id = "idle", Goal = ImportGoal.Cancel });
+        await import.UntilAsync("the other order", _ => true);
+        await import.Cluster.ExecuteAsync($"BEGIN READ WRITE; COMMENT ON TABLESPACE pg_global IS {record}; COMMIT");
+        import.Change(_ => order);
     }
 }
