@@ -117,7 +117,7 @@ internal static class BranchAdoption
 
     private static string? Awaited(BranchDraft draft, Branch stored, DatabaseBranchStatus? saved)
     {
-        // Without that cluster the branch would reopen, and drop the snapshot that the cluster copies.
+        // Without that cluster the branch would reopen, and take commits that the cluster lacks.
         if (saved?.Detach is not null && draft.View.Copies.All(c => c.Status?.VolumeId is null))
         {
             return "the DatabaseCluster that it is detached into. To open it without: "

@@ -9,8 +9,8 @@ namespace Redoubt.Operator.Planning.Branches;
 internal static class DetachPlan
 {
     /// <summary>The cluster that still needs the branch's pages; null: none does.</summary>
-    public static string? Reader(BranchDraft draft) =>
-        draft.Status.Detach is null ? null : Copies(draft).FirstOrDefault(c => c.Status?.Restore?.Copied != true)?.Metadata.Name;
+    public static string? Reader(BranchDraft draft) => Clusters(draft)
+        .FirstOrDefault(c => c.Status?.Restore is { } restore ? !restore.Copied : draft.Status.Detach is not null)?.Metadata.Name;
 
     /// <summary>Whether a pod has to run the scripts, which the new cluster would not.</summary>
     public static bool AwaitsScripts(BranchDraft draft) => draft.Status is { Scripts: > 0, ScriptsDone: not true } && Copies(draft).Any();
@@ -64,7 +64,11 @@ internal static class DetachPlan
         }
     }
 
-    private static IEnumerable<DatabaseCluster> Copies(BranchDraft draft) => draft.View.Copies.Where(
+    /// <summary>A cluster that comes back after the branch has reopened lacks the commits since, so it does not close it again.</summary>
+    private static IEnumerable<DatabaseCluster> Copies(BranchDraft draft) =>
+        Clusters(draft).Where(c => c.Status?.Restore?.Pin is not { } pin || pin == draft.Status.Detach?.Pin);
+
+    private static IEnumerable<DatabaseCluster> Clusters(BranchDraft draft) => draft.View.Copies.Where(
         c => c.Metadata.DeletionTimestamp is null && (c.Status?.Restore is not { } restore || restore.VolumeId == draft.Status.VolumeId)
             && (draft.Status.Detach is not null || !ClusterAdoption.IsPending(c)));
 
@@ -84,7 +88,8 @@ internal static class DetachPlan
 
     private static void Abandon(BranchDraft draft, StorageCall.DropSnapshot call)
     {
-        if (draft.ResultOf(call) is { Error: null })
+        // The claims of a cluster can outlast its object, and need the snapshot if that comes back. It goes with the branch.
+        if (draft.Status.Detach!.Pin is not null || draft.ResultOf(call) is { Error: null })
         {
             draft.Status = draft.Status with { Detach = null };
             draft.Events.Add(

@@ -9,7 +9,7 @@ internal static class Detach
     /// <summary>The cluster that is made from the branch.</summary>
     public enum Copy { Gone, Copying, Complete }
 
-    /// <summary><see cref="Reopen"/> drops the snapshot first.</summary>
+    /// <summary><see cref="Reopen"/> first drops the snapshot, unless the cluster may come back.</summary>
     public enum Step { RunScripts, Close, StopCompute, TakeSnapshot, Finish, Reopen }
 
     public static Step[] Plan(View view) => view switch

@@ -151,8 +151,7 @@ public sealed class BranchPlannerTests
         var view = Idle();
         view.Branch.Status = view.Branch.Status! with { Detach = new DetachStatus { Snapshot = "s", Pin = "p", Lsn = "0/1" } };
         var copy = new DatabaseCluster { Metadata = new() { Name = "own" }, Status = new() { Restore = new() { VolumeId = Volume } } };
-        Assert.IsType<StorageCall.DropSnapshot>(BranchPlanner.Plan(view).Call);
-        Assert.Null(BranchPlanner.Plan(view with { Result = new CallResult("drop s") }).Status!.Refusal);
+        Assert.True(BranchPlanner.Plan(view) is { Status: { Detach: null, Refusal: null }, Call: null });
 
         view = view with { Copies = [copy], Now = view.Now.AddHours(1) };
         view.Branch.Spec = view.Branch.Spec with { Reset = "now", ExpiresAfter = "1s" };
@@ -161,6 +160,16 @@ public sealed class BranchPlannerTests
         Assert.True(BranchPlanner.Plan(view) is { Steps: [], Call: null });
         copy.Status.Restore!.Copied = true;
         Assert.IsType<PlanStep.SetFinalizer>(Assert.Single(BranchPlanner.Plan(view).Steps));
+    }
+
+    [Fact]
+    public void A_copy_that_comes_back_holds_its_reopened_branch_and_does_not_close_it()
+    {
+        var restore = new RestoreStatus { VolumeId = Volume, Pin = "p" };
+        var view = Idle() with { Copies = [new() { Metadata = new() { Name = "own" }, Status = new() { Restore = restore } }] };
+        Assert.True(BranchPlanner.Plan(view).Status is { Detach: null, Refusal: null });
+        view.Branch.Metadata.DeletionTimestamp = view.Now;
+        Assert.Contains("has copied all pages", BranchPlanner.Plan(view).Status!.Message, StringComparison.Ordinal);
     }
 
     [Fact]
