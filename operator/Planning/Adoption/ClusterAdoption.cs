@@ -115,6 +115,11 @@ public static class ClusterAdoption
             return $"{Claims} volume {source}, from which it copies pages";
         }
 
+        if (saved is null && present!.Generation == 1 && seen.Cluster.Spec.RestoreTo is not null)
+        {
+            return $"{Claims} the volume that spec.restoreTo has made";
+        }
+
         string? next = saved is null ? Names.TlsSecret(seen.Cluster.Name(), present!.Generation + 1) : null;
         return seen.Secrets.Any(s => s.Name() == next) ? $"{Claims} the later volume that Secret {next} belongs to" : null;
     }

@@ -76,6 +76,17 @@ public sealed class RecordTests
     }
 
     [Fact]
+    public void A_cluster_without_a_record_waits_for_the_volume_of_its_restore()
+    {
+        var world = new UpgradeWorld();
+        world.Change(spec => spec.RestoreTo = new() { Id = "done", Snapshot = "good" });
+        world.Cluster.Status = null;
+        world.Cluster.SetAnnotation(RecordAnnotation.Key, """{"format":1,"name":"demo","restored":true}""");
+        var seen = world.Observe();
+        Assert.Contains("that spec.restoreTo has made", ClusterPlanner.Plan(seen with { Now = seen.Now.AddDays(1) }).Status!.Message);
+    }
+
+    [Fact]
     public void A_promoted_standby_stays_promoted()
     {
         var world = new UpgradeWorld();
