@@ -17,7 +17,7 @@ public sealed class UpgradeArchiveTests
         await cluster.OnAsync("sleep");
         _ = await cluster.UpgradeAsync(exitCode: 0);
         await MarkAsync("c", "18 a b c");
-        await cluster.OnAsync("upgrade", "--rollback", "--force");
+        Assert.StartsWith("{", await cluster.OnAsync("upgrade", "--rollback", "--force", "-o", "json"), StringComparison.Ordinal);
         await MarkAsync("d", "17 a b d");
         Assert.Equal("before-18-2", (await cluster.UpgradeAsync(exitCode: 0)).Rollback!.Snapshot);
         await MarkAsync("e", "18 a b d e");

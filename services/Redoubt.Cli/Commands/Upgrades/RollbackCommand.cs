@@ -12,6 +12,7 @@ using Redoubt.Local.Supervision;
 using Redoubt.Local.Upgrades;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;
+using Spectre.Console;
 
 namespace Redoubt.Cli.Commands.Upgrades;
 
@@ -32,7 +33,12 @@ internal static class RollbackCommand
     public static async Task<int> RunAsync(ClusterSpec spec, ClusterPaths paths, bool force, bool json, CancellationToken cancellation)
     {
         var output = Console.Out;
-        Console.SetOut(json ? Console.Error : output);
+        if (json)
+        {
+            Console.SetOut(Console.Error);
+            AnsiConsole.Profile.Out = new AnsiConsoleOutput(Console.Error);
+        }
+
         try
         {
             string options = paths.Options(spec.Name);
