@@ -50,6 +50,11 @@ internal static class FinderPlan
         }
         else if (pod.Ended() is { ExitCode: 0 } answer && LocatedTarget.TryParse(answer.Message) is { } found)
         {
+            if (found.Warning is { } warning && (blocks || !draft.IsFollowing))
+            {
+                draft.Event("BackupUnverified", $"Check the restored rows: {warning}", warning: true);
+            }
+
             return found;
         }
         else if (pod.IsTerminal())

@@ -35,8 +35,22 @@ public sealed record ArchiveClaim(int Group, ulong Sequence, ulong Epoch, ulong 
     /// <summary>Stores it.</summary>
     public Task WriteAsync(VolumeArchive archive, CancellationToken cancellation) => archive.PutEmptyAsync(Name, cancellation);
 
-    /// <summary>Whether the store has it, by one read.</summary>
-    public Task<bool> ExistsAsync(VolumeArchive archive, CancellationToken cancellation) => archive.ExistsAsync(Name, cancellation);
+    /// <summary>Makes its writer look for a newer claim before each upload. Its name still vouches for what it has archived.</summary>
+    public Task FenceAsync(VolumeArchive archive, CancellationToken cancellation) =>
+        archive.PutAsync(Name, "fenced"u8.ToArray(), cancellation);
+
+    /// <summary>True when one read shows that the store has it, and that no newer claim has fenced it.</summary>
+    public async Task<bool> IsInForceAsync(VolumeArchive archive, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await archive.ReadObjectAsync(Name, cancellation).ConfigureAwait(false)).IsEmpty;
+        }
+        catch (ArchiveException)
+        {
+            return false;
+        }
+    }
 
     /// <remarks>The 1 is the format.</remarks>
     private static string Folder(int group) => FormattableString.Invariant($"claim/{group}/1-");

@@ -155,9 +155,6 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     /// <summary>Stores an object whose name says everything.</summary>
     internal Task PutEmptyAsync(string name, CancellationToken cancellation) => PutAsync(name, default, cancellation);
 
-    internal async Task<bool> ExistsAsync(string name, CancellationToken cancellation) =>
-        await store.GetAsync(Full(name), null, cancellation).ConfigureAwait(false) is not null;
-
     /// <summary>All objects of a folder of the archive, with their names in it.</summary>
     public async IAsyncEnumerable<StoredObject> ListAsync(string folder, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -193,7 +190,7 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
 
     private static string PartName(int group, string id) => PartFolder(group) + id;
 
-    private async Task<long> PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation, bool isPacked = false)
+    internal async Task<long> PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation, bool isPacked = false)
     {
         byte[] bytes = seal.Seal(Full(name), contents.Span, isPacked);
         await store.PutAsync(Full(name), bytes, cancellation).ConfigureAwait(false);

@@ -86,6 +86,7 @@ public static class ObjectStoreParts
                             .. Optional(Variables.RestoreTime, restore.Time),
                             .. Optional(Variables.RestoreFollow, restore.Follow == true ? "on" : null),
                             .. Optional(Variables.RestoreProve, prove),
+                            .. Optional(Variables.RestoreUnverified, cluster.Metadata.Annotation(LocatedTarget.AllowUnverified) == "yes" ? "on" : null),
                             PodParts.Env(Variables.AnswerFile, "/dev/termination-log"),
                             PodParts.Env(Variables.LogFormat, "json"),
                             PodParts.Env("DOTNET_EnableDiagnostics", "0"),

@@ -15,6 +15,11 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
     private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>
+    /// How the user can accept a base backup that an earlier release wrote after a gap, which is refused until then; null: it is accepted.
+    /// </summary>
+    public string? ConsentBy { get; init; }
+
     /// <summary>Finds the point. Its base names the volume that has it.</summary>
     /// <exception cref="ArchiveException">The archive does not hold the target.</exception>
     /// <exception cref="Stores.ObjectStoreException">The store is away.</exception>
@@ -53,12 +58,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
                 _ => planner.EndAsync(cancellation),
             }).ConfigureAwait(false);
             await RequireLastPieceAsync(archive, point, cancellation).ConfigureAwait(false);
-            var trust = new ArchiveTrust(archive, new ArchiveAudit(archive));
-            if (await trust.MayBeMixedAsync(point.Base.At, point.Base.Groups, cancellation).ConfigureAwait(false))
-            {
-                notice($"Warning: {ArchiveTrust.Describe(point.Base.At, point.Base.At)}.");
-            }
-
+            point = point with { Warning = await JudgeBaseAsync(archive, point.Base, cancellation).ConfigureAwait(false) };
             if (holder != volume)
             {
                 notice($"That is before {change}; it is found under the {whose}'s earlier volume {holder}.");
@@ -70,6 +70,25 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         {
             throw new ArchiveException($"that is before {change}, and under the {whose}'s earlier volume {holder} {e.Message}");
         }
+    }
+
+    /// <returns>The warning, if the base backup may mix two histories.</returns>
+    private async Task<string?> JudgeBaseAsync(VolumeArchive archive, BaseManifest manifest, CancellationToken cancellation)
+    {
+        var trust = new ArchiveTrust(archive, new ArchiveAudit(archive));
+        if (!await trust.MayBeMixedAsync(manifest.At, manifest.Groups, cancellation).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        string warning = ArchiveTrust.Describe(manifest.At, manifest.At);
+        if (ConsentBy is not null && await trust.FollowsGapAsync(manifest.At, manifest.Groups, cancellation).ConfigureAwait(false))
+        {
+            throw new ArchiveException($"{warning}; if the disks were never put back, {ConsentBy}");
+        }
+
+        notice($"Warning: {warning}.");
+        return warning;
     }
 
     /// <summary>A release may have gone on with another key behind the base: the newest log that is needed shows it.</summary>

@@ -28,13 +28,14 @@ internal static class RestoreCommand
         var follow = new Option<bool>("--follow") { Description = "Run as a read-only standby cluster that keeps replaying the archive until ./redoubt promote." };
         var file = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest for the new cluster, or - for standard input. Without --from, its spec.bootstrap.restore names the archive." };
         var restoreKey = new Option<string?>("--restore-key") { Description = "With --file: key file of the source archive, or none, if --archive-key is for the new cluster's archive (default: --archive-key)." };
+        var unverified = new Option<bool>("--allow-unverified") { Description = "Accept a base backup that release 0.3.0 or older wrote after a gap in the WAL. It has wrong rows if the disks were put back." };
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
         var port = new Option<int?>("--port") { Description = "PostgreSQL port. If it is in use, the next free one is taken (default: 5432, or the previous port)." };
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new Command(
             "restore", "Restore a cluster from its archive to a point in time (PITR).\n\nExample: ./redoubt restore --from s3://backups/demo --to-time '2026-03-01 12:30:00' --as rescued --detach")
         {
-            from, key, lsn, time, restored, restoredDir, inPlace, follow, file, restoreKey, name, dir, port, detach,
+            from, key, lsn, time, restored, restoredDir, inPlace, follow, file, restoreKey, unverified, name, dir, port, detach,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -115,7 +116,7 @@ internal static class RestoreCommand
                 spec = RestoreWithManifest.Describe(asked, parsed.IsGiven(from) ? "--from" : null);
             }
 
-            var found = await ArchiveRestore.FindAsync(request with { Understood = understood }, cancellation);
+            var found = await ArchiveRestore.FindAsync(request with { Understood = understood, AllowsUnverified = parsed.GetValue(unverified) }, cancellation);
             using var archive = found.Archive;
             var point = found.Point;
             if (puts)

@@ -39,6 +39,7 @@ public static class Variables
     public const string RestoreTime = "REDOUBT_RESTORE_TIME";
     public const string RestoreFollow = "REDOUBT_RESTORE_FOLLOW";
     public const string RestoreProve = "REDOUBT_RESTORE_PROVE";
+    public const string RestoreUnverified = "REDOUBT_RESTORE_UNVERIFIED";
     public const string AnswerFile = "REDOUBT_ANSWER_FILE";
 
     // Compute

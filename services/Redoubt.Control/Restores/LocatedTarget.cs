@@ -18,6 +18,12 @@ public sealed record LocatedTarget(
     int PgVersion,
     int Groups)
 {
+    /// <summary>With the value <c>yes</c>, this annotation of a cluster accepts a base backup that may mix two histories.</summary>
+    public const string AllowUnverified = "redoubt.dev/allow-unverified";
+
+    /// <summary>Why the base backup may have wrong rows; null when nothing speaks against it.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>For the archive's end: says that an in-place restore has replaced the volume; null when none has.</summary>
     public string? Superseded { get; init; }
 

@@ -18,7 +18,10 @@ internal static class ArchiveRestore
         var archive = await ArchiveLocator.OpenAsync(request.Url, request.KeyFile, request.Volume, cancellation, asksWhich: request.AsksWhichVolume);
         try
         {
-            var finder = new TargetFinder(archive.Catalog, Console.Error.WriteLine);
+            var finder = new TargetFinder(archive.Catalog, Console.Error.WriteLine)
+            {
+                ConsentBy = request.AllowsUnverified ? null : "run ./redoubt restore with --allow-unverified",
+            };
             var point = await archive.AskAsync(named => finder.FindAsync(named.Volume, request.Target, cancellation), request.Understood);
             RequireSame("PostgreSQL", request.Postgres, point.Base.PgVersion);
             RequireSame("groups:", request.Groups, point.Base.Groups);

@@ -23,5 +23,8 @@ internal sealed record RestoreRequest(string Url, string? KeyFile, RecoveryTarge
     /// <summary>The number of protection groups that the archive must have; null: any.</summary>
     public int? Groups { get; init; }
 
+    /// <summary>The user accepts a base backup that may mix two histories.</summary>
+    public bool AllowsUnverified { get; init; }
+
     public bool Follows => Target is RecoveryTarget.Standby;
 }

@@ -77,8 +77,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
 
         _attempts = 0;
         await ConcludeAsync(evidence, hasMarker, cancellation).ConfigureAwait(false);
-        await Claim.BeginAsync(epoch, own, proofs.Values.Max(proof => proof!.Reach), cancellation).ConfigureAwait(false);
-        return true;
+        return await Claim.TryBeginAsync(epoch, own, proofs.Values.Max(proof => proof!.Reach), cancellation).ConfigureAwait(false);
     }
 
     private static ArchiveException Mismatch(string message) => new(message) { IsMismatch = true };

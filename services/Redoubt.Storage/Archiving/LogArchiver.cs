@@ -70,10 +70,10 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Nothing more is written until <see cref="Ownership"/> is proved again.</summary>
     public void Doubt() => _isInDoubt = true;
 
-    /// <summary>Reads this writer's claim. If it is gone, the proof is made again.</summary>
+    /// <summary>Reads this writer's claim. If it is lost, the proof is made again.</summary>
     public async Task<bool> HasClaimAsync(CancellationToken cancellation)
     {
-        if (await Ownership.Claim.IsGoneAsync(cancellation).ConfigureAwait(false))
+        if (await Ownership.Claim.IsLostAsync(cancellation).ConfigureAwait(false))
         {
             Doubt();
         }

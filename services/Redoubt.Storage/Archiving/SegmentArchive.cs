@@ -39,6 +39,9 @@ internal sealed class SegmentArchive
     /// <summary>True until the volume's lineage is known to be stored, if this segment writes it.</summary>
     public bool LacksLineage => _notes is { HasLineage: false };
 
+    /// <inheritdoc cref="ClaimWriter.Own"/>
+    public ArchiveClaim? Claim => _log.Ownership.Claim.Own;
+
     /// <inheritdoc cref="LogArchiver.Works"/>
     public bool Works => _log.Works;
 

@@ -29,13 +29,18 @@ internal static class MomentFinder
             using var store = ObjectStores.Open(url);
             var catalog = new ArchiveCatalog(store, ObjectSeal.FromFile(keyFile));
             string volume = await VolumeAsync(catalog, url, settings.Optional(Variables.RestoreVolume), cancellation).ConfigureAwait(false);
-            var point = await new TargetFinder(catalog, Console.WriteLine).FindAsync(volume, target, cancellation).ConfigureAwait(false);
+            var finder = new TargetFinder(catalog, Console.WriteLine)
+            {
+                ConsentBy = settings.Optional(Variables.RestoreUnverified) == "on" ? null : $"annotate the cluster with {LocatedTarget.AllowUnverified}=yes",
+            };
+            var point = await finder.FindAsync(volume, target, cancellation).ConfigureAwait(false);
             await ProveAsync(new TargetProof(catalog.Open(point.Base.Volume)), point, settings, cancellation).ConfigureAwait(false);
             var found = new LocatedTarget(
                 point.Base.Volume, new ArchivePoint(url, keyFile, point.Base.At, point.At), new Lsn(point.At).ToString(),
                 point.Time == 0 ? null : TransactionTime.ToMoment(point.Time).ToString("yyyy-MM-ddTHH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture),
                 point.Base.PgVersion, point.Base.Groups)
             {
+                Warning = point.Warning,
                 Superseded = target is RecoveryTarget.Latest ? (await catalog.SuccessorAsync(volume, cancellation).ConfigureAwait(false))?.Warning : null,
             };
             await File.WriteAllTextAsync(answer, found.ToJson(), cancellation).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Lineage;
 using Redoubt.Archive.Stores;
+using Redoubt.Archive.Targets;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Segments;
 using Redoubt.Wal;
@@ -27,6 +28,23 @@ public sealed class ArchiveTrustTests
         Assert.Equal(3000UL, (await archive.LogAsync(1, 0, Token).FirstAsync(Token)).From);
         Assert.True(await TrustOf(archive).MayBeMixedAsync(ListedArchive.Manifest(3000, 1), Token));
         Assert.False(await TrustOf(archive).MayBeMixedAsync(ListedArchive.Manifest(3000, 1) with { ChainFrom = 2000 }, Token));
+    }
+
+    [Fact]
+    public async Task A_restore_needs_consent_after_a_gap_and_warns_after_retention()
+    {
+        using var store = await ListedArchive.CreateAsync();
+        Assert.Null((await FindAsync("agree")).Warning);
+
+        await store.Archive.DeleteAsync(ListedArchive.Piece(1, 1500).Name, Token);
+        Assert.EndsWith("agree", (await Assert.ThrowsAsync<ArchiveException>(() => FindAsync("agree"))).Message, StringComparison.Ordinal);
+        Assert.Contains("may mix two histories", (await FindAsync(null)).Warning, StringComparison.Ordinal);
+
+        await new ArchiveRetention(store.Archive).TrimAsync(1, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow, Token);
+        Assert.Contains("may mix two histories", (await FindAsync("agree")).Warning, StringComparison.Ordinal);
+
+        Task<RestorePoint> FindAsync(string? consent) => new TargetFinder(new(store, new ObjectSeal()), _ => { }) { ConsentBy = consent }
+            .FindAsync("volume", new RecoveryTarget.Latest(), Token);
     }
 
     [Fact]
@@ -77,7 +95,7 @@ public sealed class ArchiveTrustTests
         var archive = new VolumeArchive(store, new ObjectSeal(), file.Volume);
         var claim = (await ArchiveClaim.ListAsync(archive, 0, Token))[^1];
         Assert.Contains(new HistoryToken(claim.Epoch, claim.Token), file.ArchiveTokens!);
-        Assert.True(await claim.ExistsAsync(archive, Token));
+        Assert.True(await claim.IsInForceAsync(archive, Token));
         var manifest = (await new ArchiveAudit(archive).NewestAsync(0, Token))!;
         Assert.Equal(manifest.At, manifest.ChainFrom);
     }

@@ -80,10 +80,13 @@ public sealed class BranchBackupTests : IDisposable
         segment.Upkeep();
         Assert.InRange(segment.State().LogStart, 0UL, from);
 
+        await UntilAsync(branch, "the lag", backup => backup.LagMs > 0);
         await branch.DeleteAsync();
         var branches = volume.Server(0).Host.Branches;
+        branches.Service.Reaper.BackupTimeout = TimeSpan.Zero;
         await branches.Service.Reaper.ReapAsync(Token);
         Assert.False(branches.Catalog.IsGone(branch.Id));
+        branches.Service.Reaper.BackupTimeout = TimeSpan.FromHours(1);
         File.Move(KeyFile + "-aside", KeyFile);
         await CatalogVolume.Until(() => !Directory.Exists(branch.Folder(0)), "the branch is removed");
         await AssertWholeAsync("a", branch);
@@ -202,10 +205,11 @@ public sealed class BranchBackupTests : IDisposable
         await SetAsync(branch, isOn: true);
         await UntilRestorableAsync(branch);
         volume.Server(0).Host.Drills.Archive = ArchiveFault.Down;
-        volume.Server(0).Host.Branches.Service.Reaper.BackupTimeout = TimeSpan.FromMilliseconds(100);
         await PinAsync();
         long soon = DateTimeOffset.UtcNow.AddSeconds(2).ToUnixTimeMilliseconds();
         await volume.Branches(0).UpdateAsync(new() { Root = root.Id, Volume = branch.Id, ExpiresUnixMs = soon }, cancellationToken: Token);
+        await CatalogVolume.Until(() => volume.Server(0).Host.Branches.Catalog.Find(branch.Id)?.IsHidden != false, "the branch expires");
+        volume.Server(0).Host.Drills.Archive = ArchiveFault.None;
         await CatalogVolume.Until(() => !Directory.Exists(branch.Folder(0)), "the branch is removed");
         await AssertWholeAsync("a", branch);
 

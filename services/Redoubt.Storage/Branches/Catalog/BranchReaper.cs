@@ -36,11 +36,14 @@ internal sealed class BranchReaper(
     /// <summary>How long an entry may stay proposed.</summary>
     public TimeSpan ProposalTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long a hidden branch is kept for an archive that does not take the rest of its WAL.</summary>
+    /// <summary>How long a hidden branch is kept for a backup that does not finish, although no WAL waits for it.</summary>
     public TimeSpan BackupTimeout { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>Says of a hidden volume whether its archive is still to be completed. Call <see cref="Wake"/> when that changes.</summary>
     public Func<string, bool> AwaitsBackup { get; set; } = static _ => false;
+
+    /// <summary>Says of such a volume whether WAL waits for its archive. Meanwhile <see cref="BackupTimeout"/> does not run.</summary>
+    public Func<string, bool> HasUnarchivedWal { get; set; } = static _ => false;
 
     /// <summary>There may be something to do.</summary>
     public void Wake() => _changed.Set();
@@ -154,7 +157,8 @@ internal sealed class BranchReaper(
         var view = catalog.View;
         long now = context.Time.GetTimestamp();
         SnapshotPin[] pending = [.. view.InForce.Where(p => p.Branch!.IsHidden ? !view.ChildrenOf(p.Id).Any() : !p.Branch.IsVisible)];
-        _since = pending.Select(p => (p.Id, TimeoutOf(p))).ToDictionary(key => key, key => _since.GetValueOrDefault(key, now));
+        _since = pending.Where(p => !AwaitsWal(p)).Select(p => (p.Id, TimeoutOf(p)))
+            .ToDictionary(key => key, key => _since.GetValueOrDefault(key, now));
         var waits = pending.Select(Left).ToList();
         if (expiry.NextUnixMs is { } next)
         {
@@ -170,8 +174,10 @@ internal sealed class BranchReaper(
     {
         var timeout = TimeoutOf(pin);
         var known = _since.TryGetValue((pin.Id, timeout), out long since) ? context.Time.GetElapsedTime(since) : TimeSpan.Zero;
-        return timeout + _turn - known;
+        return AwaitsWal(pin) ? LongestWait : timeout + _turn - known;
     }
+
+    private bool AwaitsWal(SnapshotPin pin) => pin.Branch!.IsHidden && AwaitsBackup(pin.Id) && HasUnarchivedWal(pin.Id);
 
     private TimeSpan TimeoutOf(SnapshotPin pin) => pin.Branch!.IsHidden && AwaitsBackup(pin.Id) ? BackupTimeout : TimeoutOf(pin.Branch);
 

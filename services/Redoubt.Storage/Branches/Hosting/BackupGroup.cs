@@ -32,6 +32,9 @@ internal sealed class BackupGroup(int group)
     /// <summary>The VDL at that time; 0 if there is none.</summary>
     public ulong CompleteLsn => _completed?.At ?? 0;
 
+    /// <summary>The claim at that time.</summary>
+    public ArchiveClaim? Claim => _completed?.Claim;
+
     /// <summary>The pins of base backups that are under way.</summary>
     public static IEnumerable<SnapshotPin> BasePins(Segment segment) =>
         segment.Core.Ledger.Pins.Where(p => p.IsInForce() && p.NeededBy == BaseArchiver.NeededBy);
@@ -73,8 +76,9 @@ internal sealed class BackupGroup(int group)
         _completeTurns = isComplete ? _completeTurns + 1 : 0;
         if (_completeTurns >= LastTurns)
         {
+            var claim = segment.Archive.Claim;
             await StopAsync(volume).ConfigureAwait(false);
-            _completed = new Completion(durable.At, durable.GroupEnd);
+            _completed = new Completion(durable.At, durable.GroupEnd, claim);
         }
     }
 
@@ -114,5 +118,5 @@ internal sealed class BackupGroup(int group)
         _report = report;
     }
 
-    private sealed record Completion(ulong At, ulong End);
+    private sealed record Completion(ulong At, ulong End, ArchiveClaim? Claim);
 }

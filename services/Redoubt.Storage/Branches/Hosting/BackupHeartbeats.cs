@@ -88,7 +88,8 @@ internal sealed class BackupHeartbeats(VolumeHost root, BranchMembers members)
         {
             var copies = states[job.Archive.Volume].ToList();
             if (job.CompleteAt is { } end && copies.Count >= root.Options.Shape.ReadQuorum && copies.TrueForAll(c => c.Scl <= end)
-                && (stopped.Contains(job) || copies.Min(c => c.Index) == root.Options.Index))
+                && (stopped.Contains(job) || copies.Min(c => c.Index) == root.Options.Index)
+                && await job.HasClaimAsync(token).ConfigureAwait(false))
             {
                 await new Heartbeat(now, end, now + Heartbeat.LongestInterval).WriteAsync(job.Archive, token).ConfigureAwait(false);
             }

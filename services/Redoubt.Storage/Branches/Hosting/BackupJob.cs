@@ -54,6 +54,21 @@ internal sealed class BackupJob : IDisposable
     /// <summary>End of group 0's WAL when all of the archive was found complete; null: it was not, or has work again.</summary>
     public ulong? CompleteAt => _finished is null ? null : _groups[0].CompleteAt;
 
+    /// <summary>True while this copy has durable WAL that it has not seen archived.</summary>
+    public bool IsBehind => Array.Exists(_groups, g => g.Report.LagMs > 0);
+
+    /// <summary>Whether nobody has claimed the archive since it was found complete. Otherwise the job becomes due.</summary>
+    public async Task<bool> HasClaimAsync(CancellationToken cancellation)
+    {
+        if (await ArchiveClaim.ListAsync(Archive, 0, cancellation).ConfigureAwait(false) is [.., var newest] && newest == _groups[0].Claim)
+        {
+            return true;
+        }
+
+        _finished = null;
+        return false;
+    }
+
     /// <summary>By group.</summary>
     public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => _groups.Select(g => new BranchBackup(g.Report)
     {

@@ -44,6 +44,9 @@ internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, Bra
     /// <summary>True while a hidden branch is kept to complete its archive. The cluster's need for space comes first.</summary>
     public bool IsAwaited(string volume) => IsUnfinished(volume) && !root.Budget.MustFreeSpace;
 
+    /// <inheritdoc cref="BackupJob.IsBehind"/>
+    public bool IsBehind(string volume) => _jobs.GetValueOrDefault(volume)?.IsBehind == true;
+
     /// <summary>True while the archive of a branch may lack some of its WAL.</summary>
     public bool IsUnfinished(string volume) => _options.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true } entry
         && _jobs.GetValueOrDefault(volume)?.IsFinished(entry) != true;

@@ -31,6 +31,7 @@ internal sealed class BranchHost : IDisposable
         _backups = new BranchBackups(root, Catalog, Members, Open);
         _backups.Changed += Service.Reaper.Wake;
         (_opener.IsBackedUp, Service.Reaper.AwaitsBackup) = (_backups.KeepsWal, _backups.IsAwaited);
+        Service.Reaper.HasUnarchivedWal = _backups.IsBehind;
         _opener.FindBackup = _backups.ArchiveOf;
         _keeper.Loaded += _visits.Wake;
         Service.Local = () => Catalog.Entries.Select(CopyOf);
