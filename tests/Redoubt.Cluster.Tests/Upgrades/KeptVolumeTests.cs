@@ -1,9 +1,12 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 using Redoubt.Local.Upgrades;
+using Redoubt.Processes;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Upgrades;
@@ -112,6 +115,40 @@ public sealed class KeptVolumeTests
         {
             _ = await UpgradeClient.AskAsync(cluster.Paths, new UpgradeRequest(UpgradeVerb.CloseForRollback), default);
             await cluster.OnAsync("down");
+        }
+    }
+
+    [Fact]
+    public async Task A_branch_that_is_made_while_a_rollback_reads_its_snapshot_stops_it()
+    {
+        await using var cluster = new UpgradingCluster();
+        await cluster.UpAsync(copies: 1, groups: 1);
+        _ = await cluster.UpgradeAsync(exitCode: 0);
+        await cluster.SettledAsync();
+        string[] arguments = [RepositoryLayout.CommandLine, "upgrade", "--rollback", "--force", "--dir", cluster.Paths.Folder];
+        var start = new ProcessStartInfo(RepositoryLayout.DotnetHost, arguments) { RedirectStandardOutput = true };
+        Variables().ToList().ForEach(variable => start.Environment[variable.Key] = variable.Value);
+        using var rollback = Process.Start(start)!;
+        PauseAfterItsCount();
+        try
+        {
+            await cluster.OnAsync("branch", "create", "dev");
+        }
+        finally
+        {
+            ProcessTree.Resume(rollback.Id);
+        }
+
+        await Wait.ForAsync("the rollback to end", rollback.WaitForExitAsync());
+        Assert.Equal((1, 18), (rollback.ExitCode, cluster.Spec.Postgres));
+        Assert.Contains("dev", await cluster.OnAsync("branch", "list"));
+
+        // On one thread, which a busy thread pool cannot delay. The command has yet to start the old version's storage.
+        void PauseAfterItsCount()
+        {
+            const int Stop = 19; // SIGSTOP, signal.h
+            _ = rollback.StandardOutput.ReadLine();
+            _ = ProcessTree.Signal(rollback.Id, Stop);
         }
     }
 

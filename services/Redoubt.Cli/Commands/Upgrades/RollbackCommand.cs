@@ -66,6 +66,10 @@ internal static class RollbackCommand
             await Prerequisites.PrepareAsync(spec with { Postgres = point.Postgres }, paths, Console.WriteLine, cancellation);
             Console.WriteLine($"Reading the snapshot {point.Snapshot}");
             await RollbackProof.RequireAsync(spec, paths, isRunning: status is not null, cancellation);
+
+            // That may have taken hours, in which the cluster was in use.
+            string[] branches = [.. new BranchFolder(paths).Volumes];
+            _ = await RequireAsync(spec, status, paths, cancellation);
             var snapshots = status is null ? [] : await ListAsync(paths, cancellation);
             bool wasClosed = RollbackMarks.IsClosed(paths, spec);
             if (!force && !wasClosed)
@@ -76,7 +80,7 @@ internal static class RollbackCommand
             // A supervisor of release 0.3.0 closes the primary without a mark.
             bool needsMark = !force && (wasClosed || RollbackMarks.IsClosed(paths, spec));
             _ = status is null ? 0 : await ClusterStop.RunAsync(paths, destroy: false, force: false, CancellationToken.None);
-            return await FinishAsync(await SwitchAsync(paths, point, snapshots, needsMark), result);
+            return await FinishAsync(await SwitchAsync(paths, point, snapshots, branches, needsMark), result);
         }
         finally
         {
@@ -166,7 +170,7 @@ internal static class RollbackCommand
 
     /// <summary>The one write. The lock keeps a supervisor from starting with the file as it was.</summary>
     private static async Task<ClusterSpec> SwitchAsync(
-        ClusterPaths paths, RollbackPoint point, IReadOnlyList<Snapshot> snapshots, bool needsMark)
+        ClusterPaths paths, RollbackPoint point, IReadOnlyList<Snapshot> snapshots, string[] checkedBranches, bool needsMark)
     {
         await using var held = await ClusterStop.LockAsync(paths, CancellationToken.None);
         var spec = ClusterSpec.Load(paths.Spec) is { } stopped && stopped.Rollback == point ? stopped
@@ -177,7 +181,14 @@ internal static class RollbackCommand
                 $"{spec.Name} has served again since the count; run ./redoubt up {paths.Options(spec.Name)}, and repeat the command.");
         }
 
-        var back = VolumeSwitch.Back(spec, snapshots, [.. new BranchFolder(paths).Volumes]) with { Replacing = null };
+        string[] branches = [.. new BranchFolder(paths).Volumes];
+        if (branches.Except(checkedBranches).Any())
+        {
+            throw new CliException(
+                $"{spec.Name} has just got a branch, and is not rolled back; run ./redoubt up {paths.Options(spec.Name)}");
+        }
+
+        var back = VolumeSwitch.Back(spec, snapshots, branches) with { Replacing = null };
         RollbackMarks.Begin(paths, back);
         back.Save(paths.Spec);
         NativeIo.SyncDirectory(paths.Folder);
