@@ -20,6 +20,9 @@ internal sealed class CopyReplacer(
     /// <summary>The first copy that lacks something, with its last answer.</summary>
     private (string Name, string? What, BranchesReport? Progress) _lacking;
 
+    /// <summary>The ids of what was lost while the old disk still answered, so that keeping it would not help.</summary>
+    private string[] _lostBefore = [];
+
     /// <summary>Stores which copy is being replaced, or that none is.</summary>
     public required Action<string?> Record { get; init; }
 
@@ -55,7 +58,8 @@ internal sealed class CopyReplacer(
         bool asksOthers = _stage == CopyReplacement.Stage.Wanted, asksHolder = isSwitched && isMember;
         var reports = asksOthers || asksHolder ? await KeptStorage.AskAsync(status, storage().Copies) : [];
         var inventory = reports.Length == 0 ? null : new Inventory(reports, VolumeShape.ForCopies(reports.Length).WriteQuorum);
-        if (asksHolder && inventory!.Incomplete.FirstOrDefault(holding => holding.IsLost) is { } lost)
+        _lostBefore = asksOthers ? [.. inventory!.Incomplete.Where(holding => holding.IsLost).Select(holding => holding.Id)] : _lostBefore;
+        if (asksHolder && inventory!.Incomplete.FirstOrDefault(holding => holding.IsLost && !_lostBefore.Contains(holding.Id)) is { } lost)
         {
             throw new CliException($"{old.Is.Name} keeps its old disk, because {lost.Message}.");
         }
