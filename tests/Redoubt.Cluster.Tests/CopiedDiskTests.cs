@@ -36,6 +36,7 @@ public sealed class CopiedDiskTests
         await Wait.UntilAsync("a refusal or an upload", () => !Objects().SequenceEqual(archived)
             || clusters.Logs("source").Contains("another cluster has the same volume id", StringComparison.Ordinal));
         Assert.Equal(archived, Objects());
+        Assert.Contains("not the cluster's backup", (await RunAsync("archive", "check", "--dir", clusters.Dir("source"))).Error);
 
         string[] Objects() =>
             [.. Directory.GetFiles(clusters.Dir("archive"), "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];

@@ -114,6 +114,30 @@ public sealed class RecoveryTargetTests : IDisposable
     }
 
     [Fact]
+    public async Task An_LSN_is_not_taken_from_a_parent_whose_archive_stopped_before_the_fork()
+    {
+        await ThreeVolumesAsync();
+        var record = (await VolumeRecord.ReadAsync(Open(Second), default))!;
+        await (record with { ForkTime = Noon.AddSeconds(45) }).WriteAsync(Open(Second), default);
+        var target = new RecoveryTarget.AtLsn(new Lsn(At(2)));
+        await RefusesAsync(Second, target, "another history");
+        Assert.Equal((First, At(2)), await FindAsync(First, target));
+
+        await new Heartbeat(Noon.AddSeconds(46), At(3), Noon.AddSeconds(46)).WriteAsync(Open(First), default);
+        Assert.Equal((First, At(2)), await FindAsync(Second, target));
+    }
+
+    [Fact]
+    public async Task A_volume_that_is_in_use_again_does_not_answer_for_the_time_in_which_it_was_replaced()
+    {
+        await ThreeVolumesAsync();
+        await LogAsync(First, 3, 1, Commit(200), Commit(210));
+        await RefusesAsync(First, Time(65), $"volume {Second} had replaced");
+        Assert.Equal((First, At(3)), await FindAsync(First, Time(45)));
+        Assert.Equal((First, At(4)), await FindAsync(First, Time(205)));
+    }
+
+    [Fact]
     public async Task Every_stretch_around_upgrades_and_a_rollback_has_its_volume_or_is_refused()
     {
         // The first pauses at second 30, and still writes heartbeats after the upgrade at 50. Rollback at 100, another upgrade at 150.

@@ -94,6 +94,38 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         return [.. facts.OfType<string>()];
     }
 
+    /// <summary>
+    /// Why the archive of a volume's parent may not have the history that the volume was forked from; null: it has. An archive that
+    /// storage has refused, because the disks were put back, has other WAL at the same LSNs, and has stopped before the fork.
+    /// </summary>
+    internal async Task<string?> DoubtOfParentAsync(string volume, CancellationToken cancellation)
+    {
+        if (await RecordAsync(volume, cancellation).ConfigureAwait(false) is not { Parent: { } parent, ForkTime: { } forked } record)
+        {
+            return null;
+        }
+
+        var end = await ArchiveEnd.ReadAsync(Open(parent), cancellation).ConfigureAwait(false);
+        return end.At.ToString() == record.ForkLsn || end.Time >= forked ? null
+            : $"its archive has stopped before volume {volume} was forked from it at {VolumeRecord.Show(forked)}, and has another "
+                + "history if the disks were put back";
+    }
+
+    /// <summary>A volume that has taken another's place within a period, other than by a reset; null: none has.</summary>
+    internal async Task<string?> ReplacementAsync(string volume, DateTimeOffset after, DateTimeOffset until, CancellationToken cancellation)
+    {
+        foreach (string other in Volumes)
+        {
+            if (await RecordAsync(other, cancellation).ConfigureAwait(false) is { Parent: not null } record && record.Replaces == volume
+                && after < record.Began && record.Began <= until)
+            {
+                return other;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>When a volume's newest archived transaction ended; null: it is not known.</summary>
     internal async Task<DateTimeOffset?> NewestTransactionAsync(string volume, CancellationToken cancellation) =>
         NewestTransaction(await EndAsync(volume, cancellation).ConfigureAwait(false));

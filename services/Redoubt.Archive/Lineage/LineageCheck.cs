@@ -34,6 +34,11 @@ public sealed class LineageCheck(ArchiveCatalog catalog, Action<long, long> prog
                 _problems.Add($"earlier volume {parent}: its archive ends at {report.To}, before volume {volume} was forked from it "
                     + $"at {fork}; the points in time between cannot be restored");
             }
+            else if (_reports[parent] is not null
+                && await catalog.DoubtOfParentAsync(volume, cancellation).ConfigureAwait(false) is { } doubt)
+            {
+                _problems.Add($"earlier volume {parent}: {doubt}");
+            }
         }
 
         return own with

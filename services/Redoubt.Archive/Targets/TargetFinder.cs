@@ -38,6 +38,10 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
             {
                 await RequireBeforeSwitchAsync(earlier, holder, wanted.Time, cancellation).ConfigureAwait(false);
             }
+            else if (await catalog.DoubtOfParentAsync(holder, cancellation).ConfigureAwait(false) is { } doubt)
+            {
+                throw new ArchiveException($"that LSN is of the earlier volume {earlier}, but {doubt}; name that volume to restore it");
+            }
 
             holder = earlier;
         }
@@ -58,6 +62,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
                 _ => planner.EndAsync(cancellation),
             }).ConfigureAwait(false);
             await RequireLastPieceAsync(archive, point, cancellation).ConfigureAwait(false);
+            await RequireInUseAsync(point, target, cancellation).ConfigureAwait(false);
             point = point with { Warning = await JudgeBaseAsync(archive, point.Base, cancellation).ConfigureAwait(false) };
             if (holder != volume)
             {
@@ -159,6 +164,19 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
             throw new ArchiveException(
                 $"the archive does not tell whether the cluster had volume {earlier} or {later} at {Show(time)}, so transactions "
                 + $"may be missing; name a time {until}after {Show(record.Began)}, or name the earlier volume");
+        }
+    }
+
+    /// <summary>After an in-place restore is undone, the old volume's archive seems to cover the time in which it was put aside.</summary>
+    private async Task RequireInUseAsync(RestorePoint point, RecoveryTarget target, CancellationToken cancellation)
+    {
+        var (volume, newest) = (point.Base.Volume, TransactionTime.ToMoment(point.Time));
+        if (target is RecoveryTarget.AtTime at
+            && await catalog.ReplacementAsync(volume, newest, at.Time, cancellation).ConfigureAwait(false) is { } other)
+        {
+            throw new ArchiveException(
+                $"volume {other} had replaced volume {volume} before {Show(at.Time)}; name that volume, or the LSN {new Lsn(point.At)} "
+                + "for the state that it replaced");
         }
     }
 

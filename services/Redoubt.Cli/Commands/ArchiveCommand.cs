@@ -50,8 +50,7 @@ internal static class ArchiveCommand
         {
             var paths = Paths(parsed, name, dir, to);
             var ofBranch = await BranchAsync(parsed, paths, to, branch, cancellation);
-            var live = parsed.GetValue(to) is null && ofBranch is null && await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } status }
-                ? status.Processes.SelectMany(p => (p.Segments ?? []).Select(s => (p.Name, s.Archive))).Where(s => s.Archive is not null).ToList() : [];
+            var live = parsed.GetValue(to) is null && ofBranch is null ? await LiveArchive.AskAsync(paths, cancellation) : [];
             string? problem = ofBranch?.Backup?.Message ?? live.Select(s => s.Archive!.Problem).FirstOrDefault(p => p is not null);
             using var archive = await OpenAsync(parsed, paths, to, key, ofBranch, problem, cancellation);
             var shown = await archive.AskAsync(async found =>
@@ -143,6 +142,8 @@ internal static class ArchiveCommand
                 var first = await new ArchiveCheck(found, progress).RunAsync(cancellation);
                 return (first, await new LineageCheck(archive.Catalog, progress).RunAsync(first, cancellation));
             }));
+            var live = parsed.GetValue(to) is null && ofBranch is null ? await LiveArchive.AskAsync(paths, cancellation) : [];
+            report = report with { Problems = [.. report.Problems, .. live.Where(s => s.Archive.IsMismatch).Take(1).Select(s => $"this is not the cluster's backup: {s.Archive.Problem}")] };
             var restored = !parsed.GetValue(restore) || own.Problems.Count > 0 ? null
                 : await TestRestore.RunAsync(archive, parsed.GetValue(to) is null ? paths.TryLoad() : null, cancellation);
             if (json)

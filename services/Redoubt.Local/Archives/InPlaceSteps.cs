@@ -142,6 +142,11 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
 
         // That may have taken hours, in which the cluster was in use.
         RequireSameVolume(await InPlaceRestore.RequireAsync(record.Name, paths, cancellation));
+        if ((await LiveArchive.AskAsync(paths, cancellation)).Find(copy => copy.Archive.Problem is not null).Archive is { } stalled)
+        {
+            await Console.Error.WriteLineAsync($"Warning: archiving is stalled ({stalled.Problem!.TrimEnd('.')}), so the newest commits "
+                + $"will be only in {record.Kept}. Their times can be restored once it has run with --archive.");
+        }
     }
 
     private void RequireMovable(ArchivePoint point)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Local.Toolchain;
@@ -104,7 +105,12 @@ public sealed record ClusterStatus
     }
 
     /// <summary>The archive of the group, as the copy knows it: end of its log, whether the copy writes it, since when log waits for it, why it does not get on, and what can be restored.</summary>
-    public sealed record ArchiveState(string End, bool IsWriter, long LagMs, string? Problem, long? EstimatedRestoreSeconds = null, WindowReport? Window = null);
+    public sealed record ArchiveState(string End, bool IsWriter, long LagMs, string? Problem, long? EstimatedRestoreSeconds = null, WindowReport? Window = null)
+    {
+        /// <summary>Storage refuses the archive, because it is of another history, database or key.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public bool IsMismatch { get; init; }
+    }
 
     /// <summary>One process.</summary>
     public sealed record Member

@@ -282,7 +282,7 @@ internal sealed class StatusReader : IDisposable
         return new ClusterStatus.Segment(
             (uint)segment.Group, segment.Scl ?? "0/0", segment.AppliedLsn ?? "0/0", unheard ? SegmentStates.Behind : state, unheard ? Unreached : Text(segment.Message),
             segment.Hydrating,
-            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem), archive.EstimatedRestoreSeconds, archive.Window) : null)
+            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem), archive.EstimatedRestoreSeconds, archive.Window) { IsMismatch = archive.IsMismatch } : null)
         { Shards = segment.Shards };
     }
 

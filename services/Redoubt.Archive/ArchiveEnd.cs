@@ -1,0 +1,24 @@
+using Redoubt.Archive.Targets;
+using Redoubt.Wal;
+
+namespace Redoubt.Archive;
+
+/// <summary>How far a volume has written its archive, whether or not all before can be restored.</summary>
+/// <param name="At">The last LSN of the volume.</param>
+/// <param name="Time">Of the newest transaction or heartbeat.</param>
+internal sealed record ArchiveEnd(Lsn At, DateTimeOffset Time)
+{
+    public static async Task<ArchiveEnd> ReadAsync(VolumeArchive archive, CancellationToken cancellation)
+    {
+        var newest = await new ArchiveAudit(archive).NewestAsync(0, cancellation).ConfigureAwait(false);
+        var (at, time) = (newest?.At ?? 0, newest?.Time ?? 0);
+        await foreach (var piece in archive.LogAsync(0, newest?.GroupEnd ?? 0, cancellation).ConfigureAwait(false))
+        {
+            (at, time) = (Math.Max(at, piece.At), Math.Max(time, piece.Time));
+        }
+
+        var committed = TransactionTime.ToMoment(time);
+        var heartbeat = await Heartbeat.ReadAsync(archive, cancellation).ConfigureAwait(false);
+        return new ArchiveEnd(new Lsn(at), heartbeat?.Time > committed ? heartbeat.Time : committed);
+    }
+}

@@ -1,0 +1,17 @@
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Archives;
+
+/// <summary>What the storage of a running cluster says of its archive.</summary>
+internal static class LiveArchive
+{
+    /// <returns>A state for each copy and group; none if the cluster is stopped.</returns>
+    public static async Task<List<(string Name, ClusterStatus.ArchiveState Archive)>> AskAsync(
+        ClusterPaths paths, CancellationToken cancellation) =>
+    [
+        .. from process in (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status?.Processes ?? []
+           from archive in (process.Segments ?? []).Select(segment => segment.Archive).OfType<ClusterStatus.ArchiveState>()
+           select (process.Name, archive),
+    ];
+}
