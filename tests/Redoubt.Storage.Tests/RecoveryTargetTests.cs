@@ -138,6 +138,16 @@ public sealed class RecoveryTargetTests : IDisposable
     }
 
     [Fact]
+    public async Task A_volume_that_is_archived_only_after_its_upgrade_is_not_the_current_one()
+    {
+        await BaseAsync(First, 2, time: 60);
+        await BaseAsync(Second, 100, time: 55, version: 18);
+        await new VolumeRecord(Noon.AddSeconds(50)) { Replaces = First, Parent = First, ForkLsn = new Lsn(At(2)).ToString() }
+            .WriteAsync(Open(Second), default);
+        Assert.Equal(Second, await (await CatalogAsync()).CurrentAsync(default));
+    }
+
+    [Fact]
     public async Task Every_stretch_around_upgrades_and_a_rollback_has_its_volume_or_is_refused()
     {
         // The first pauses at second 30, and still writes heartbeats after the upgrade at 50. Rollback at 100, another upgrade at 150.

@@ -53,7 +53,10 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         }
 
         var end = await EndAsync(volume, cancellation).ConfigureAwait(false);
-        return NewestTransaction(end) > newest.Record.Began
+
+        // An archive that begins after the switch has that time for its newest transaction, although the volume ends at the fork.
+        bool endsAtFork = newest.Record.Parent == volume && new Lsn(end?.At ?? 0).ToString() == newest.Record.ForkLsn;
+        return !endsAtFork && NewestTransaction(end) > newest.Record.Began
             ? null
             : newest with { IsUpgrade = newest.Record.Parent == volume && newest.Record.PgVersion > end?.Base.PgVersion };
     }
