@@ -40,7 +40,7 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     /// <summary>What the archive lacks; null: nothing, or the volume has no archive.</summary>
     public ArchiveBacklog? Backlog =>
         present.Spec.ObjectStore is null || (Pods.Count == volume.Shape.Copies && !Pods.Any(HasArchive)) ? null
-        : ArchiveBacklog.Of(Copies, volume.Shape.WriteQuorum, LastState);
+        : ArchiveBacklog.Of(Copies, volume.Shape.WriteQuorum, LastState, awaitsDisks: volume.VolumeId != present.VolumeId);
 
     /// <summary>How a user gives that WAL up.</summary>
     public string DiscardCommand =>

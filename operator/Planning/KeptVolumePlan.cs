@@ -134,8 +134,7 @@ internal sealed class KeptVolumePlan
         var spec = _volume.Spec;
         spec.Storage.Size = _claims.All.Select(c => c.Spec.Resources.Requests["storage"]).MinBy(size => size.ToDecimal())?.ToString()
             ?? spec.Storage.Size;
-        spec.ObjectStore =
-            (IsArchived || _claims.Backlog is null) && _draft.Upgrade?.Phase != UpgradePhases.Switched ? null : spec.ObjectStore;
+        bool onlyReads = (IsArchived || _claims.Backlog is null) && _draft.Upgrade?.Phase != UpgradePhases.Switched;
         if (_volume.VolumeId != _draft.GatewayVolumeId)
         {
             TlsPlan.Plan(_volume);
@@ -149,7 +148,13 @@ internal sealed class KeptVolumePlan
         foreach (var step in _volume.Steps.Where(step => mayRebuild || step is not PlanStep.Create { Object: V1PersistentVolumeClaim }))
         {
             var pod = (step as PlanStep.Create)?.Object as V1Pod;
-            pod?.Spec.Containers.Single(c => c.Name == Names.Storage).Env.Add(new V1EnvVar { Name = Variables.ScrubAtStart, Value = "1" });
+            var variables = pod?.Spec.Containers.Single(c => c.Name == Names.Storage).Env;
+            variables?.Add(new V1EnvVar { Name = Variables.ScrubAtStart, Value = "1" });
+            if (onlyReads && variables?.FirstOrDefault(variable => variable.Name == Variables.Archive) is { } archive)
+            {
+                archive.Name = Variables.RepairArchive;
+            }
+
             _draft.Steps.Add(pod is null ? step : step with { Told = [] });
         }
 
@@ -178,7 +183,7 @@ internal sealed class KeptVolumePlan
         }
 
         int holders = obstacle is null ? _health.Holders : _claims.All.Count;
-        _draft.KeptIncomplete.AddRange(_health.LostRows);
+        _draft.KeptIncomplete.AddRange(_health.LostRows(_draft.Spec.ObjectStore is not null));
         if (backlog is not null && (backlog.IsStalled || obstacle is not null))
         {
             Add($"the archive may lack WAL of {Title} ({obstacle ?? backlog.Reason}); "

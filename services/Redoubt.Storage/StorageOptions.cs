@@ -48,6 +48,9 @@ public sealed record StorageOptions
     /// <summary>Where the archive is that is written all the time; null: there is none.</summary>
     public ArchiveOptions? Archive { get; init; }
 
+    /// <summary>Without <see cref="Archive"/>: the archive of a kept volume, which is only read, to restore a lost shard.</summary>
+    public ArchiveOptions? RepairArchive { get; init; }
+
     /// <summary>How long after its start the process rehearses a snapshot.</summary>
     public TimeSpan RehearseAfter { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -195,6 +198,7 @@ public sealed record StorageOptions
             MaxUnauthenticated = s.Number("REDOUBT_MAX_UNAUTHENTICATED", 16, 1 << 16, 256),
             MaxOpenBranches = s.Number("REDOUBT_MAX_OPEN_BRANCHES", 16, 4096, 64),
             RestoreFile = s.Optional(Variables.RestoreFile),
+            RepairArchive = s.Optional(Variables.RepairArchive) is { } kept ? new ArchiveOptions(kept, s.Optional(Variables.ArchiveKeyFile)).Validate() : null,
             Archive = s.Optional(Variables.Archive) is { } archive
                 ? new ArchiveOptions(archive, s.Optional(Variables.ArchiveKeyFile))
                 {

@@ -21,6 +21,9 @@ public sealed record StorageEnvironment
     /// <summary>URL of the archive that it writes.</summary>
     public string? Archive { get; init; }
 
+    /// <summary>URL of an archive that is not written, and from which a lost shard is restored.</summary>
+    public string? RepairArchive { get; init; }
+
     /// <summary>File with the archive's encryption key.</summary>
     public string? ArchiveKeyFile { get; init; }
 
@@ -55,6 +58,7 @@ public sealed record StorageEnvironment
         { Variables.Listen, Listen },
         { Variables.HttpListen, HttpListen },
         { Variables.Archive, Archive },
+        { Variables.RepairArchive, RepairArchive },
         { Variables.ArchiveKeyFile, ArchiveKeyFile },
         { Variables.ArchiveRetentionHours, ArchiveRetentionHours },
         { Variables.RestoreFile, RestoreFile },

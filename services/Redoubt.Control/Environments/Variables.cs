@@ -25,6 +25,7 @@ public static class Variables
     public const string Zone = "REDOUBT_ZONE";
     public const string Listen = "REDOUBT_LISTEN";
     public const string Archive = "REDOUBT_ARCHIVE";
+    public const string RepairArchive = "REDOUBT_REPAIR_ARCHIVE";
     public const string ArchiveKeyFile = "REDOUBT_ARCHIVE_KEY_FILE";
     public const string ArchiveRetentionHours = "REDOUBT_ARCHIVE_RETENTION_HOURS";
     public const string HistoryWindowMs = "REDOUBT_HISTORY_WINDOW_MS";

@@ -58,6 +58,7 @@ internal static class ClusterDefinition
                 Listen = endpoints[i],
                 HttpListen = $"127.0.0.1:{ports[(2 * i) + 1]}",
                 Archive = spec.Archive ?? "",
+                RepairArchive = spec.RepairArchive,
                 ArchiveKeyFile = spec.ArchiveKey ?? "",
                 ArchiveRetentionHours = spec.ArchiveHours,
                 HistoryWindowMs = spec.History?.WindowMs ?? 0,

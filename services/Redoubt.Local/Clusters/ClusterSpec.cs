@@ -89,6 +89,9 @@ public sealed record ClusterSpec
     /// <summary>The archive that it had when an in-place restore put it aside; null once it has run again.</summary>
     public string? FormerArchive { get; init; }
 
+    /// <summary>Of a kept volume that has finished its archive: the URL from which it restores a lost shard. It is not stored.</summary>
+    internal string? RepairArchive { get; init; }
+
     /// <summary>The archive comes from <c>spec.objectStore</c>, and ends when the manifest has none any more.</summary>
     [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
     public bool ArchiveIsDeclared { get; init; }

@@ -53,5 +53,6 @@ public sealed record KeptVolume(
         Fork = Fork,
         RestoredFrom = RestoredFrom,
         Archive = IsSettled ? null : spec.Archive,
+        RepairArchive = IsSettled ? spec.Archive : null,
     };
 }

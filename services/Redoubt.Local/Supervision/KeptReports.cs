@@ -136,7 +136,8 @@ internal sealed class KeptReports(IUpgradeHost host, KeptVolumes volumes, Cancel
 
     private static string Title(KeptVolume kept) => $"the kept volume of {string.Join(", ", kept.Snapshots.Select(s => s.Name))}";
 
-    private static IEnumerable<HoldingStatus> Rows(KeptVolume kept, KeptHealth? health, string shortage) => (health?.LostRows ?? [])
+    private IEnumerable<HoldingStatus> Rows(KeptVolume kept, KeptHealth? health, string shortage) =>
+        (health?.LostRows(host.Spec.Archive is not null) ?? [])
         .Append(new() { Kind = HoldingKinds.Volume, Id = kept.Volume.ToString("D"), Holders = health?.Holders ?? 0, Message = shortage });
 
     private async Task<(string? Shortage, KeptHealth? Health)> ShortageAsync(Guid volume, bool waits)
@@ -162,7 +163,8 @@ internal sealed class KeptReports(IUpgradeHost host, KeptVolumes volumes, Cancel
 
         if (health?.Lost is [var lost, ..])
         {
-            return ($"{health.Shortage}; bring back the disks, or run ./redoubt snapshot delete {lost} {Options}", health);
+            string wait = host.Spec.Archive is null ? "" : "wait for the repair from the archive, ";
+            return ($"{health.Shortage}; {wait}bring back the disks, or run ./redoubt snapshot delete {lost} {Options}", health);
         }
 
         var misplaced = KeptDisks.Misplaced(host.Paths, host.Spec, kept).Select(copy => $"{copy}: still on its old disk");

@@ -214,7 +214,10 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
         new(copies, host.Spec.WriteQuorum, [.. kept.Snapshots.Where(s => s.Id is not null).Select(s => (s.Id!, s.Name))]);
 
     private ArchiveBacklog? BacklogOf(KeptVolume kept, InventoryCopy[] copies) => host.Spec.Archive is null ? null
-        : ArchiveBacklog.Of(copies, host.Spec.WriteQuorum, new Lsn(Math.Max(kept.Snapshots.Max(s => s.Lsn), kept.DeletedLsn ?? 0)));
+        : ArchiveBacklog.Of(
+            copies, host.Spec.WriteQuorum, new Lsn(Math.Max(kept.Snapshots.Max(s => s.Lsn), kept.DeletedLsn ?? 0)), HadDatabase(kept));
+
+    private bool HadDatabase(KeptVolume kept) => File.Exists(host.Paths.For(kept.In(host.Spec)).VolumeMarker);
 
     private async Task StartSourceAsync(ClusterSpec spec)
     {
@@ -381,7 +384,7 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
     {
         // Storage takes no snapshot of a volume that no primary has ever opened. It has no commit of its own either.
         if (kept.IsSettled || kept.Snapshots.FirstOrDefault(snapshot => snapshot.Id is null) is not { } wanted
-            || copies.All(copy => copy.Answers && copy.Segments.All(segment => segment.Epoch == 0)))
+            || (!HadDatabase(kept) && copies.All(copy => copy.Answers && copy.Segments.All(segment => segment.Epoch == 0))))
         {
             return true;
         }

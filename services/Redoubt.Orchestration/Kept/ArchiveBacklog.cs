@@ -12,13 +12,14 @@ internal sealed record ArchiveBacklog(string Reason, bool IsStalled, long Progre
     /// <param name="copies">All of a volume that has an archive and no writer, by index.</param>
     /// <param name="writeQuorum">Of the volume.</param>
     /// <param name="last">Its last state, if that is known.</param>
+    /// <param name="awaitsDisks">The volume has had a database, and its disks may come back. Empty ones then prove nothing.</param>
     /// <returns>Null: the copies prove that nothing would be lost.</returns>
-    public static ArchiveBacklog? Of(IReadOnlyList<InventoryCopy> copies, int writeQuorum, Lsn? last = null)
+    public static ArchiveBacklog? Of(IReadOnlyList<InventoryCopy> copies, int writeQuorum, Lsn? last = null, bool awaitsDisks = false)
     {
         // No primary has ever opened these disks, so they have no commit.
         if (copies.All(copy => copy.Answers && copy.Segments.All(segment => segment.Epoch == 0)))
         {
-            return null;
+            return awaitsDisks ? new("its disks are empty", IsStalled: true, Progress: 0) : null;
         }
 
         var archives = copies.SelectMany(copy => copy.Segments).Select(segment => segment.Archive).ToList();

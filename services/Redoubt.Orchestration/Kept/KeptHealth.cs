@@ -25,8 +25,13 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     public IReadOnlyList<string> Lost => [.. snapshots.Where(snapshot => IsLost(snapshot.Id)).Select(snapshot => snapshot.Name)];
 
     /// <summary>The same for a status.</summary>
-    public IEnumerable<HoldingStatus> LostRows => snapshots.Where(snapshot => IsLost(snapshot.Id))
-        .Select(snapshot => new Holding(HoldingKinds.Snapshot, snapshot.Id, snapshot.Name, [[]], [[]], []) { IsLost = true }.ToStatus());
+    /// <param name="hasArchive">Of the cluster.</param>
+    public IEnumerable<HoldingStatus> LostRows(bool hasArchive) => snapshots.Where(snapshot => IsLost(snapshot.Id))
+        .Select(lost => new Holding(HoldingKinds.Snapshot, lost.Id, lost.Name, [[]], [[]], [])
+        {
+            IsLost = true,
+            IsBackedUp = hasArchive && _inventory.Root.IsLost,
+        }.ToStatus());
 
     /// <summary>The fewest of any snapshot and shard.</summary>
     public int Holders => snapshots.Select(snapshot => HoldersOf(snapshot.Id)).Append(_inventory.Root.Holders).Min();

@@ -54,7 +54,7 @@ internal sealed class SegmentHost : IDisposable
         Budget = new WorkBudget(options, options.Time, Disk);
         _peers = new PeerSet(options, drills, Budget);
         _self = new Peer(options.Index, options.Segments[options.Index], options.Tls, drills, Budget);
-        var (archive, store) = options.Archive?.Open(options.Volume, drills) ?? default;
+        var (archive, store) = (options.Archive ?? options.RepairArchive)?.Open(options.Volume, drills) ?? default;
         _archive = store;
         RocksThreads.Start(VolumeWorkers.BackgroundNice);
 
@@ -81,7 +81,8 @@ internal sealed class SegmentHost : IDisposable
             Budget = Budget,
             Logger = logger,
             Source = source,
-            Archive = archive,
+            Archive = options.Archive is null ? null : archive,
+            FindBackup = () => archive,
         };
         try
         {

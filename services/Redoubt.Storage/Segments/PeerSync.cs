@@ -329,7 +329,8 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     private async Task RebuildAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
         var holders = HoldersOf(states);
-        if (RebuildSource.Choose(states, ledger.State(), holders, ledger.Assigned, context.IsBackedUp?.Invoke() ?? holders.HaveArchive,
+        bool hasArchive = context.IsBackedUp?.Invoke() ?? (holders.HaveArchive || context.Options.RepairArchive is not null);
+        if (RebuildSource.Choose(states, ledger.State(), holders, ledger.Assigned, hasArchive,
                 copy => _failedSources[copy], rebuilding.BegunFrom()) is not var (source, plan)
             || !ledger.RebuildFolder.Wait(0, cancellation))
         {

@@ -62,7 +62,7 @@ internal sealed record VolumeParts
     /// <summary>Of a branch: true while its WAL must stay until it is archived.</summary>
     public Func<bool>? IsBackedUp { get; init; }
 
-    /// <summary>Of a branch: its archive, or null if it has never had a backup.</summary>
+    /// <summary>The archive from which a lost shard is restored; null: there is none, as for a branch without a backup.</summary>
     public Func<VolumeArchive?>? FindBackup { get; init; }
 
     /// <summary>Of a branch, by group: its membership.</summary>

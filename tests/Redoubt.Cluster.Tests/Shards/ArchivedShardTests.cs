@@ -23,8 +23,9 @@ public sealed class ArchivedShardTests : IAsyncDisposable
 
     private string Dir => _clusters.Dir(Name);
 
-    private VolumeArchive Archive =>
-        new(new FolderStore(_clusters.Dir("archive")), new ObjectSeal(), $"{ClusterSpec.Load(new ClusterPaths(Dir).Spec)!.Volume}");
+    private ClusterSpec Spec => ClusterSpec.Load(new ClusterPaths(Dir).Spec)!;
+
+    private VolumeArchive Archive => new(new FolderStore(_clusters.Dir("archive")), new ObjectSeal(), $"{Spec.Volume}");
 
     public ValueTask DisposeAsync() => _clusters.DisposeAsync();
 
@@ -86,6 +87,24 @@ public sealed class ArchivedShardTests : IAsyncDisposable
         }
 
         await _clusters.OnAsync(Name, "verify", "cluster");
+    }
+
+    [Fact]
+    public async Task A_repair_brings_a_shard_back_to_a_kept_volume()
+    {
+        string root = await StartAsync(), digest = await ChangeAsync(root);
+        await TrimAsync(root);
+        var holders = Layouts.Holders(await ClusterStatusAsync(Dir), 1);
+        await _clusters.OnAsync(Name, "upgrade", "--postgres", "18");
+        await Layouts.UntilAsync(Dir, "the kept volume to stop", _ => Spec.Kept![0].Checked is not null);
+        await Archives.CaughtUpAsync(Dir);
+        await StopAsync(Dir);
+        Array.ForEach(holders, holder => Directory.Delete(Path.Combine(Dir, holder.Name), recursive: true));
+
+        await _clusters.OnAsync(Name, "up", "--detach");
+        await Layouts.ReachedAsync(Dir, 3, 2);
+        await _clusters.OnAsync(Name, "upgrade", "--rollback", "--force");
+        Assert.Equal(digest, await SqlAsync(await UriAsync(Dir), Digest));
     }
 
     [Fact]

@@ -24,6 +24,19 @@ public sealed class UnarchivedWalTests
 
         Assert.Contains("--force to give that WAL up", (await cluster.TryAsync("snapshot", "delete", "before-18")).Error);
         Assert.NotNull(cluster.Spec.Rollback);
+
+        // An empty folder in the place of a disk that is not mounted has no WAL, and proves nothing.
+        string disk = cluster.Paths.Process("storage-0"), unmounted = cluster.Clusters.Dir("unmounted");
+        await DrillAsync(cluster.Paths.Folder, "stop", "storage-0");
+        Directory.Move(disk, unmounted);
+        Directory.CreateDirectory(disk);
+        await DrillAsync(cluster.Paths.Folder, "start", "storage-0");
+        Assert.NotEqual(0, (await cluster.TryAsync("snapshot", "delete", "before-18")).ExitCode);
+        await cluster.OnAsync("down");
+        Assert.False(cluster.Spec.Kept![0].IsSettled);
+        Directory.Delete(disk, recursive: true);
+        Directory.Move(unmounted, disk);
+        await cluster.OnAsync("up", "--detach");
         BringArchiveBack(cluster);
         await Wait.UntilAsync("the archive to catch up", () => cluster.Spec.Kept![0].IsSettled);
         await cluster.OnAsync("snapshot", "delete", "before-18");

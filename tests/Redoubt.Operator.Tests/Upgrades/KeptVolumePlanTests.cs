@@ -35,6 +35,19 @@ public sealed class KeptVolumePlanTests
     }
 
     [Fact]
+    public void A_volume_that_has_finished_its_archive_gets_it_only_for_repairs()
+    {
+        var world = Upgraded();
+        world.Change(spec => spec.ObjectStore = new ArchiveSpec { Url = "s3://backups/demo" });
+        Report(world, "demo-storage-1", segment => segment with { State = SegmentStates.Repairing });
+        world.Remove(o => o.Name() == "demo-storage-1");
+        world.Round();
+        world.Round();
+        var variables = OldPods(world)[0].Spec.Containers[0].Env;
+        Assert.Equal("REDOUBT_REPAIR_ARCHIVE", Assert.Single(variables, variable => variable.Value == "s3://backups/demo").Name);
+    }
+
+    [Fact]
     public void No_empty_claim_takes_the_place_of_one_that_the_quorum_needs()
     {
         var world = Upgraded();
