@@ -24,6 +24,7 @@ public sealed class RecoveryTargetTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-targets-").FullName;
     private readonly List<string> _notices = [];
     private readonly FolderStore _store;
+    private bool _isVolumeImplied;
 
     public RecoveryTargetTests() => _store = new FolderStore(_folder);
 
@@ -132,9 +133,14 @@ public sealed class RecoveryTargetTests : IDisposable
     {
         await ThreeVolumesAsync();
         await LogAsync(First, 3, 1, Commit(200), Commit(210));
-        await RefusesAsync(First, Time(65), $"volume {Second} had replaced");
-        Assert.Equal((First, At(3)), await FindAsync(First, Time(45)));
+        await LogAsync(Third, 4, 1, Commit(300), Commit(310));
         Assert.Equal((First, At(4)), await FindAsync(First, Time(205)));
+
+        _isVolumeImplied = true;
+        await RefusesAsync(First, Time(65), $"had volume {First} or {Second}");
+        await RefusesAsync(Third, Time(205), $"had volume {Third} or {First}");
+        Assert.Equal((First, At(3)), await FindAsync(First, Time(45)));
+        Assert.Equal((Third, At(5)), await FindAsync(Third, Time(305)));
     }
 
     [Fact]
@@ -304,7 +310,8 @@ public sealed class RecoveryTargetTests : IDisposable
 
     private async Task<(string Volume, ulong At)> FindAsync(string volume, RecoveryTarget target)
     {
-        var point = await new TargetFinder(await CatalogAsync(), _notices.Add).FindAsync(volume, target, default);
+        var point = await new TargetFinder(await CatalogAsync(), _notices.Add) { IsVolumeImplied = _isVolumeImplied }
+            .FindAsync(volume, target, default);
         return (point.Base.Volume, point.At);
     }
 

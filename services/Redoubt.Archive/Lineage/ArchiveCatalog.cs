@@ -114,19 +114,48 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
                 + "history if the disks were put back";
     }
 
-    /// <summary>A volume that has taken another's place within a period, other than by a reset; null: none has.</summary>
-    internal async Task<string?> ReplacementAsync(string volume, DateTimeOffset after, DateTimeOffset until, CancellationToken cancellation)
+    /// <summary>
+    /// Another volume that the cluster may have had at a time; null: there is none. The undo of a local in-place restore returns to the
+    /// replaced volume, and the archive does not record when.
+    /// </summary>
+    /// <param name="volume">The volume that seems to cover the time.</param>
+    /// <param name="newest">Its last transaction up to the time.</param>
+    /// <param name="time">The time.</param>
+    /// <param name="cancellation">Ends it.</param>
+    internal async Task<string?> AlternativeAsync(string volume, DateTimeOffset newest, DateTimeOffset time, CancellationToken cancellation)
     {
+        var switches = new List<(string From, string To, DateTimeOffset Began)>();
         foreach (string other in Volumes)
         {
-            if (await RecordAsync(other, cancellation).ConfigureAwait(false) is { Parent: not null } record && record.Replaces == volume
-                && after < record.Began && record.Began <= until)
+            if (await RecordAsync(other, cancellation).ConfigureAwait(false) is { Parent: not null, Replaces: { } replaced } record
+                && record.Began <= time)
             {
-                return other;
+                switches.Add((replaced, other, record.Began));
+            }
+        }
+
+        HashSet<string> seen = [volume];
+        for (var line = new Queue<string>(seen); line.TryDequeue(out string? known);)
+        {
+            foreach (var (from, to, began) in switches.Where(s => s.From == known || s.To == known))
+            {
+                string other = from == known ? to : from;
+                if (seen.Add(other) && Volumes.Contains(other))
+                {
+                    line.Enqueue(other);
+                    if ((other == to && began > newest) || await HasCommittedAsync(other, isLater: other == to).ConfigureAwait(false))
+                    {
+                        return other;
+                    }
+                }
             }
         }
 
         return null;
+
+        async Task<bool> HasCommittedAsync(string other, bool isLater) =>
+            await NewestTransactionAsync(other, cancellation).ConfigureAwait(false) > newest
+            && (isLater || await SuccessorAsync(other, cancellation).ConfigureAwait(false) is null);
     }
 
     /// <summary>When a volume's newest archived transaction ended; null: it is not known.</summary>

@@ -20,6 +20,9 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
     /// </summary>
     public string? ConsentBy { get; init; }
 
+    /// <summary>The user has not named the volume, so a time at which the cluster may have had another one is refused.</summary>
+    public bool IsVolumeImplied { get; init; }
+
     /// <summary>Finds the point. Its base names the volume that has it.</summary>
     /// <exception cref="ArchiveException">The archive does not hold the target.</exception>
     /// <exception cref="Stores.ObjectStoreException">The store is away.</exception>
@@ -62,7 +65,11 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
                 _ => planner.EndAsync(cancellation),
             }).ConfigureAwait(false);
             await RequireLastPieceAsync(archive, point, cancellation).ConfigureAwait(false);
-            await RequireInUseAsync(point, target, cancellation).ConfigureAwait(false);
+            if (target is RecoveryTarget.AtTime asked && (IsVolumeImplied || holder != volume))
+            {
+                await RequireInUseAsync(point, asked.Time, cancellation).ConfigureAwait(false);
+            }
+
             point = point with { Warning = await JudgeBaseAsync(archive, point.Base, cancellation).ConfigureAwait(false) };
             if (holder != volume)
             {
@@ -167,16 +174,14 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         }
     }
 
-    /// <summary>After an in-place restore is undone, the old volume's archive seems to cover the time in which it was put aside.</summary>
-    private async Task RequireInUseAsync(RestorePoint point, RecoveryTarget target, CancellationToken cancellation)
+    /// <summary>The archive of a volume that is in use again seems to cover the time in which it was put aside.</summary>
+    private async Task RequireInUseAsync(RestorePoint point, DateTimeOffset time, CancellationToken cancellation)
     {
         var (volume, newest) = (point.Base.Volume, TransactionTime.ToMoment(point.Time));
-        if (target is RecoveryTarget.AtTime at
-            && await catalog.ReplacementAsync(volume, newest, at.Time, cancellation).ConfigureAwait(false) is { } other)
+        if (await catalog.AlternativeAsync(volume, newest, time, cancellation).ConfigureAwait(false) is { } other)
         {
             throw new ArchiveException(
-                $"volume {other} had replaced volume {volume} before {Show(at.Time)}; name that volume, or the LSN {new Lsn(point.At)} "
-                + "for the state that it replaced");
+                $"the archive does not tell whether the cluster had volume {volume} or {other} at {Show(time)}; name the volume");
         }
     }
 

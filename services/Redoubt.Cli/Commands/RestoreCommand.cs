@@ -104,6 +104,7 @@ internal static class RestoreCommand
                 request = new RestoreRequest(url, parsed.GetValue(key) ?? before?.ArchiveKey, target ?? new RecoveryTarget.Latest())
                 {
                     Volume = url.TrimEnd('/') == before?.Archive?.TrimEnd('/') ? before.Volume : null,
+                    IsInPlace = puts,
 
                     // Without a target, the end of a volume that an in-place restore has replaced may be meant as well.
                     AsksWhichVolume = target is null,

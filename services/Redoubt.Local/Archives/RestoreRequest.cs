@@ -11,6 +11,9 @@ internal sealed record RestoreRequest(string Url, string? KeyFile, RecoveryTarge
     /// <summary>Null: the one that the URL names, or the current volume of the one cluster that archives there.</summary>
     public Guid? Volume { get; init; }
 
+    /// <summary><see cref="Volume"/> is the cluster's own, and not the user's choice.</summary>
+    public bool IsInPlace { get; init; }
+
     /// <summary>Several volumes are listed for the user to choose from, also when they are all of one cluster.</summary>
     public bool AsksWhichVolume { get; init; }
 

@@ -156,7 +156,8 @@ public sealed class ArchivedShardTests : IAsyncDisposable
             Settings = new Dictionary<string, int>(spec.Settings!) { ["REDOUBT_ARCHIVE_BASE_MB"] = 4, ["REDOUBT_HORIZON_AGE_MS"] = 1000 },
         });
         await _clusters.OnAsync(
-            Name, "up", "--port", FreePort(), "--page-copies", "3", "--page-shards", "2", "--archive", _clusters.Archive, "--detach");
+            Name, "up", "--port", FreePort(), "--page-copies", "3", "--page-shards", "2", "--archive", _clusters.Archive,
+            "--tls", "off", "--detach");
         await Layouts.ReachedAsync(Dir, 3, 2);
         await Archives.BegunAsync(Dir);
         string uri = await UriAsync(Dir);
