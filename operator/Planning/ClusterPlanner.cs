@@ -26,7 +26,7 @@ public static class ClusterPlanner
         var draft = new PlanDraft(snapshot);
         if (snapshot.Cluster.Metadata.DeletionTimestamp is not null)
         {
-            return DeletionPlan.Plan(draft);
+            return DeletionPlan.Plan(RetainedVolumesPlan.SpareRefused(draft));
         }
 
         var me = snapshot.Options.Name;

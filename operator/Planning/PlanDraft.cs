@@ -84,9 +84,10 @@ public sealed class PlanDraft
     /// <summary>The claims of the volume that the cluster has now.</summary>
     public IReadOnlyList<V1PersistentVolumeClaim> Claims { get; }
 
-    /// <summary>Claims that are made for the volume of a major upgrade which has not switched.</summary>
-    public IEnumerable<V1PersistentVolumeClaim> ReservedClaims =>
-        Snapshot.Claims.Where(c => c.Metadata.Label(Names.ReservedLabel) is not null && Names.StorageGeneration(Name, c.Metadata.Name) > StorageGeneration);
+    /// <summary>Claims that this object has made for the volume of a major upgrade which has not switched.</summary>
+    public IEnumerable<V1PersistentVolumeClaim> ReservedClaims => Snapshot.Claims
+        .Where(c => c.Metadata.Label(Names.ReservedLabel) is not null && Names.StorageGeneration(Name, c.Metadata.Name) > StorageGeneration)
+        .Where(c => c.Metadata.Label(Names.VolumeLabel) == VolumeChange.NextVolumeId(this));
 
     /// <summary>Storage pods of volumes that the cluster had before.</summary>
     public IEnumerable<V1Pod> OtherStoragePods => Snapshot.Pods.Where(p => p.Role() == Names.Storage && !IsHere(p.Metadata.Name));

@@ -1,4 +1,6 @@
+using k8s;
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;
@@ -6,10 +8,26 @@ namespace Redoubt.Operator.Planning;
 /// <summary>Volumes left by an earlier cluster of the same name are taken up only when they fit.</summary>
 internal static class RetainedVolumesPlan
 {
+    /// <summary>
+    /// A cluster that is deleted retains the volumes that it has refused for their shape, whatever its policy. The refusal tells the user
+    /// to create the cluster again.
+    /// </summary>
+    public static PlanDraft SpareRefused(PlanDraft draft)
+    {
+        if (draft.WasOpened || OfAnotherShape(draft) is null)
+        {
+            return draft;
+        }
+
+        var cluster = KubernetesJson.Deserialize<DatabaseCluster>(KubernetesJson.Serialize(draft.Cluster));
+        cluster.Spec.DeletionPolicy = "Retain";
+        return new PlanDraft(draft.Snapshot with { Cluster = cluster });
+    }
+
     public static bool Refuses(PlanDraft draft)
     {
         var shape = ClaimBuilder.Shape(draft.Spec);
-        if (draft.Claims.FirstOrDefault(c => c.Metadata.Label(Names.ShapeLabel) is { } s && s != shape) is { } different)
+        if (OfAnotherShape(draft) is { } different)
         {
             draft.Problems.Add(new Problem(
                 "RetainedVolumesDiffer",
@@ -30,4 +48,7 @@ internal static class RetainedVolumesPlan
 
         return false;
     }
+
+    private static V1PersistentVolumeClaim? OfAnotherShape(PlanDraft draft) =>
+        draft.Claims.FirstOrDefault(c => c.Metadata.Label(Names.ShapeLabel) is { } shape && shape != ClaimBuilder.Shape(draft.Spec));
 }

@@ -66,18 +66,23 @@ public static class ClusterAdoption
     /// <summary>Stops a cluster whose status is older than its claims: it would serve the rows of an earlier volume.</summary>
     public static bool IsOvertaken(PlanDraft draft)
     {
-        if (VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).FindLast(v => !v.IsReserved()) is not { } later
-            || later.Generation <= draft.StorageGeneration)
+        // The label of a volume that an earlier object has reserved may be older than its disks.
+        var later = VolumeLedger.Of(draft.Name, draft.Snapshot.Claims)
+            .FindLast(v => !v.IsReserved() || v.Id != VolumeChange.NextVolumeId(draft));
+        if (later is null || later.Generation <= draft.StorageGeneration)
         {
             return false;
         }
 
         VolumeChange.StopComputes(draft, "The cluster has a later volume");
         draft.ComputeGeneration = ComputePlan.Newest(draft);
+        string finding = later.IsReserved()
+            ? $"Volume {later.Id} was reserved for a major upgrade, and has the cluster's data if that upgrade has switched since. "
+                + $"To go on with it: kubectl label pvc -l {Names.VolumeLabel}={later.Id} {Names.ReservedLabel}- && "
+            : $"Volume {later.Id} has replaced volume {draft.VolumeId}, which the status names. To go on with the later one: ";
         draft.Problems.Add(new Problem(
             "RetainedVolumesDiffer",
-            $"Volume {later.Id} has replaced volume {draft.VolumeId}, which the status names. To go on with the later one: "
-            + $"kubectl patch dbc {draft.Name} --subresource status --type merge -p 'status: null'. "
+            $"{finding}kubectl patch dbc {draft.Name} --subresource status --type merge -p 'status: null'. "
             + $"To delete it with its data: kubectl delete pvc -l {Names.VolumeLabel}={later.Id}",
             Blocks: true));
         return true;

@@ -19,6 +19,9 @@ public sealed record StoredSnapshot(
     /// <summary>Begins <see cref="Snapshot.NeededBy"/>, in every release. The object's name follows.</summary>
     public const string NeededByPrefix = "DatabaseSnapshot ";
 
+    /// <summary>Its object was gone when its kept volume was listed, and others were not. 0.3.0 deleted no snapshot there.</summary>
+    [JsonPropertyName("leftOver")] public bool? IsLeftOver { get; init; }
+
     public static List<StoredSnapshot> Among(IEnumerable<Snapshot> all) =>
     [
         .. all.Where(s => s.Name.StartsWith(Names.StoredSnapshotPrefix, StringComparison.Ordinal))

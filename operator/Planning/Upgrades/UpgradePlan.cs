@@ -4,6 +4,7 @@ using System.Text;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Upgrades;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
@@ -94,7 +95,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
 
     private MajorUpgrade.View Observe()
     {
-        if (Status.Rollback is { } rollback && draft.Snapshot.Snapshots?.All(s => s.Name() != rollback.Snapshot) == true)
+        if (Status.Rollback is { } rollback && IsDeleted(rollback.Snapshot))
         {
             Status = Status with { Rollback = null };
         }
@@ -141,6 +142,11 @@ internal sealed class UpgradePlan(PlanDraft draft)
             IsOverdue = phase is MajorUpgrade.Phase.Rehearsing or MajorUpgrade.Phase.Pausing && draft.Snapshot.Now >= Status.Deadline,
         };
     }
+
+    /// <summary>An object that is absent may still come back from a backup, as long as its kept volume has the snapshot.</summary>
+    private bool IsDeleted(string snapshot) => draft.Snapshot.Snapshots?.All(s => s.Name() != snapshot) == true
+        && !VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Exists(
+            v => !v.IsReleased && v.Snapshots?.Any(s => s.ObjectName == snapshot && s.IsLeftOver != true && !v.IsOrdered(s)) == true);
 
     private IEnumerable<UpgradeFindingStatus> OwnFindings()
     {

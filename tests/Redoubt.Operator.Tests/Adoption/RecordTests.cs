@@ -126,7 +126,7 @@ public sealed class RecordTests
         Assert.Contains("would expire at once", BranchPlanner.Plan(view with { Now = view.Now.AddDays(1) }).Status!.Message);
     }
 
-    private static void Save(IMetadata<V1ObjectMeta> value)
+    internal static void Save(IMetadata<V1ObjectMeta> value)
     {
         value.SetAnnotation(RecordAnnotation.Key, KubernetesJson.Serialize(ObjectRecord.For(value)));
         value.Metadata.Uid = $"{Guid.NewGuid()}";
