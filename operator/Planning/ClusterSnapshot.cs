@@ -76,6 +76,9 @@ public sealed record ClusterSnapshot
     /// <summary>Snapshots of this cluster, of any of its volumes, from which other clusters still copy pages.</summary>
     public IReadOnlyList<RestoreStatus> CopiedByOthers { get; init; } = [];
 
+    /// <summary>Volumes whose pages are needed by a cluster that is not back from a backup yet.</summary>
+    public IReadOnlyList<string> AwaitedVolumes { get; init; } = [];
+
     /// <summary>Kept volumes whose storage has to run, because it has not listed its snapshots yet.</summary>
     public IReadOnlyList<(string Id, int? StorageGeneration)> UnlistedVolumes { get; init; } = [];
 

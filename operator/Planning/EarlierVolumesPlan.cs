@@ -12,7 +12,7 @@ internal static class EarlierVolumesPlan
         RestoreStatus[] own = draft is { Origin: VolumeOrigin.Snapshot { IsInPlace: true }, Restore: { } restore }
             && (!restore.Copied || draft.Upgrade?.Phase == UpgradePhases.Switched) ? [restore] : [];
         var sources = draft.Snapshot.CopiedByOthers.Concat(own)
-            .Select(r => (Id: r.RootVolumeId ?? r.VolumeId, r.StorageGeneration)).Concat(draft.Snapshot.UnlistedVolumes)
+            .Select(r => (Id: r.RootVolumeId ?? r.VolumeId, r.StorageGeneration))
             .Where(v => v.Id != draft.VolumeId).ToList();
         string? decided = draft.OldStatus.Restoring is { Pin: not null } target ? target.VolumeId : null;
         HashSet<string?> read = [.. sources.Select(v => v.Id), RestoreTarget(draft), decided];

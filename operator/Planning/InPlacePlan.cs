@@ -1,5 +1,6 @@
 using System.Globalization;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Orchestration.Restores;
@@ -23,8 +24,9 @@ internal static class InPlacePlan
     /// <returns>Whether the cluster goes on as it is; otherwise PostgreSQL is stopped, and the plan is finished with <see cref="Finish"/>.</returns>
     public static bool Plan(PlanDraft draft)
     {
-        draft.RestoredTo = draft.OldStatus.RestoredTo;
         var wanted = draft.Spec.RestoreTo;
+        draft.RestoredTo = wanted is not null && FinishedRequests.HasRestore(draft, wanted.Id) ? wanted.Id : draft.OldStatus.RestoredTo;
+        FinishedRequests.RecordRestore(draft);
         if (draft.OldStatus.Restoring is { } decided)
         {
             if (decided.Groups is { } groups ? groups == draft.Snapshot.WantedGroups : wanted?.Id == decided.Id && (decided.PostgresVersion is null || decided.PostgresVersion == draft.Snapshot.WantedVersion))

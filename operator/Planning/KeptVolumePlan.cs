@@ -69,7 +69,9 @@ internal sealed class KeptVolumePlan
         var view = new KeptUpkeep.View
         {
             Runs = _claims.Pods.Count > 0,
-            IsInUse = _isSource,
+
+            // Unlike a source, a volume that only has to be listed makes way for the present one.
+            IsInUse = _isSource || _draft.Snapshot.UnlistedVolumes.Any(unlisted => unlisted.Id == _volume.VolumeId),
             HasSnapshots = HasSnapshots,
             IsArchived = IsArchived,
             HasArchivedAll = backlog is null,

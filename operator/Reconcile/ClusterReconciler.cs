@@ -80,6 +80,7 @@ public sealed class ClusterReconciler(
                 .. VolumeLedger.Of(key.Name, caches.Claims.OwnedBy(key)).Where(v => v.IsUnlisted(cluster) && v.HasQuorum(cluster))
                     .Select(v => (v.Id, (int?)v.Generation)),
             ],
+            AwaitedVolumes = Names.StorageGeneration(cluster) > 1 ? [.. AbsentReaders.In(caches, key.Namespace).Select(r => r.Volume)] : [],
             CopiedByOthers = [.. caches.Clusters.All.Where(c => ObjectCaches.CopiesFrom(c) == key).Select(c => c.Status!.Restore!)],
             Standbys = cluster.Spec.Postgres.Version == cluster.Status?.PostgresVersion ? [] : [.. StandbysOf(cluster)],
             StorageResults = upgrades.Results(key),

@@ -109,6 +109,7 @@ public sealed class ObjectCaches
             }
         };
         Orphans.Changed += clusterChanged;
+        AbsentReaders.OnRelease(this, clusterChanged);
         Hook(Clusters);
         Hook(Pods);
         Hook(Claims);

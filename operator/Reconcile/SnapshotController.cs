@@ -61,6 +61,7 @@ public sealed class SnapshotController(
                 queue.Add(ClusterOf(claim, cluster));
             }
         };
+        AbsentReaders.OnRelease(caches, queue.Add);
         var informers = Task.WhenAll(snapshots.RunAsync(cancel), schedules.RunAsync(cancel));
         try
         {
@@ -184,6 +185,8 @@ public sealed class SnapshotController(
                 await TellAsync(snapshot, SnapshotPhases.WaitsFor(snapshot, why, view.Now), cancel);
             }
 
+            // The replaced volume's pods may soon have to make way for those of the new one.
+            await (volume is null ? Task.CompletedTask : Keeper.ListKeptAsync(view.Cluster!, wanted, cancel));
             return;
         }
 

@@ -12,6 +12,9 @@ namespace Redoubt.Operator.Planning.Adoption;
 /// </summary>
 public sealed record ObjectRecord
 {
+    /// <summary>The value by which a user says that an object stands for the data of its name.</summary>
+    public const string Restored = "restored";
+
     private const int CurrentFormat = 1;
     private const string VeleroLabel = "velero.io/restore-name";
 
@@ -47,6 +50,7 @@ public sealed record ObjectRecord
             {
                 null => new(),
                 RecordAnnotation.New => new() { IsNew = true },
+                Restored => new() { IsRestored = true },
                 var text => KubernetesJson.Deserialize<ObjectRecord>(text) switch
                 {
                     not { Format: CurrentFormat, Name: not null } => new() { IsRestored = true },

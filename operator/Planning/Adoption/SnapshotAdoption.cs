@@ -12,10 +12,11 @@ internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)
     /// <param name="cluster">Its cluster, which has a volume.</param>
     /// <param name="volumes">All of that cluster's.</param>
     /// <param name="stored">The snapshots of the volumes that have been listed, among them the present one.</param>
+    /// <param name="objects">All DatabaseSnapshots of the cluster.</param>
     /// <param name="now">UTC.</param>
     public static SnapshotAdoption Of(
         DatabaseSnapshot snapshot, DatabaseCluster cluster, IReadOnlyList<VolumeLedger> volumes,
-        IReadOnlyList<(VolumeLedger Volume, StoredSnapshot Snapshot)> stored, DateTime now)
+        IReadOnlyList<(VolumeLedger Volume, StoredSnapshot Snapshot)> stored, IReadOnlyList<DatabaseSnapshot> objects, DateTime now)
     {
         var (record, name) = (ObjectRecord.On(snapshot), snapshot.Name());
 
@@ -26,7 +27,8 @@ internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)
         if (!matches.Any() && !isNew && record.Snapshot is null)
         {
             // 0.3.0 left deleted snapshots in kept volumes. A name had one object at a time, so the last snapshot is this one's.
-            matches = stored.Where(s => s.Snapshot.ObjectName == name && !s.Volume.IsOrdered(s.Snapshot));
+            matches = stored.Where(
+                s => s.Snapshot.ObjectName == name && !s.Volume.IsOrdered(s.Snapshot) && (record.HasPast || s.Snapshot.IsLeftOver != true));
         }
 
         var (volume, found) = matches.OrderBy(s => s.Volume.Generation).ThenBy(s => s.Snapshot.CreatedUnixMs).LastOrDefault();
@@ -51,7 +53,7 @@ internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)
             + $"{(record.Snapshot?.Lsn is { } lsn ? $" at {lsn}" : "")}: restore that volume's claims, or delete it. {anew}",
             now));
 
-        bool MayHoldIt(VolumeLedger kept) => kept.IsUnlisted(cluster)
+        bool MayHoldIt(VolumeLedger kept) => kept.IsUnlisted(cluster) && (record.HasPast || !kept.HasKeptItsObjects(objects))
             && (record.Snapshot is { } saved ? saved.VolumeId == kept.Id : kept.Generation > (volume?.Generation ?? 0));
     }
 

@@ -56,6 +56,10 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
     public bool IsUnlisted(DatabaseCluster cluster) =>
         Generation < Names.StorageGeneration(cluster) && Snapshots is null && !IsReleased && !IsDiscardedBy(cluster);
 
+    /// <summary>For an unlisted volume, from which nothing is adopted: an object that knows it has never lost its status.</summary>
+    public bool HasKeptItsObjects(IEnumerable<DatabaseSnapshot> objects) =>
+        objects.Any(s => s.Status?.VolumeId == Id) || Ordered(SnapshotOrder).Count > 0;
+
     public bool Has(string order) => Claims.Any(c => c.Metadata.Annotation(order) == Yes);
 
     /// <summary>An object that was deleted before it knew its pin has left an order with its name in storage.</summary>

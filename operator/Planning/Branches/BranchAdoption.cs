@@ -109,11 +109,23 @@ internal static class BranchAdoption
             return "and it has another parent. Choose another name";
         }
 
+        if (!record.HasPast && !StartsAsAsked(draft, stored))
+        {
+            // Its DatabaseSnapshot may still be adopted.
+            draft.Waits(draft.Spec.Snapshot is null ? null : LookAgain);
+            return $"and it starts at {new Lsn(stored.Lsn)}, which may not be the point in the spec. Adopt it with "
+                + $"kubectl annotate dbb {draft.Name} --overwrite {RecordAnnotation.Key}={ObjectRecord.Restored}";
+        }
+
         long now = BranchVolumePlan.UnixMs(draft.View.Now);
         bool endsEarly = BranchVolumePlan.Time(stored.CreatedUnixMs) + draft.Spec.Lifetime() <= draft.View.Now
             && (stored.ExpiresUnixMs == 0 || stored.ExpiresUnixMs > now) && record.Branch?.Detach is null;
         return endsEarly ? "which would expire at once. Raise spec.expiresAfter to adopt it" : null;
     }
+
+    /// <summary>Storage does not keep the time that a branch was asked for.</summary>
+    private static bool StartsAsAsked(BranchDraft draft, Branch stored) => draft.Spec is { Lsn: null, Time: null, Snapshot: null }
+        || (Lsn.TryParse(draft.Spec.Lsn ?? draft.View.Snapshot?.Status?.Lsn, out var asked) && asked.Value == stored.Lsn);
 
     private static string? Awaited(BranchDraft draft, Branch stored, DatabaseBranchStatus? saved)
     {

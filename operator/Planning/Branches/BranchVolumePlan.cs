@@ -2,6 +2,7 @@ using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Upgrades;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
@@ -21,6 +22,11 @@ internal static class BranchVolumePlan
         if (draft.Old.Next is { } next && Find(draft, next.VolumeId) is { } made)
         {
             Adopt(draft, next, made);
+        }
+
+        if (draft.Spec.Reset is { } reset && FinishedRequests.HasReset(draft.Status.VolumeId, reset))
+        {
+            draft.Status = draft.Status with { Reset = reset };
         }
 
         NextVolumePlan.Plan(draft);

@@ -4,6 +4,7 @@ using k8s.Models;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Upgrades;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Orchestration.Branches;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
@@ -80,7 +81,8 @@ internal static class NextVolumePlan
             switch (step)
             {
                 case BranchCreation.Step.RecordVolume:
-                    draft.Status = draft.Status with { Next = next with { VolumeId = draft.View.NewId() } };
+                    string id = FinishedRequests.WithReset(draft.View.NewId(), next.Reset);
+                    draft.Status = draft.Status with { Next = next with { VolumeId = id } };
                     break;
                 case BranchCreation.Step.RecordScripts:
                     RecordScripts(draft, next);

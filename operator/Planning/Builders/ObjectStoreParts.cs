@@ -18,7 +18,7 @@ public static class ObjectStoreParts
     /// <summary>Where the keys of what a volume is made from are, or the certificate for it.</summary>
     public const string SourceFolder = "/etc/redoubt/source";
     private const string RestoreFolder = "/etc/redoubt/restore";
-    private const string RestoreFile = "restore.json";
+    internal const string RestoreFile = "restore.json";
 
     /// <summary>A storage process's settings, with the archive that it writes and the source of its volume.</summary>
     public static StorageEnvironment WithStores(this StorageEnvironment settings, DatabaseCluster cluster)

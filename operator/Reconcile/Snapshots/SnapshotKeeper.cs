@@ -37,10 +37,11 @@ internal sealed class SnapshotKeeper(
         var volumes = VolumeLedger.Of(key.Name, caches.Claims.OwnedBy(key)).FindAll(v => v.Generation <= Names.StorageGeneration(cluster));
         var missing = objects.FindAll(s => s.Status?.Lsn is null);
 
-        // A cluster that comes from a backup says in its record which snapshot it copies.
-        var copied = caches.Clusters.All.Where(c => c.Namespace() == key.Namespace)
-            .SelectMany(c => new[] { ObjectRecord.For(c).Cluster?.Restore, c.Status?.Restoring })
-            .Where(r => r is { Copied: false, Pin: not null }).Select(r => r!.Pin!).ToHashSet();
+        // The absent ones first, or a cluster that gets its status in between would be in neither set.
+        var copied = AbsentReaders.In(caches, key.Namespace).Select(r => r.Pin).ToHashSet();
+        copied.UnionWith(caches.Clusters.All.Where(c => c.Namespace() == key.Namespace)
+            .SelectMany(c => new[] { c.Status?.Restore, c.Status?.Restoring })
+            .Where(r => r is { Copied: false, Pin: not null }).Select(r => r!.Pin!));
         string facts = string.Join(' ', objects.Select(s => s.StoredName()).Concat(copied).Append(cluster.Status!.VolumeId)
             .Concat(volumes.SelectMany(v => v.Claims).Select(c => c.ResourceVersion())));
         if (missing.Count == 0 && _compared.GetValueOrDefault(key) == facts)
@@ -57,7 +58,8 @@ internal sealed class SnapshotKeeper(
             var held = objects.Select(s => s.Status?.Pin).ToHashSet();
             for (; missing.Count > 0; missing.RemoveAt(0))
             {
-                held.Add(await FillAsync(cluster, missing[0], SnapshotAdoption.Of(missing[0], cluster, volumes, stored, now), now, cancel));
+                var adoption = SnapshotAdoption.Of(missing[0], cluster, volumes, stored, objects, now);
+                held.Add(await FillAsync(cluster, missing[0], adoption, now, cancel));
             }
 
             foreach (var (made, name) in objects.Join(stored, s => s.Status?.Pin, s => s.Snapshot.Pin, (s, t) => (s, t.Snapshot.Name)))
@@ -69,14 +71,15 @@ internal sealed class SnapshotKeeper(
             var orphans = unheld.Where(s => !s.Volume.IsOrdered(s.Snapshot) && !s.Volume.IsReleased);
             caches.Orphans.Set(key, ResourceType.DatabaseSnapshots, [.. orphans.Select(s => Orphan.Of(s.Volume, s.Snapshot))]);
 
-            // The present volume first: a kept one may not answer.
-            foreach (var volume in volumes.AsEnumerable().Reverse())
+            foreach (var volume in volumes.Where(v => v.Id == cluster.Status.VolumeId || v.Snapshots is not null))
             {
                 var ordered = unheld.Where(s => s.Volume.Id == volume.Id).Select(s => s.Snapshot).Where(volume.IsOrdered).ToList();
                 string? version = await volume.WriteAsync(api, await SettleAsync(cluster, volume, ordered, copied, cancel), cancel);
                 expectations.Expect(key, () => caches.Claims.HasSeen(version));
             }
 
+            // Last, because a kept volume may not answer.
+            await ListKeptAsync(cluster, objects, cancel);
             _compared[key] = facts;
         }
         catch (RpcException e)
@@ -88,6 +91,22 @@ internal sealed class SnapshotKeeper(
             }
 
             throw;
+        }
+    }
+
+    /// <summary>Writes the snapshots of each kept volume onto its claims, once.</summary>
+    /// <exception cref="RpcException">The storage of a volume does not answer; try again.</exception>
+    public async Task ListKeptAsync(DatabaseCluster cluster, List<DatabaseSnapshot> objects, CancellationToken cancel)
+    {
+        var key = ObjectKey.Of(cluster);
+        var volumes = VolumeLedger.Of(key.Name, caches.Claims.OwnedBy(key));
+        foreach (var volume in volumes.Where(v => v.IsUnlisted(cluster) && v.HasQuorum(cluster)).Reverse())
+        {
+            var listed = StoredSnapshot.Among(await storage.ListAsync(cluster, volume.Generation, volume.Id, cancel)).ConvertAll(
+                s => volume.HasKeptItsObjects(objects) && !objects.Exists(o => o.Status?.Pin == s.Pin) ? s with { IsLeftOver = true } : s);
+            var annotations = new Dictionary<string, string?> { [VolumeLedger.SnapshotsAnnotation] = KubernetesJson.Serialize(listed) };
+            string? version = await volume.WriteAsync(api, annotations, cancel);
+            expectations.Expect(key, () => caches.Claims.HasSeen(version));
         }
     }
 
@@ -131,15 +150,6 @@ internal sealed class SnapshotKeeper(
         DatabaseCluster cluster, VolumeLedger volume, List<StoredSnapshot> ordered, HashSet<string> copied, CancellationToken cancel)
     {
         bool isPresent = volume.Id == cluster.Status!.VolumeId;
-        if (!isPresent && volume.Snapshots is null)
-        {
-            return !volume.IsUnlisted(cluster) || !volume.HasQuorum(cluster) ? [] : new()
-            {
-                [VolumeLedger.SnapshotsAnnotation] = KubernetesJson.Serialize(
-                    StoredSnapshot.Among(await storage.ListAsync(cluster, volume.Generation, volume.Id, cancel))),
-            };
-        }
-
         var annotations = volume.Ordered(VolumeLedger.SnapshotOrder)
             .ToDictionary(id => VolumeLedger.SnapshotOrder + id, _ => (string?)null);
         annotations[VolumeLedger.SnapshotsAnnotation] = isPresent ? null : KubernetesJson.Serialize(volume.Snapshots);

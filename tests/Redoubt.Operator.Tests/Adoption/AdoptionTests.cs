@@ -19,7 +19,7 @@ namespace Redoubt.Operator.Tests.Adoption;
 
 /// <summary>Objects that are absent delete nothing, and objects that come back find their data.</summary>
 [Full]
-public sealed class AdoptionTests : IAsyncLifetime
+public sealed partial class AdoptionTests : IAsyncLifetime
 {
     private static readonly ResourceType Snapshots = ResourceType.DatabaseSnapshots, Branches = ResourceType.DatabaseBranches;
     private OperatorHarness _harness = null!;

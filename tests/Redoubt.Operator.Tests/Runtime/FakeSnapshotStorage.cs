@@ -15,9 +15,12 @@ internal sealed class FakeSnapshotStorage(Registry registry) : ISnapshotStorage
 
     public bool Answers { get; set; }
 
+    /// <summary>A volume that lists nothing although it has a pod.</summary>
+    public string? SilentVolume { get; set; }
+
     public Task<IReadOnlyList<Snapshot>> ListAsync(DatabaseCluster cluster, int generation, string volume, CancellationToken cancel)
     {
-        Reach(cluster, generation);
+        Reach(cluster, generation, volume == SilentVolume);
         return Task.FromResult<IReadOnlyList<Snapshot>>([.. Stored.Where(s => s.Key.Volume == volume).Select(s => s.Value)]);
     }
 
@@ -35,10 +38,10 @@ internal sealed class FakeSnapshotStorage(Registry registry) : ISnapshotStorage
         return Task.FromResult(new CallResult(request.Subject) { Snapshot = Stored.GetOrAdd((take.Volume, take.Name), made) });
     }
 
-    private void Reach(DatabaseCluster cluster, int generation)
+    private void Reach(DatabaseCluster cluster, int generation, bool isSilent = false)
     {
         string pod = Names.StoragePod(cluster.Metadata.Name, 0, generation);
-        if (!Answers || registry.TryGet(BuiltInTypes.Pods, cluster.Metadata.NamespaceProperty, pod) is null)
+        if (!Answers || isSilent || registry.TryGet(BuiltInTypes.Pods, cluster.Metadata.NamespaceProperty, pod) is null)
         {
             throw new RpcException(new Status(StatusCode.Unavailable, "no storage process is ready"));
         }

@@ -1,0 +1,36 @@
+using System.Security.Cryptography;
+using System.Text;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Adoption;
+
+/// <summary>
+/// A volume says which request has made it. An object from an older backup does not know that request, and would carry it out again when
+/// the manifest from Git brings it back.
+/// </summary>
+internal static class FinishedRequests
+{
+    /// <summary>On a volume's claims: the last <c>spec.restoreTo.id</c> that was finished when the volume was made.</summary>
+    private const string RestoredTo = "redoubt.dev/restored-to";
+    private const int MarkDigits = 12;
+
+    public static bool HasRestore(PlanDraft draft, string id) => draft.Claims.Any(claim => claim.Metadata.Annotation(RestoredTo) == id);
+
+    /// <summary>Only a status that has seen the volume being made knows the request.</summary>
+    public static void RecordRestore(PlanDraft draft)
+    {
+        if (draft.OldStatus is { Restore.Id: not null, RestoredTo: { } id })
+        {
+            var mark = new Dictionary<string, string> { [RestoredTo] = id };
+            draft.Steps.AddRange(draft.Claims.Where(c => c.Metadata.DeletionTimestamp is null && c.Metadata.Annotation(RestoredTo) is null)
+                .Select(c => new PlanStep.Annotate(ResourceType.Claims, ObjectKey.Of(c), mark, "its restore must not run again")));
+        }
+    }
+
+    /// <summary>A random UUID whose last group is replaced by a hash of <c>spec.reset</c>. A branch has no claim to annotate.</summary>
+    public static string WithReset(string volume, string? reset) => reset is null
+        ? volume
+        : volume[..^MarkDigits] + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(reset)))[..MarkDigits];
+
+    public static bool HasReset(string? volume, string reset) => volume?.Length > MarkDigits && WithReset(volume, reset) == volume;
+}

@@ -1,0 +1,54 @@
+using System.Text;
+using System.Text.Json;
+using k8s.Models;
+using Redoubt.Control.Restores;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Reconcile.Adoption;
+
+/// <summary>
+/// Clusters that still lack pages of a snapshot, and have not got their status back. Their record names the snapshot, and before that
+/// their ConfigMap, which Velero restores ahead of custom resources.
+/// </summary>
+internal static class AbsentReaders
+{
+    /// <summary>The snapshots that such clusters of a namespace need.</summary>
+    public static IEnumerable<(string Volume, string Pin)> In(ObjectCaches caches, string ns)
+    {
+        var recorded = caches.Clusters.All.Where(c => c.Namespace() == ns && ClusterAdoption.IsPending(c))
+            .Select(c => ObjectRecord.On(c).Cluster?.Restore).Where(r => r is { Copied: false, Pin: not null });
+        var restored = caches.ConfigMaps.All.Where(map => map.Namespace() == ns).Select(DocumentIn).Where(d => d?.Pin is not null);
+        return recorded.Select(r => (r!.VolumeId, r.Pin!)).Concat(restored.Select(d => (d!.Volume, d.Pin!)));
+    }
+
+    /// <summary>Calls back with each cluster of the namespace when such a ConfigMap is adopted or deleted.</summary>
+    public static void OnRelease(ObjectCaches caches, Action<ObjectKey> changed) => caches.ConfigMaps.Changed += (old, _) =>
+    {
+        if (DocumentIn(old)?.Pin is not null)
+        {
+            foreach (var cluster in caches.Clusters.All.Where(c => c.Namespace() == old!.Namespace()))
+            {
+                changed(ObjectKey.Of(cluster));
+            }
+        }
+    };
+
+    /// <summary>A restored ConfigMap gets an owner once its cluster has a status.</summary>
+    private static RestoreDocument? DocumentIn(V1ConfigMap? map)
+    {
+        try
+        {
+            return map is { Metadata.OwnerReferences: null or [], Data: { } data } && map.Metadata.Label(Names.ClusterLabel) is not null
+                && data.TryGetValue(ObjectStoreParts.RestoreFile, out string? text)
+                    ? RestoreDocument.Parse(Encoding.UTF8.GetBytes(text))
+                    : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}
