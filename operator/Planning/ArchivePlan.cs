@@ -26,6 +26,12 @@ internal static class ArchivePlan
     /// <summary>Whether a copy that writes the archive has not got on for a while.</summary>
     public static bool IsBehind(ArchiveReport? archive) => archive is { Problem: not null, LagMs: > ToleratedMs } or { IsMismatch: true };
 
+    /// <summary>Why the cluster gets no new volume: that would call itself the successor of a history that may be another one. Null: it can.</summary>
+    public static string? AgainstNewVolume(PlanDraft draft) =>
+        draft.Spec.ObjectStore is not null && Reports(draft).Any(group => group.Any(a => a.IsMismatch) && !group.Any(a => a is { IsWriter: true, Problem: null }))
+            ? "its storage refuses its archive, which may have another history; fix spec.objectStore or give it a new URL first"
+            : null;
+
     /// <summary>Whether all is archived that was committed until a moment: something later is, or there is nothing else.</summary>
     public static bool Reaches(PlanDraft draft, DateTimeOffset moment)
     {

@@ -69,7 +69,7 @@ internal static class InPlacePlan
             return true;
         }
 
-        if (Hindrance(draft) is { } why)
+        if ((Hindrance(draft) ?? (wanted.VolumeId is null ? ArchivePlan.AgainstNewVolume(draft) : null)) is { } why)
         {
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {why}"));
             return true;
@@ -107,7 +107,7 @@ internal static class InPlacePlan
     {
         // The new volume's copies hold all pages, on claims of the present size.
         string? divided = draft.OldStatus.PageLayout is null ? null : "every copy must hold all pages first; see status.pageLayout";
-        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? divided ?? Hindrance(draft) ?? VolumeChange.TooFewNodes(draft)) is { } why)
+        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? divided ?? Hindrance(draft) ?? ArchivePlan.AgainstNewVolume(draft) ?? VolumeChange.TooFewNodes(draft)) is { } why)
         {
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"The change to {Plural.Of(groups, "protection group")} is waiting, and the cluster keeps running with {draft.Groups}: {why}"));
             return;

@@ -38,7 +38,7 @@ internal static class RestorePlan
             draft.Problems.Add(new Problem(
                 Failed,
                 $"The volumes of an earlier {draft.Name} exist, and may lack commits of DatabaseBranch {detached.Name}. "
-                + $"Choose another name for the cluster, or delete them: kubectl delete pvc -l {Names.ClusterLabel}={draft.Name}",
+                + $"To go on with them, delete that branch. Otherwise choose another name for the cluster, or delete them with their data: kubectl delete pvc -l {Names.ClusterLabel}={draft.Name}",
                 Blocks: true));
             draft.CheckAgain(TimeSpan.FromSeconds(5));
             return false;

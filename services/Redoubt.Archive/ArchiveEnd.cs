@@ -6,7 +6,8 @@ namespace Redoubt.Archive;
 /// <summary>How far a volume has written its archive, whether or not all before can be restored.</summary>
 /// <param name="At">The last LSN of the volume.</param>
 /// <param name="Time">Of the newest transaction or heartbeat.</param>
-internal sealed record ArchiveEnd(Lsn At, DateTimeOffset Time)
+/// <param name="PgVersion">Null: it has no base backup.</param>
+internal sealed record ArchiveEnd(Lsn At, DateTimeOffset Time, int? PgVersion)
 {
     public static async Task<ArchiveEnd> ReadAsync(VolumeArchive archive, CancellationToken cancellation)
     {
@@ -19,6 +20,6 @@ internal sealed record ArchiveEnd(Lsn At, DateTimeOffset Time)
 
         var committed = TransactionTime.ToMoment(time);
         var heartbeat = await Heartbeat.ReadAsync(archive, cancellation).ConfigureAwait(false);
-        return new ArchiveEnd(new Lsn(at), heartbeat?.Time > committed ? heartbeat.Time : committed);
+        return new ArchiveEnd(new Lsn(at), heartbeat?.Time > committed ? heartbeat.Time : committed, newest?.PgVersion);
     }
 }

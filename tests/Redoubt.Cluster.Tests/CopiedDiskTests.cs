@@ -10,7 +10,7 @@ public sealed class CopiedDiskTests
     public async Task Only_one_of_them_adds_to_the_archive()
     {
         await using var clusters = new CommandClusters();
-        await clusters.UpSourceAsync("autovacuum: 'off'");
+        await clusters.UpSourceAsync("autovacuum: 'off'", version: 17);
         await clusters.SqlAsync("source", "CREATE TABLE t (who text)");
 
         // While it sleeps, its storage stays the archive's writer, and the copy has all that is archived.
@@ -20,7 +20,7 @@ public sealed class CopiedDiskTests
         await clusters.OnAsync("source", "sleep");
         await DrillAsync(clusters.Dir("source"), "stop", "storage-0");
         var twin = new ClusterPaths(clusters.Dir("twin"));
-        await clusters.PlaceAsync("twin", postgres: TestMajor.Default);
+        await clusters.PlaceAsync("twin", postgres: 17);
         Directory.Delete(twin.Process("storage-0"), recursive: true);
         SharedFolders.Copy(Path.Combine(clusters.Dir("source"), "storage-0"), twin.Process("storage-0"));
         await DrillAsync(clusters.Dir("source"), "start", "storage-0");
@@ -36,7 +36,14 @@ public sealed class CopiedDiskTests
         await Wait.UntilAsync("a refusal or an upload", () => !Objects().SequenceEqual(archived)
             || clusters.Logs("source").Contains("another cluster has the same volume id", StringComparison.Ordinal));
         Assert.Equal(archived, Objects());
-        Assert.Contains("not the cluster's backup", (await RunAsync("archive", "check", "--dir", clusters.Dir("source"))).Error);
+
+        // A new volume would call itself the successor of the twin's history.
+        Assert.Contains("refuses its archive", await ErrorAsync("upgrade", "--postgres", "18"));
+        await StopAsync(clusters.Dir("source"));
+        Assert.Contains("refuses its archive", await ErrorAsync("restore", "--in-place", "--detach"));
+        Assert.Contains("not the cluster's backup", await ErrorAsync("archive", "check"));
+
+        async Task<string> ErrorAsync(params string[] command) => (await RunAsync([.. command, "--dir", clusters.Dir("source")])).Error;
 
         string[] Objects() =>
             [.. Directory.GetFiles(clusters.Dir("archive"), "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];

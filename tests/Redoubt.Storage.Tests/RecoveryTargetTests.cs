@@ -126,6 +126,8 @@ public sealed class RecoveryTargetTests : IDisposable
 
         await new Heartbeat(Noon.AddSeconds(46), At(3), Noon.AddSeconds(46)).WriteAsync(Open(First), default);
         Assert.Equal((First, At(2)), await FindAsync(Second, target));
+        await (record with { PgVersion = 18 }).WriteAsync(Open(Second), default);
+        await RefusesAsync(Second, target, "another history");
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal static class UpgradeChecks
         : draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
         : draft.IsFollowing ? "it is a standby cluster; promote it first, or create it again from its source's new volume"
         : draft.Import.IsUnfinished ? "it has an unfinished import or export; finish or cancel that first"
-        : VolumeChange.TooFewNodes(draft) is { } few ? few
+        : (VolumeChange.TooFewNodes(draft) ?? ArchivePlan.AgainstNewVolume(draft)) is { } why ? why
 
         // A gateway of an earlier release would refuse the new volume's primary.
         : draft.Gateways.Any(p => p.IsLiving() && p.Spec.Containers.First(c => c.Name == Names.Gateway).Image != draft.StorageImage)

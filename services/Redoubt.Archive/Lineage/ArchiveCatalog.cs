@@ -109,9 +109,12 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         }
 
         var end = await ArchiveEnd.ReadAsync(Open(parent), cancellation).ConfigureAwait(false);
-        return end.At.ToString() == record.ForkLsn || end.Time >= forked ? null
-            : $"its archive has stopped before volume {volume} was forked from it at {VolumeRecord.Show(forked)}, and has another "
-                + "history if the disks were put back";
+
+        // An upgrade forks at the very end.
+        bool isUpgrade = record.PgVersion > end.PgVersion;
+        return end.At.ToString() == record.ForkLsn || (!isUpgrade && end.Time >= forked) ? null
+            : $"its archive does not lead to the fork of volume {volume} at {VolumeRecord.Show(forked)}, and has another history if the "
+                + "disks were put back or copied";
     }
 
     /// <summary>

@@ -142,8 +142,11 @@ internal static class ArchiveCommand
                 var first = await new ArchiveCheck(found, progress).RunAsync(cancellation);
                 return (first, await new LineageCheck(archive.Catalog, progress).RunAsync(first, cancellation));
             }));
-            var live = parsed.GetValue(to) is null && ofBranch is null ? await LiveArchive.AskAsync(paths, cancellation) : [];
-            report = report with { Problems = [.. report.Problems, .. live.Where(s => s.Archive.IsMismatch).Take(1).Select(s => $"this is not the cluster's backup: {s.Archive.Problem}")] };
+            if (parsed.GetValue(to) is null && ofBranch is null && await LiveArchive.IsRefusedAsync(paths, cancellation))
+            {
+                report = report with { Problems = [.. report.Problems, "this is not the cluster's backup: its storage refuses it, and ./redoubt status says why while it runs"] };
+            }
+
             var restored = !parsed.GetValue(restore) || own.Problems.Count > 0 ? null
                 : await TestRestore.RunAsync(archive, parsed.GetValue(to) is null ? paths.TryLoad() : null, cancellation);
             if (json)

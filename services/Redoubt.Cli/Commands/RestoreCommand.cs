@@ -117,6 +117,11 @@ internal static class RestoreCommand
                 spec = RestoreWithManifest.Describe(asked, parsed.IsGiven(from) ? "--from" : null);
             }
 
+            if (puts && request.Volume is { } own && await LiveArchive.IsRefusedAsync(paths, cancellation))
+            {
+                throw new CliException($"The storage of {before!.Name} refuses its archive, which may have another history; to restore that history, add /{own} to the URL in --from.");
+            }
+
             var found = await ArchiveRestore.FindAsync(request with { Understood = understood, AllowsUnverified = parsed.GetValue(unverified) }, cancellation);
             using var archive = found.Archive;
             var point = found.Point;

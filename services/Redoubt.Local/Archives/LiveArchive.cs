@@ -14,4 +14,12 @@ internal static class LiveArchive
            from archive in (process.Segments ?? []).Select(segment => segment.Archive).OfType<ClusterStatus.ArchiveState>()
            select (process.Name, archive),
     ];
+
+    /// <summary>Whether storage refuses the archive, or did when the cluster was stopped.</summary>
+    public static async Task<bool> IsRefusedAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        // A status makes the supervisor record what it shows.
+        _ = await AskAsync(paths, cancellation);
+        return paths.TryLoad() is { } spec && ArchiveRefusal.IsKnown(paths, spec);
+    }
 }

@@ -62,15 +62,17 @@ internal sealed class LocalBranches : IAsyncDisposable
     /// <summary>Null while there is no branch.</summary>
     public Task<BranchesStatus?> StatusAsync() => _listing.StatusAsync();
 
+    /// <param name="request">What is asked.</param>
+    /// <param name="hasLeft">Whether the command that asks has ended.</param>
     /// <exception cref="CliException">It cannot be done; the message says why.</exception>
-    public async Task<BranchAnswer> HandleAsync(BranchRequest request)
+    public async Task<BranchAnswer> HandleAsync(BranchRequest request, Func<bool>? hasLeft = null)
     {
         try
         {
             return await (request.Verb switch
             {
                 BranchVerb.Create => ChangeAsync(() => _changes.CreateAsync(request)),
-                BranchVerb.Reset => ResetAsync(request),
+                BranchVerb.Reset => ResetAsync(request, hasLeft),
                 BranchVerb.Update => ChangeAsync(async () => await _changes.UpdateAsync(await RequireOpenAsync(request), request)),
                 BranchVerb.List => ListAsync(),
                 BranchVerb.Show => ShowAsync(request),
@@ -107,10 +109,16 @@ internal sealed class LocalBranches : IAsyncDisposable
 
     private async Task<BranchAnswer> ChangeAsync(Func<Task<Branch>> change) => await AnswerAsync([await _catalog.LockedAsync(change)]);
 
-    private async Task<BranchAnswer> ResetAsync(BranchRequest request)
+    private async Task<BranchAnswer> ResetAsync(BranchRequest request, Func<bool>? hasLeft)
     {
-        await new TrialBranch(_catalog, Computes, _changes, request).RunAsync(_host.Stopping);
-        return await ChangeAsync(() => _changes.ResetAsync(request));
+        var trial = new TrialBranch(_catalog, Computes, _changes, request);
+        await trial.RunAsync(_host.Stopping);
+
+        // A trial may take hours, after which the name can be another branch's.
+        return await ChangeAsync(() =>
+            trial.Rehearsed is { } volume && (_catalog.Find(request.Name!)?.Volume != volume || hasLeft?.Invoke() == true)
+                ? throw new CliException($"Branch {request.Name} was replaced or deleted while its scripts were tried, and is not reset.")
+                : _changes.ResetAsync(request));
     }
 
     private async Task<BranchAnswer> ListAsync() =>

@@ -15,6 +15,9 @@ internal sealed class TrialBranch(BranchCatalog catalog, BranchComputes computes
     private Branch? _trial;
     private string? _failure;
 
+    /// <summary>The volume whose reset was tried; null: there was nothing to try.</summary>
+    public string? Rehearsed { get; private set; }
+
     /// <exception cref="CliException">The branch would not open after the reset.</exception>
     public Task RunAsync(CancellationToken cancellation) => Workflow.RunAsync(Plan, this, cancellation);
 
@@ -29,7 +32,8 @@ internal sealed class TrialBranch(BranchCatalog catalog, BranchComputes computes
                 _state = Trial.None;
                 break;
             case Step.Create:
-                _trial = await catalog.LockedAsync(() => changes.CreateTrialAsync(request, _name));
+                (_trial, Rehearsed) = await catalog.LockedAsync<(Branch?, string?)>(async () =>
+                    await changes.CreateTrialAsync(request, _name) is { } made ? (made, catalog.Find(request.Name!)?.Volume) : default);
                 _state = _trial is null ? Trial.Open : Trial.Starting;
                 break;
             case Step.Await:

@@ -142,6 +142,6 @@ internal static partial class ClusterFolder
 
     [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
         + @"|in-place\.json(\.new)?|import-(uri|(order|status)\.json)(\.new)?"
-        + @"|supervisor\.lock|control\.sock|volume-(created|released(\.new)?)|" + SecretFolder.Name + @")\z")]
+        + @"|archive-refused|supervisor\.lock|control\.sock|volume-(created|released(\.new)?)|" + SecretFolder.Name + @")\z")]
     private static partial Regex ClusterFile();
 }

@@ -69,7 +69,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "layout" => new ControlAnswer(null, 0, null, _supervisor.SetLayout(request.PageCopies, request.PageShards ?? 1)),
                 "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),
                 "wake" => await DoneAsync(_supervisor.WakeAsync()),
-                "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!)),
+                "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!, () => connection.Poll(0, SelectMode.SelectRead))),
                 "stream" => new ControlAnswer(null, 0, null, null, Streams: await _supervisor.Streams.HandleAsync(request.Stream!)),
                 "import" => new ControlAnswer(null, 0, null, null, Import: await _supervisor.Import.HandleAsync(request.Import!)),
                 "upgrade" => new ControlAnswer(null, 0, null, null, Upgrade: await _supervisor.Upgrades.HandleAsync(request.Upgrade!)),

@@ -169,6 +169,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         var branches = Branches.StatusAsync();
         var (processes, replicas) = Places();
         var status = await WithPortsAsync(await _status.ReadAsync(_spec, processes, replicas, _port));
+        ArchiveRefusal.Note(_paths, _spec, status);
         status = Upgrades.AddTo(await _kept.Reports.AddToAsync(status), _kept.Members);
         return await Streams.AddToAsync(status with { Branches = await branches, Import = (await Import.ObserveAsync()).Status });
     }

@@ -44,6 +44,7 @@ internal sealed class UpgradeChecks(IUpgradeHost host)
             InPlace.Obstacle.StillCopying =>
                 $"it still copies pages from its restore source; wait until ./redoubt status {Options} no longer reports that",
             InPlace.Obstacle.Import => $"it has an unfinished {import!.Title()}; finish that, or run ./redoubt import cancel {Options}",
+            _ when ArchiveRefusal.IsKnown(host.Paths, spec) => ArchiveRefusal.Obstacle,
             _ when RestoreFiles.Needing(host.Paths, spec with { Kept = null }) is [var reader, ..] =>
                 $"{reader} still copies pages from it; wait until that is done",
             _ => null,

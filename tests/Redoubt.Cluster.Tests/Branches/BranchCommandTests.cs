@@ -5,6 +5,7 @@ using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Toolchain;
+using Redoubt.Orchestration.Branches;
 using static Redoubt.Cluster.Tests.Branches.BranchCluster;
 
 namespace Redoubt.Cluster.Tests.Branches;
@@ -127,6 +128,25 @@ public sealed class BranchCommandTests(BranchCluster cluster)
         await using var statement = new NpgsqlCommand("SELECT 1", session);
         await Assert.ThrowsAnyAsync<NpgsqlException>(statement.ExecuteScalarAsync);
         Assert.Contains("has no branch 'twice'", await cluster.RefusedAsync(1, "uri", "--branch", "twice"));
+    }
+
+    [Fact]
+    public async Task A_reset_leaves_a_branch_alone_that_has_taken_the_name_during_its_trial()
+    {
+        string hold = await cluster.WriteAsync("hold", "");
+        string script = await cluster.WriteAsync(
+            "held.sql", $"DO $$ BEGIN WHILE (pg_stat_file('{hold}', true)).size = 0 LOOP PERFORM pg_sleep(0.1); END LOOP; END $$");
+        _ = await cluster.CreateAsync("reused", "--script", script);
+        var reset = cluster.TryAsync("branch", "reset", "reused");
+        await Wait.UntilAsync("the trial", async () => await cluster.FindAsync(ResetRehearsal.NameOf("reused")) is not null);
+        await cluster.DeleteAsync("reused");
+        string uri = await cluster.CreateAsync("reused");
+        await SqlAsync(uri, "CREATE TABLE own AS SELECT 1 i");
+
+        File.Delete(hold);
+        Assert.Contains("is not reset", (await reset).Error, StringComparison.Ordinal);
+        Assert.Equal("1", await SqlAsync(uri, "SELECT i FROM own"));
+        await cluster.DeleteAsync("reused");
     }
 
     [Fact]

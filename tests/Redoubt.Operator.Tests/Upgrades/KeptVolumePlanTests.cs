@@ -47,6 +47,20 @@ public sealed class KeptVolumePlanTests
         Assert.Equal("REDOUBT_REPAIR_ARCHIVE", Assert.Single(variables, variable => variable.Value == "s3://backups/demo").Name);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_cluster_whose_archive_is_refused_gets_no_new_volume(bool restores)
+    {
+        var world = WithArchive();
+        Report(world, "demo-storage-0", segment => segment with { Archive = new() { Problem = "differs", IsMismatch = true } });
+        var target = new RestoreToSpec { Id = "back", Lsn = "0/1000000" };
+        world.Change(spec => (spec.Postgres.Version, spec.RestoreTo) = restores ? (17, target) : (18, null));
+        world.Settle(10);
+        Assert.Contains(world.Status.Conditions!, c => c.Message.Contains("refuses its archive", StringComparison.Ordinal));
+        Assert.Equal(17, world.Status.PostgresVersion);
+    }
+
     [Fact]
     public void No_empty_claim_takes_the_place_of_one_that_the_quorum_needs()
     {

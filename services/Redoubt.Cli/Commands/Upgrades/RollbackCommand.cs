@@ -125,6 +125,11 @@ internal static class RollbackCommand
             throw new CliException($"{spec.Name} has an unfinished {import.Title()}; run ./redoubt import cancel {options} first.");
         }
 
+        if (ArchiveRefusal.IsKnown(paths, spec))
+        {
+            throw new CliException($"{spec.Name} is not rolled back, because {ArchiveRefusal.Obstacle}.");
+        }
+
         // The records of the branches that the upgrade has ended may still be there.
         if (new BranchFolder(paths).Volumes.Except(spec.Kept!.SelectMany(kept => kept.Branches ?? [])).Any())
         {
