@@ -9,6 +9,9 @@ namespace Redoubt.Archive;
 /// <param name="PgVersion">Null: it has no base backup.</param>
 internal sealed record ArchiveEnd(Lsn At, DateTimeOffset Time, int? PgVersion)
 {
+    /// <summary>Until when its storage may have run without writing anything.</summary>
+    public DateTimeOffset RanUntil { get; private init; }
+
     public static async Task<ArchiveEnd> ReadAsync(VolumeArchive archive, CancellationToken cancellation)
     {
         var newest = await new ArchiveAudit(archive).NewestAsync(0, cancellation).ConfigureAwait(false);
@@ -20,6 +23,9 @@ internal sealed record ArchiveEnd(Lsn At, DateTimeOffset Time, int? PgVersion)
 
         var committed = TransactionTime.ToMoment(time);
         var heartbeat = await Heartbeat.ReadAsync(archive, cancellation).ConfigureAwait(false);
-        return new ArchiveEnd(new Lsn(at), heartbeat?.Time > committed ? heartbeat.Time : committed, newest?.PgVersion);
+        return new ArchiveEnd(new Lsn(at), heartbeat?.Time > committed ? heartbeat.Time : committed, newest?.PgVersion)
+        {
+            RanUntil = heartbeat?.Next > committed ? heartbeat.Next : committed,
+        };
     }
 }

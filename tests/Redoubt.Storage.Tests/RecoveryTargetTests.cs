@@ -134,7 +134,10 @@ public sealed class RecoveryTargetTests : IDisposable
     public async Task A_volume_that_is_in_use_again_does_not_answer_for_the_time_in_which_it_was_replaced()
     {
         await ThreeVolumesAsync();
+        var end = await new RestorePlanner(Open(Third)).EndAsync(default);
+        Assert.Null(await (await CatalogAsync()).DoubtOfEndAsync(end, default));
         await LogAsync(First, 3, 1, Commit(200), Commit(210));
+        Assert.Contains(First, await (await CatalogAsync()).DoubtOfEndAsync(end, default), StringComparison.Ordinal);
         await LogAsync(Third, 4, 1, Commit(300), Commit(310));
         Assert.Equal((First, At(4)), await FindAsync(First, Time(205)));
 
@@ -143,6 +146,8 @@ public sealed class RecoveryTargetTests : IDisposable
         await RefusesAsync(Third, Time(205), $"had volume {Third} or {First}");
         Assert.Equal((First, At(3)), await FindAsync(First, Time(45)));
         Assert.Equal((Third, At(5)), await FindAsync(Third, Time(305)));
+        await new Heartbeat(Noon.AddSeconds(290), At(5), Noon.AddSeconds(320)).WriteAsync(Open(First), default);
+        await RefusesAsync(Third, Time(305), "name the volume");
     }
 
     [Fact]

@@ -76,6 +76,13 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         return current is [var only] ? only : null;
     }
 
+    /// <summary>Why the end of a volume without a successor may not be its cluster's last state; null: it is.</summary>
+    public async Task<string?> DoubtOfEndAsync(RestorePoint end, CancellationToken cancellation) =>
+        await AlternativeAsync(end.Base.Volume, TransactionTime.ToMoment(end.Time), DateTimeOffset.UtcNow, cancellation)
+            .ConfigureAwait(false) is { } other
+            ? $"the source cluster may have gone on as volume {other}, after an in-place restore was undone"
+            : null;
+
     /// <summary>What helps to choose among volumes, as phrases.</summary>
     public async Task<List<string>> DescribeAsync(string volume, CancellationToken cancellation)
     {
@@ -146,7 +153,7 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
                 if (seen.Add(other) && Volumes.Contains(other))
                 {
                     line.Enqueue(other);
-                    if ((other == to && began > newest) || await HasCommittedAsync(other, isLater: other == to).ConfigureAwait(false))
+                    if ((other == to && began > newest) || await HasServedAsync(other, isLater: other == to).ConfigureAwait(false))
                     {
                         return other;
                     }
@@ -156,9 +163,10 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
 
         return null;
 
-        async Task<bool> HasCommittedAsync(string other, bool isLater) =>
-            await NewestTransactionAsync(other, cancellation).ConfigureAwait(false) > newest
-            && (isLater || await SuccessorAsync(other, cancellation).ConfigureAwait(false) is null);
+        // The storage of a kept volume runs too, so an earlier one counts only if it has committed again.
+        async Task<bool> HasServedAsync(string other, bool isLater) =>
+            (isLater || await SuccessorAsync(other, cancellation).ConfigureAwait(false) is null)
+            && (await ArchiveEnd.ReadAsync(Open(other), cancellation).ConfigureAwait(false)).RanUntil > newest;
     }
 
     /// <summary>When a volume's newest archived transaction ended; null: it is not known.</summary>

@@ -71,6 +71,11 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
             using var archive = await ArchiveLocator.OpenAsync(followed.Url, followed.KeyFile, followed.Volume, cancellation);
             _end = await archive.AskAsync(a => new RestorePlanner(a).EndAsync(cancellation));
             _successor = await archive.AskAsync(a => archive.Catalog.SuccessorAsync(a.Volume, cancellation));
+            if (_successor is null && await archive.AskAsync(_ => archive.Catalog.DoubtOfEndAsync(_end, cancellation)) is { } doubt)
+            {
+                throw new CliException($"{_status!.Name} is not promoted: {doubt}");
+            }
+
             ulong replayed = Lsn.TryParse(_status!.Vdl, out var vdl) ? vdl.Value : 0;
             await archive.RequireAsync(a => new TargetProof(a).RequireEndAsync(replayed, cancellation));
         }

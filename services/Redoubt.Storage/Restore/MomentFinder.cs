@@ -41,7 +41,8 @@ internal static class MomentFinder
                 point.Base.PgVersion, point.Base.Groups)
             {
                 Warning = point.Warning,
-                Superseded = target is RecoveryTarget.Latest ? (await catalog.SuccessorAsync(volume, cancellation).ConfigureAwait(false))?.Warning : null,
+                Superseded = target is not RecoveryTarget.Latest ? null
+                    : (await catalog.SuccessorAsync(volume, cancellation).ConfigureAwait(false))?.Warning ?? await catalog.DoubtOfEndAsync(point, cancellation).ConfigureAwait(false),
             };
             await File.WriteAllTextAsync(answer, found.ToJson(), cancellation).ConfigureAwait(false);
         }

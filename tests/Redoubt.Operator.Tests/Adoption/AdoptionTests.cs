@@ -151,6 +151,8 @@ public sealed partial class AdoptionTests : IAsyncLifetime
         Assert.Empty(Claims().Concat(Registry.List(ResourceType.Secrets, "default")));
 
         backup.Restore((type, name) => (type == ResourceType.Secrets && name != "demo-tls-v2") || name == "demo-storage-0");
+        await _harness.UntilAsync(() => _harness.Cluster()!.Status!.Message!.Contains("spec.restoreTo", StringComparison.Ordinal), Data);
+        Annotate(_harness.ClusterType, "demo", RecordAnnotation.Key, RecordAnnotation.New);
         await _harness.ReadyAsync();
         backup.Restore((_, name) => name is "demo-tls-v2" or "demo-storage-v2-0");
         await _harness.UntilAsync(
