@@ -1,6 +1,7 @@
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;
@@ -9,12 +10,13 @@ namespace Redoubt.Operator.Planning;
 internal static class RetainedVolumesPlan
 {
     /// <summary>
-    /// A cluster that is deleted retains the volumes that it has refused for their shape, whatever its policy. The refusal tells the user
-    /// to create the cluster again.
+    /// A cluster that is deleted retains the volumes that it has refused or not adopted yet, whatever its policy. Users delete such a
+    /// cluster to create it again.
     /// </summary>
     public static PlanDraft SpareRefused(PlanDraft draft)
     {
-        if (draft.WasOpened || OfAnotherShape(draft) is null)
+        bool isRefused = ClusterAdoption.LaterVolume(draft) is not null || (!draft.WasOpened && OfAnotherShape(draft) is not null);
+        if (!isRefused && !IsUnadopted(draft))
         {
             return draft;
         }
@@ -48,6 +50,11 @@ internal static class RetainedVolumesPlan
 
         return false;
     }
+
+    /// <summary>An earlier object's volume that this one has not opened: it comes from a backup, or the archive may lack its WAL.</summary>
+    private static bool IsUnadopted(PlanDraft draft) =>
+        !draft.WasOpened && draft.VolumeId != VolumeChange.VolumeIdOf(draft, draft.StorageGeneration)
+        && (draft.Spec.ObjectStore is not null || ObjectRecord.On(draft.Cluster) is { IsRestored: true } or { Cluster.Epoch: > 0 });
 
     private static V1PersistentVolumeClaim? OfAnotherShape(PlanDraft draft) =>
         draft.Claims.FirstOrDefault(c => c.Metadata.Label(Names.ShapeLabel) is { } shape && shape != ClaimBuilder.Shape(draft.Spec));

@@ -52,9 +52,17 @@ internal static class VolumeChange
     }
 
     /// <summary>Id of the volume that the cluster gets next.</summary>
-    public static string NextVolumeId(PlanDraft draft)
+    public static string NextVolumeId(PlanDraft draft) => VolumeIdOf(draft, draft.StorageGeneration + 1);
+
+    /// <summary>Id that this object gives to a volume that it makes.</summary>
+    public static string VolumeIdOf(PlanDraft draft, int generation)
     {
-        string seed = $"{draft.Cluster.Metadata.Uid} {draft.StorageGeneration + 1}";
+        if (generation == 1)
+        {
+            return draft.Cluster.Metadata.Uid;
+        }
+
+        string seed = $"{draft.Cluster.Metadata.Uid} {generation}";
         return new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(seed)).AsSpan(0, 16)).ToString("D");
     }
 

@@ -66,10 +66,7 @@ public static class ClusterAdoption
     /// <summary>Stops a cluster whose status is older than its claims: it would serve the rows of an earlier volume.</summary>
     public static bool IsOvertaken(PlanDraft draft)
     {
-        // The label of a volume that an earlier object has reserved may be older than its disks.
-        var later = VolumeLedger.Of(draft.Name, draft.Snapshot.Claims)
-            .FindLast(v => !v.IsReserved() || v.Id != VolumeChange.NextVolumeId(draft));
-        if (later is null || later.Generation <= draft.StorageGeneration)
+        if (LaterVolume(draft) is not { } later)
         {
             return false;
         }
@@ -102,6 +99,10 @@ public static class ClusterAdoption
             .Concat(maps.IntersectBy(names, m => m.Name()).Select(m => new PlanStep.Own(ResourceType.ConfigMaps, m.Metadata)))
             .Where(step => step.Read is { DeletionTimestamp: null, OwnerReferences: null or [] });
     }
+
+    /// <summary>One that an earlier object has reserved counts too, because its label may be older than its disks.</summary>
+    internal static VolumeLedger? LaterVolume(PlanDraft draft) => VolumeLedger.Of(draft.Name, draft.Snapshot.Claims)
+        .FindLast(v => v.Generation > draft.StorageGeneration && (!v.IsReserved() || v.Id != VolumeChange.NextVolumeId(draft)));
 
     /// <summary>What cannot be done without.</summary>
     private static string? MissingVolume(
