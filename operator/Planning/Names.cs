@@ -18,7 +18,7 @@ public static class Names
     /// <summary>On a claim that is made for the volume of a major upgrade, until the cluster has switched to it.</summary>
     public const string ReservedLabel = "redoubt.dev/reserved";
 
-    /// <summary>On the claims of an upgraded volume that still lacks pages: <c>status.restore</c>, for a status that is lost.</summary>
+    /// <summary>On the claims of an upgraded or cloned volume that still lacks pages: <c>status.restore</c>, for a lost status.</summary>
     public const string RestoreAnnotation = "redoubt.dev/restore";
 
     /// <summary>On the pod of a history command, in place of <see cref="ClusterLabel"/>.</summary>

@@ -31,6 +31,14 @@ internal static class RestorePlan
             return TakeFollower(draft);
         }
 
+        var unfinished = draft.Claims.Select(ClaimBuilder.CloneSourceOf).FirstOrDefault(source => source is not null);
+        if (unfinished is not null && draft is { Origin: VolumeOrigin.Snapshot { IsOfBranch: false }, OldStatus.Restore: null })
+        {
+            draft.Restore = unfinished;
+            Begin(draft);
+            return false;
+        }
+
         // A branch that has reopened since those volumes were made has commits that they lack.
         if (draft is { Origin: VolumeOrigin.Snapshot { IsOfBranch: true } detached, OldStatus.Restore: null, Claims.Count: > 0 }
             && draft.Snapshot is { SourceBranch.Status.VolumeId: not null } or { KnowsBranches: false })
@@ -38,7 +46,9 @@ internal static class RestorePlan
             draft.Problems.Add(new Problem(
                 Failed,
                 $"The volumes of an earlier {draft.Name} exist, and may lack commits of DatabaseBranch {detached.Name}. "
-                + $"To go on with them, delete that branch. Otherwise choose another name for the cluster, or delete them with their data: kubectl delete pvc -l {Names.ClusterLabel}={draft.Name}",
+                + (unfinished is null ? "To go on with them, delete that branch. Otherwise " : "They still need its pages, so keep it and ")
+                + "choose another name for the cluster, or delete them with their data: "
+                + $"kubectl delete pvc -l {Names.ClusterLabel}={draft.Name}",
                 Blocks: true));
             draft.CheckAgain(TimeSpan.FromSeconds(5));
             return false;

@@ -57,8 +57,11 @@ internal static class StoragePlan
     {
         if (copy.Claim is null)
         {
+            // The next apply adds this annotation, because an apply removes only what an apply has set.
+            var empty = ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Zone, draft.VolumeId, VolumeSizes.ForNewClaim(draft));
+            empty.Metadata.Annotations.Remove(Names.RestoreAnnotation);
             draft.Create(
-                ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Zone, draft.VolumeId, VolumeSizes.ForNewClaim(draft)),
+                empty,
                 draft.WasOpened ? $"the volume of {copy.Name} is gone; the copy is rebuilt from its peers" : $"{copy.Name} needs a volume",
                 draft.WasOpened ? [new PlannedEvent(true, "VolumeReplaced", $"The volume of {copy.Name} is gone; it gets an empty one and is rebuilt from its peers")] : []);
             return true;

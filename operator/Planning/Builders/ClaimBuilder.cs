@@ -22,7 +22,7 @@ public static class ClaimBuilder
             metadata.Labels[Names.ZoneLabel] = zone;
         }
 
-        if (cluster.Status?.Restore is { RootVolumeId: not null, Copied: false } restore)
+        if (cluster.Status?.Restore is { Copied: false } restore && restore is { RootVolumeId: not null } or { Id: null, Pin: not null })
         {
             metadata.Annotations[Names.RestoreAnnotation] = KubernetesJson.Serialize(restore);
         }
@@ -51,7 +51,7 @@ public static class ClaimBuilder
     /// <summary>Its major version of PostgreSQL; null: it does not say.</summary>
     public static int? VersionOf(V1PersistentVolumeClaim claim) => Part(claim, "pg-");
 
-    /// <summary>Where its upgraded volume still copies pages from; null: it does not say.</summary>
+    /// <summary>Where its upgraded or cloned volume still copies pages from; null: it does not say.</summary>
     public static RestoreStatus? RestoreOf(V1PersistentVolumeClaim claim)
     {
         try
@@ -63,6 +63,10 @@ public static class ClaimBuilder
             return null;
         }
     }
+
+    /// <summary>The snapshot of another cluster or of a branch whose pages it still lacks; null: it names none.</summary>
+    public static RestoreStatus? CloneSourceOf(V1PersistentVolumeClaim? claim) =>
+        claim is not null && RestoreOf(claim) is { Id: null, Pin: not null, Cluster: not null } source ? source : null;
 
     private static int? Part(V1PersistentVolumeClaim claim, string prefix) =>
         claim.Metadata.Label(Names.ShapeLabel)?.Split('.').FirstOrDefault(p => p.StartsWith(prefix, StringComparison.Ordinal)) is { } part

@@ -11,7 +11,7 @@ namespace Redoubt.Operator.Reconcile.Adoption;
 
 /// <summary>
 /// Clusters that still lack pages of a snapshot, and have not got their status back. Their record names the snapshot, and before that
-/// their ConfigMap, which Velero restores ahead of custom resources.
+/// their claims and their ConfigMap, which Velero restores ahead of custom resources.
 /// </summary>
 internal static class AbsentReaders
 {
@@ -21,20 +21,36 @@ internal static class AbsentReaders
         var recorded = caches.Clusters.All.Where(c => c.Namespace() == ns && ClusterAdoption.IsPending(c))
             .Select(c => ObjectRecord.On(c).Cluster?.Restore).Where(r => r is { Copied: false, Pin: not null });
         var restored = caches.ConfigMaps.All.Where(map => map.Namespace() == ns).Select(DocumentIn).Where(d => d?.Pin is not null);
-        return recorded.Select(r => (r!.VolumeId, r.Pin!)).Concat(restored.Select(d => (d!.Volume, d.Pin!)));
+        var retained = caches.Claims.All.Where(claim => claim.Namespace() == ns && !HasCopied(caches, claim))
+            .Select(ClaimBuilder.CloneSourceOf).Where(source => source is not null);
+        return recorded.Concat(retained).Select(r => (r!.VolumeId, r.Pin!)).Concat(restored.Select(d => (d!.Volume, d.Pin!)));
     }
 
-    /// <summary>Calls back with each cluster of the namespace when such a ConfigMap is adopted or deleted.</summary>
-    public static void OnRelease(ObjectCaches caches, Action<ObjectKey> changed) => caches.ConfigMaps.Changed += (old, _) =>
+    /// <summary>Calls back with each cluster that may hold the snapshot when such a ConfigMap or claim changes or is deleted.</summary>
+    public static void OnRelease(ObjectCaches caches, Action<ObjectKey> changed)
     {
-        if (DocumentIn(old)?.Pin is not null)
+        caches.ConfigMaps.Changed += (old, _) =>
         {
-            foreach (var cluster in caches.Clusters.All.Where(c => c.Namespace() == old!.Namespace()))
+            if (DocumentIn(old)?.Pin is not null)
             {
-                changed(ObjectKey.Of(cluster));
+                foreach (var cluster in caches.Clusters.All.Where(c => c.Namespace() == old!.Namespace()))
+                {
+                    changed(ObjectKey.Of(cluster));
+                }
             }
-        }
-    };
+        };
+        caches.Claims.Changed += (old, _) =>
+        {
+            if (ClaimBuilder.CloneSourceOf(old) is { Cluster: { } source })
+            {
+                changed(new ObjectKey(old!.Namespace(), source));
+            }
+        };
+    }
+
+    private static bool HasCopied(ObjectCaches caches, V1PersistentVolumeClaim claim) =>
+        claim.Metadata.Label(Names.ClusterLabel) is { } cluster
+        && caches.Clusters.Get(new ObjectKey(claim.Namespace(), cluster))?.Status?.Restore?.Copied == true;
 
     /// <summary>A restored ConfigMap gets an owner once its cluster has a status.</summary>
     private static RestoreDocument? DocumentIn(V1ConfigMap? map)

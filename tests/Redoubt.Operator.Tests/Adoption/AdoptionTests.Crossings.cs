@@ -139,6 +139,30 @@ public sealed partial class AdoptionTests
     }
 
     [Fact]
+    public async Task The_retained_claims_of_a_clone_keep_the_snapshot_whose_pages_they_lack()
+    {
+        const string Spec = "{storage: {copies: 1}, bootstrap: {snapshot: {name: first}}}";
+        string? pin = Snapshot("first")!.Pin;
+        _harness.Node.SegmentStates["twin-storage-0"] = "repairing";
+        _harness.Apply(Spec, "twin");
+        await _harness.UntilAsync(() => _harness.Cluster("twin")!.Status?.Segments is [{ State: "repairing" }], Data);
+        Registry.Delete(Snapshots, "default", "first", new DeleteOptions());
+        Registry.Delete(_harness.ClusterType, "default", "twin", new DeleteOptions());
+        await _harness.UntilAsync(() => _harness.Cluster("twin") is null && Registry.List(Snapshots).Count == 0, Data);
+        await TakeAsync("second");
+
+        _harness.Apply(Spec, "twin");
+        await _harness.UntilAsync(() => _harness.Cluster("twin")!.Status?.Restore is not null, Data);
+        var status = _harness.Cluster("twin")!.Status!;
+        Assert.Equal((2, pin, false), (_harness.Snapshots.Stored.Count, status.Restore!.Pin, status.Restore.Copied));
+        Assert.Equal(status.VolumeId, status.CopyId);
+
+        _harness.Node.SegmentStates.Clear();
+        await SkipUntilAsync(() => _harness.Snapshots.Stored.Count == 1
+            && Claims().All(claim => claim.Text("metadata", "annotations", Names.RestoreAnnotation) is null));
+    }
+
+    [Fact]
     public async Task A_manifest_does_not_adopt_a_branch_that_starts_at_another_point()
     {
         _harness.ApplyBranch("look");

@@ -205,6 +205,9 @@ public sealed class BranchPlannerTests
         Assert.Null(status.Restore);
         Assert.Contains("may lack commits of DatabaseBranch pr-1", status.Message, StringComparison.Ordinal);
         Assert.True(ClusterPlanner.Plan(seen with { SourceBranch = null }).Status!.Restore!.Copied);
+
+        seen.Claims[0].SetAnnotation(Names.RestoreAnnotation, """{"cluster":"source","pin":"p"}""");
+        Assert.Contains("still need its pages", ClusterPlanner.Plan(seen).Status!.Message, StringComparison.Ordinal);
     }
 
     [Fact]
