@@ -20,7 +20,11 @@ public sealed class SegmentCore(Func<LogAddress, EntryMark[]?> readMarks)
     /// True for a branch: the writer of the epoch obeyed may have died before it truncated, and no other may ever come. Peers then bring
     /// it up to date all the same, in ways that keep true what that recovery was told (docs/decisions/0143).
     /// </summary>
-    public bool MayStayUnsettled { get; init; }
+    /// <remarks>So is a disk that joins: that recovery may lack its quorum until this disk has caught up.</remarks>
+    public bool MayStayUnsettled { get => field || (Epochs is { Epoch: > 0, IsSettled: false } && IsJoining()); init; }
+
+    /// <summary>Whether a configuration names this disk, which does not vote yet.</summary>
+    public Func<bool> IsJoining { get; init; } = static () => false;
 
     public SegmentChain Chain { get; } = new(readMarks);
 

@@ -251,7 +251,8 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 }
             }
 
-            if (!ledger.IsSettled && context.Seat is null)
+            bool mayLackWriter = context.Seat is not null || ledger.IsJoining;
+            if (!ledger.IsSettled && !mayLackWriter)
             {
                 return;
             }
@@ -274,7 +275,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 }
             }
 
-            if (context.Seat is not null)
+            if (mayLackWriter)
             {
                 await TakeTheRestAsync(states, cancellation).ConfigureAwait(false);
             }
@@ -285,7 +286,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
     }
 
-    /// <summary>What a branch may get from no writer any more: the VDL, and for joining the WAL that a member holds beyond a gap.</summary>
+    /// <summary>What a branch or a joining disk may get from no writer any more: the VDL, and for joining the WAL that a member holds beyond a gap.</summary>
     private async Task TakeTheRestAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
         foreach (var (peer, state) in states.Where(s => s.State.Joined))

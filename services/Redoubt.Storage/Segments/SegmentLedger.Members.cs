@@ -67,7 +67,10 @@ internal sealed partial class SegmentLedger
     public Vote? Vote => Locked(() => VoteLocked);
 
     /// <summary>True while this disk is in the next set and has not learned what it must catch up with.</summary>
-    public bool AwaitsJoinTarget => Locked(() => !Joined && !HasJoinTarget && IsNamed);
+    public bool AwaitsJoinTarget => Locked(() => IsJoiningLocked && !HasJoinTarget);
+
+    /// <summary>True while it is on its way to the position from which it votes.</summary>
+    public bool IsJoining => Locked(() => IsJoiningLocked && HasJoinTarget);
 
     /// <summary>True while the disk withholds its vote because it may be older than others have seen it.</summary>
     public bool IsUnchecked => _isUnchecked;
@@ -78,6 +81,8 @@ internal sealed partial class SegmentLedger
     private DiskWitness Witness => _witness ?? _context.Seat!.Root._witness!;
 
     private DiskMemory Memory => Volatile.Read(ref _file).Memory ?? DiskMemory.None;
+
+    private bool IsJoiningLocked => !Joined && IsNamed;
 
     private bool Votes => Joined && !_isUnchecked;
 

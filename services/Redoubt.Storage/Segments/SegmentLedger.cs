@@ -75,7 +75,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         // With a history window, the other copies' horizons are near its own instead.
         _pinFloor = context.Window is null ? _file.Vdl : _file.Horizon;
         Log = new SegmentLog(context.Disk, Path.Combine(context.Folder, SegmentFile.LogFolder), context.Options.LogFileBytes, this, context.Metrics);
-        _core = new SegmentCore(ReadMarks) { MayStayUnsettled = context.Seat is not null };
+        _core = new SegmentCore(ReadMarks) { MayStayUnsettled = context.Seat is not null, IsJoining = () => IsJoiningLocked };
         context.Metrics.Quarantined(OutOfService is not null);
         _core.Load(_file.EpochState, _file.BaseEnd, _file.BaseStart, new GroupPosition(_file.Vdl, _file.GroupVdl));
     }
