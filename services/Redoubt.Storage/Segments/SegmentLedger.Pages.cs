@@ -341,6 +341,12 @@ internal sealed partial class SegmentLedger
     {
         lock (_gate)
         {
+            foreach (var at in _unreadable)
+            {
+                _core.Chain.Damage(at);
+            }
+
+            _unreadable.Clear();
             if (_damage.Count == 0 || _core.IsBehind)
             {
                 return [];

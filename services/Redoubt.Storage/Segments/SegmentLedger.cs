@@ -30,6 +30,9 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     private readonly List<ILogWriter> _writers = [];
     private readonly HashSet<ILogWriter> _greeted = [];  // those of them that have named a generation
     private readonly List<LogDamage> _damage = [];
+
+    /// <summary>Damaged frames that may still be in the chain, which was being walked when they were found.</summary>
+    private readonly HashSet<LogAddress> _unreadable = [];
     private readonly ReadPins _pins;
     private SegmentFile _file;
     private ulong _applied;
@@ -411,6 +414,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         }
 
         ReportDamage(at);
+        _unreadable.Add(at);
         PeersWanted.Set();
         return null;
     }
