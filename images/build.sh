@@ -1,17 +1,41 @@
 #!/usr/bin/env bash
-# build.sh [PREFIX] [TAG]: builds the three images with docker, podman or buildah: the first that is installed, or what DOCKER names. PREFIX: registry.example.com/redoubt/
-# PLATFORMS=linux/amd64,linux/arm64 build.sh PREFIX: for both processors, each with a list of its contents (SBOM), and straight into the registry. Compilers run on the
-# builder's own processor; only Debian's packages of the other one are installed under emulation (QEMU's binfmt handlers, which Docker Desktop has).
-# MAJORS="17 18 19" build.sh: also the image of PostgreSQL 19, which is a preview.
+# build.sh [PREFIX] [TAG]: builds the images, and prints their names last.
+#   PREFIX      goes before each name, such as registry.example.com/redoubt/
+#   TAG         the default is the chart's appVersion
+#   DOCKER      the builder; the default is the first of docker, podman and buildah that is installed
+#   MAJORS      the versions of PostgreSQL; the default is "17 18", and 19 is a preview
+#   TARGETARCH  amd64 or arm64: for that processor
+#   PLATFORMS   such as linux/amd64,linux/arm64: for all of them with docker buildx, with an SBOM, and straight into the registry
+# Compilers run on the builder's own processor. Debian's packages for another are installed under QEMU, which Docker Desktop has.
+
+# This script runs on macOS too: bash 3.2 and POSIX tools.
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+fail() { echo "$1" >&2; exit "${2:-1}"; }
+case $#:${1:-} in
+  *:-h | *:--help) exec sed -n '2,9s/^# //p' "$0" ;;
+  *:-* | [3-9]:*) fail "Usage: images/build.sh [PREFIX] [TAG]" 2 ;;
+esac
+CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")/.."
 prefix=${1:-}
 prefix=${prefix:+${prefix%/}/}
-tag=${2:-$(sed -n 's/^appVersion: *"\?\([^"]*\)"\?$/\1/p' charts/redoubt/Chart.yaml)}
+version=$(awk '$1 == "appVersion:" { gsub(/"/, ""); print $2 }' charts/redoubt/Chart.yaml)
+tag=${2:-$version}
+majors=${MAJORS:-17 18}
 docker=${DOCKER:-$(command -v docker || command -v podman || command -v buildah || true)}
-[ -n "$docker" ] || { echo "None of docker, podman and buildah is installed; install one, or name it in DOCKER." >&2; exit 1; }
-[ -z "${PLATFORMS:-}" ] || [ -n "$prefix" ] ||
-  { echo "Images for several processors go into a registry; write its prefix: PLATFORMS=$PLATFORMS $0 registry.example.com/redoubt/" >&2; exit 2; }
+[ -n "$docker" ] || fail "None of docker, podman and buildah is installed; install one, or name it in DOCKER."
+command -v "$docker" >/dev/null || fail "DOCKER names $docker, which is not installed; name docker, podman or buildah."
+for major in $majors; do
+  case $major in 17 | 18 | 19) ;; *) fail "MAJORS has '$major'; write some of 17, 18 and 19, with spaces between them." 2 ;; esac
+done
+case ${TARGETARCH:-} in '' | amd64 | arm64) ;; *) fail "TARGETARCH is '$TARGETARCH'; write amd64 or arm64." 2 ;; esac
+if [ -n "${PLATFORMS:-}" ]; then
+  [ -z "${TARGETARCH:-}" ] || fail "PLATFORMS and TARGETARCH are both set; unset one of them." 2
+  [ -n "$prefix" ] ||
+    fail "Images for several processors go into a registry; write its prefix: PLATFORMS=$PLATFORMS $0 registry.example.com/redoubt/" 2
+  case ${docker##*/} in
+    podman | buildah) fail "PLATFORMS needs docker buildx; with ${docker##*/}, set TARGETARCH or run packaging/release.sh." 2 ;;
+  esac
+fi
 
 # A kubelet looks for a name without a registry under docker.io, as docker does; podman and buildah would put it under localhost.
 case ${prefix%%/*} in
@@ -19,23 +43,29 @@ case ${prefix%%/*} in
   *.* | *:* | localhost) ;;
   *) [ "${docker##*/}" = docker ] || prefix=docker.io/$prefix ;;
 esac
-export BUILDAH_LAYERS=${BUILDAH_LAYERS:-true} # the compute images share their build stage
+export BUILDAH_LAYERS=${BUILDAH_LAYERS:-true} # the images share their build stage
 
-build() { # build DOCKERFILE OPTIONS
-  local file=$1; shift
+# The Dockerfiles cannot say this themselves: Docker without buildx knows no BUILDPLATFORM.
+# shellcheck disable=SC2016 # the builder expands it
+cross_compiling() { awk '$1 == "FROM" && ($NF == "sdk" || $NF == "build") { $1 = "FROM --platform=$BUILDPLATFORM" } { print }' "$1"; }
+
+built=
+build() { # build DOCKERFILE NAME [OPTION...]
+  local file=$1 name=$2
+  shift 2
+  set -- "$@" --label "org.opencontainers.image.version=$version" -t "$name" .
   if [ -n "${PLATFORMS:-}" ]; then
-    # Only buildx knows a builder's platform.
-    "$docker" buildx build --platform "$PLATFORMS" --sbom=true --provenance=true --push -f - "$@" . \
-      < <(sed -E 's/^FROM (.+ AS (sdk|build))$/FROM --platform=$BUILDPLATFORM \1/' "$file")
+    "$docker" buildx build --platform "$PLATFORMS" --sbom=true --provenance=true --push -f - "$@" <<<"$(cross_compiling "$file")"
+  elif [ -n "${TARGETARCH:-}" ]; then
+    "$docker" build --platform "linux/$TARGETARCH" --build-arg "TARGETARCH=$TARGETARCH" -f - "$@" <<<"$(cross_compiling "$file")"
   else
-    "$docker" build -f "$file" "$@" .
+    "$docker" build -f "$file" "$@"
   fi
+  built=$built$name$'\n'
 }
 
-build images/Dockerfile -t "${prefix}redoubt:$tag"
-images=("${prefix}redoubt:$tag")
-for major in ${MAJORS:-17 18}; do
-  build images/Dockerfile.compute --build-arg "PG_MAJOR=$major" -t "${prefix}redoubt-compute:$tag-pg$major"
-  images+=("${prefix}redoubt-compute:$tag-pg$major")
+build images/Dockerfile "${prefix}redoubt:$tag"
+for major in $majors; do
+  build images/Dockerfile.compute "${prefix}redoubt-compute:$tag-pg$major" --build-arg "PG_MAJOR=$major"
 done
-printf '%s\n' "${images[@]}"
+printf %s "$built"

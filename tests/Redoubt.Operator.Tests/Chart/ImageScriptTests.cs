@@ -4,8 +4,8 @@ namespace Redoubt.Operator.Tests.Chart;
 public sealed class ImageScriptTests
 {
     [Theory]
-    [InlineData("", "build -f images/Dockerfile -t registry/redoubt:1 .")]
-    [InlineData("linux/amd64,linux/arm64", "buildx build --platform linux/amd64,linux/arm64 --sbom=true --provenance=true --push -f - -t registry/redoubt:1 .")]
+    [InlineData("", "build -f images/Dockerfile --label ")]
+    [InlineData("linux/amd64,linux/arm64", "buildx build --platform linux/amd64,linux/arm64 --sbom=true --provenance=true --push -f - --label ")]
     public async Task Images_are_built_for_this_machine_or_for_several_with_their_contents_listed(string platforms, string first)
     {
         var folder = Directory.CreateTempSubdirectory("redoubt-docker");
@@ -17,7 +17,7 @@ public sealed class ImageScriptTests
             var (exitCode, output, errors) = await Tools.RunAsync("env", folder.FullName, null, $"DOCKER={docker}", $"PLATFORMS={platforms}", Repository.PathOf("images", "build.sh"), "registry", "1");
             Assert.True(exitCode == 0, output + errors);
             var asked = (await File.ReadAllLinesAsync(docker + ".log")).Where(l => !l.StartsWith("images", StringComparison.Ordinal)).ToList();
-            Assert.Equal(first, asked[0]);
+            Assert.StartsWith(first, asked[0], StringComparison.Ordinal);
             Assert.Equal(["registry/redoubt:1", "registry/redoubt-compute:1-pg17", "registry/redoubt-compute:1-pg18"], asked.Select(l => l.Split(' ')[^2]));
         }
         finally
