@@ -18,10 +18,10 @@ internal static class ClusterOptions
         return option;
     }
 
-    public static Option<string> Output()
+    public static Option<string> Output(params string[] more)
     {
         var option = new Option<string>("--output", "-o") { Description = "Output format.", DefaultValueFactory = _ => "table" };
-        option.AcceptOnlyFromAmong("table", "json");
+        option.AcceptOnlyFromAmong(["table", "json", .. more]);
         return option;
     }
 

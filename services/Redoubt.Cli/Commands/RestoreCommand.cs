@@ -183,6 +183,6 @@ internal static class RestoreCommand
         }
 
         var moment = PastTime.Parse("--to-time", time, now);
-        return (new RecoveryTarget.AtTime(moment), $"--to-time {UserText.Quote(time)} is {PointInTime.Format(moment)}");
+        return (new RecoveryTarget.AtTime(moment), $"The target time is {PointInTime.Format(moment)}");
     }
 }

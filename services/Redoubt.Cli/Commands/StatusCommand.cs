@@ -7,6 +7,7 @@ using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Imports;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Commands;
@@ -21,20 +22,21 @@ internal static class StatusCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var output = ClusterOptions.Output();
+        var output = ClusterOptions.Output("wide");
+        output.Description = "Output format; wide adds the epoch and each copy's position in the WAL.";
         var watch = new Option<bool>("--watch") { Description = "Refresh every second until Ctrl-C. With -o json, each refresh is one document." };
         var command = new Command("status", "Show cluster status.\n\nExample: ./redoubt status -o json") { name, dir, output, watch };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
-            bool json = parsed.GetValue(output) == "json";
+            bool json = parsed.GetValue(output) == "json", isWide = parsed.GetValue(output) == "wide";
             var status = await ReadAsync(paths, cancellation);
             if (json && parsed.GetValue(watch))
             {
                 await Console.Error.WriteLineAsync("--watch with -o json prints a new JSON document every second until Ctrl-C.");
             }
 
-            Print(status, json);
+            Print(status, json, isWide);
             if (Directory.Exists(paths.Volumes) && ClusterSpec.Load(paths.Spec) is { } spec)
             {
                 VolumeFolders.Orphans(paths, spec).ToList().ForEach(Console.Error.WriteLine);
@@ -43,7 +45,7 @@ internal static class StatusCommand
             while (parsed.GetValue(watch))
             {
                 await Task.Delay(1000, cancellation);
-                Print(await ReadAsync(paths, cancellation), json);
+                Print(await ReadAsync(paths, cancellation), json, isWide);
             }
 
             return 0;
@@ -56,12 +58,12 @@ internal static class StatusCommand
     {
         if (AnsiConsole.Profile.Capabilities.Interactive)
         {
-            await AnsiConsole.Live(Table(await read())).StartAsync(async live =>
+            await AnsiConsole.Live(Page(await read())).StartAsync(async live =>
             {
                 for (ClusterStatus? shown = null; ;)
                 {
                     await Task.Delay(shown?.Phase == ClusterPhases.Sleeping ? SleepingRefreshMs : 1000, cancellation);
-                    live.UpdateTarget(Table(shown = await read()));
+                    live.UpdateTarget(Page(shown = await read()));
                 }
             });
         }
@@ -113,7 +115,7 @@ internal static class StatusCommand
         };
     }
 
-    private static void Print(ClusterStatus status, bool json)
+    private static void Print(ClusterStatus status, bool json, bool isWide)
     {
         if (json)
         {
@@ -121,7 +123,12 @@ internal static class StatusCommand
             return;
         }
 
-        AnsiConsole.Write(Table(status));
+        Console.WriteLine(string.Join('\n', StatusText.Summary(status)));
+        if (status.Processes.Count > 0)
+        {
+            AnsiConsole.Write(StatusText.Table(status, isWide));
+        }
+
         ClusterStart.PrintWarnings(status, Console.Out);
         if (status.Reads is { } reads)
         {
@@ -180,36 +187,6 @@ internal static class StatusCommand
         }
     }
 
-    private static string Pages(ClusterStatus.Segment segment) =>
-        segment.Shards?.Held switch { [] => ", WAL only", [var shard] => $", shard {shard}", _ => "" };
-
-    private static Table Table(ClusterStatus status)
-    {
-        var table = new Table().RoundedBorder().Title(
-            Markup.Escape($"{status.Name}: {status.Phase}, PostgreSQL {status.Postgres}, epoch {status.Epoch}, VDL {status.Vdl ?? "-"}, quorum {status.WriteQuorum} of {status.Copies}"));
-        table.AddColumns("process", "zone", "pid", "state", "SCL", "applied", "restarts");
-        foreach (var member in status.Processes.Concat(status.Branches?.Processes ?? []).Concat(status.Upgrade?.Processes ?? []))
-        {
-            string Each(Func<ClusterStatus.Segment, string> value) => member.Segments is { Count: > 0 } segments ? string.Join('\n', segments.Select(value)) : "";
-            table.AddRow(
-                Markup.Escape(member.Postgres is { } major ? $"{member.Name} (PostgreSQL {major})" : member.Name),
-                (member.Zone ?? "") + (status.PageLayout is null ? "" : Each(Pages)),
-                member.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-",
-                Markup.Escape((member.Message ?? (member.KeptAwakeBy is { } reason ? $"stays awake, because {reason}" : null)) is { } message ? $"{member.State}: {message}" : member.State),
-                Each(s => s.State == SegmentStates.Complete ? s.Scl : $"{s.Scl} ({s.State})"),
-                Each(s => s.AppliedLsn),
-                member.Restarts.ToString(CultureInfo.InvariantCulture));
-        }
-
-        if (status.Message is not null || status.Endpoints is not null)
-        {
-            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.PageLayout?.Message, HistoryLine(status.History), status.Endpoints is null ? null : string.Join('\n', ClusterStart.WriteUris(status)), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null, status.Branches is { } branches ? Processes.Plural.Of(branches.Count, "branch", "branches") : null }.OfType<string>())));
-        }
-
-        return table;
-    }
-
-    private static string? HistoryLine(Control.Resources.HistoryStatus? history) => history?.FromLsn is null ? history?.Message
-        : $"history from {history.FromTime ?? history.FromLsn} (window {history.Window}, {history.Bytes >> 20} MiB)"
-            + (history.Message is { } message ? $"; {message}" : "");
+    private static Rows Page(ClusterStatus status) =>
+        new(new Text(CommandName.AsTyped(string.Join('\n', StatusText.Summary(status)))), StatusText.Table(status, isWide: false));
 }

@@ -49,7 +49,7 @@ internal static class ListCommand
             string[] cells =
             [
                 Markup.Escape(cluster.Name),
-                Markup.Escape(cluster.Message is { } message ? $"{cluster.State}: {message}" : cluster.State),
+                Markup.Escape(cluster.Message is { } message ? $"{cluster.State}: {CommandName.AsTyped(message)}" : cluster.State),
                 cluster.Port?.ToString(CultureInfo.InvariantCulture) ?? "-",
                 cluster.Bytes is { } bytes ? Size(bytes) : "-",
             ];

@@ -1,6 +1,7 @@
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Snapshots;
 
@@ -52,7 +53,13 @@ internal static class SnapshotRestore
         RequireNew(name, paths);
         _ = await ControlClient.StatusAsync(source, cancellation);
         var holder = ClusterSpec.Load(source.Spec)!.HolderOf(snapshot);
-        return await PrepareAsync(source, snapshot, Like(holder, name, port, groups), paths, cancellation);
+        var spec = await PrepareAsync(source, snapshot, Like(holder, name, port, groups), paths, cancellation);
+        if (spec.Replicas.Count > 0)
+        {
+            Console.WriteLine($"{name} gets the settings of {holder.Name}, with {Plural.Of(spec.Replicas.Count, "read replica")}.");
+        }
+
+        return spec;
     }
 
     /// <summary>A new cluster with another one's settings.</summary>

@@ -63,7 +63,7 @@ internal sealed partial class Supervisor
             }
 
             return next is null ? string.Create(null, $"{old.Is.Name} is the primary again, after {took:0.00} s; no replica runs")
-                : string.Create(null, $"{next.Is.Name} is the primary after {took:0.00} s; {old.Is.Name} is a replica now");
+                : string.Create(null, $"{next.Is.Name} is the primary after {took:0.00} s; the former primary ({old.Is.Name}) restarts as a replica");
         }
         finally
         {

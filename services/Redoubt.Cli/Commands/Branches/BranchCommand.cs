@@ -193,7 +193,7 @@ internal static class BranchCommand
                 branch.Postgres > postgres ? $"{branch.Name} (PostgreSQL {branch.Postgres})" : branch.Name,
                 branch.Parent,
                 branch.Lsn,
-                Markup.Escape(branch.Message is { } message ? $"{branch.State}: {message}" : branch.State),
+                Markup.Escape(branch.Message is { } message ? $"{branch.State}: {CommandName.AsTyped(message)}" : branch.State),
                 Size(branch.Bytes),
                 Size(branch.MaxBytes),
                 branch.Expires is { } time ? Readable(time) : "never",
