@@ -1,4 +1,3 @@
-using Redoubt.Control.Values;
 using Redoubt.Kubectl;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Tools;
@@ -13,7 +12,6 @@ try
 {
     return args switch
     {
-        ["--version"] => PrintVersion(),
         [Completion.Word, .. var words] => await new Completion(grammar, signals).RunAsync(words),
         [DetachedProcess.Word, var program, .. var arguments] => await DetachedProcess.HostAsync(program, arguments),
         _ => await grammar.RunAsync(args, signals),
@@ -27,10 +25,4 @@ catch (Exception e)
 {
     await Console.Error.WriteLineAsync(e.Message.ReplaceLineEndings(" "));
     return (e as PluginException)?.ExitCode ?? PluginException.Failed;
-}
-
-static int PrintVersion()
-{
-    Console.WriteLine(ProductVersion.Current);
-    return 0;
 }

@@ -9,7 +9,7 @@ namespace Redoubt.Cli.Tests;
 public sealed partial class CommandTreeTests : IDisposable
 {
     /// <summary>Some of the bad values are good ones for these, and would start clusters or builds: they are only parsed.</summary>
-    private static readonly string[] LongRunning = ["up", "test", "pack", "simulate", "bench", "verify redo"];
+    private static readonly string[] LongRunning = ["up", "kind", "test", "pack", "simulate", "bench", "verify redo"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-tree-").FullName;
 
@@ -23,7 +23,7 @@ public sealed partial class CommandTreeTests : IDisposable
             using var output = new StringWriter();
             Assert.Equal(0, CommandTree.Parse([.. words, "--help"]).Invoke(new InvocationConfiguration { Output = output }));
             string help = output.ToString();
-            Assert.Contains(string.Join(' ', ["Usage:\n  redoubt", .. words]), help, StringComparison.Ordinal);
+            Assert.Contains(string.Join(' ', ["Usage: ./redoubt", .. words]), help, StringComparison.Ordinal);
             Assert.Contains(string.Join(' ', ["Example: ./redoubt", .. words]), help, StringComparison.Ordinal);
             Assert.DoesNotMatch(TwoDefaults(), help);
         }

@@ -71,7 +71,7 @@ public sealed class UsageTests : IDisposable
     [InlineData("up --groups 0", "1 to 64")]
     [InlineData("up --name Not/Good", "lower-case letters")]
     [InlineData("up -f /nowhere/cluster.yaml", "'/nowhere/cluster.yaml' cannot be read")]
-    [InlineData("drill", "Required command")]
+    [InlineData("drill", "Write one of kill, stop")]
     [InlineData("drill slow storage-0", "--ms")]
     [InlineData("drill slow storage-0 --ms -1", "0 to 60000")]
     [InlineData("drill flap storage-0 --ms 5", "20 to 60000")]
@@ -162,6 +162,7 @@ public sealed class UsageTests : IDisposable
     [InlineData("snapshot delete one")]
     [InlineData("snapshot restore one --as made")]
     [InlineData("promote")]
+    [InlineData("wake")]
     public async Task A_cluster_that_does_not_exist_is_status_1_and_says_how_to_make_one(string command)
     {
         var run = await CommandLine.RunAsync(_home, command.Split(' '));

@@ -1,11 +1,11 @@
 using Redoubt.Cli.Shell;
-using Redoubt.Kubectl.CommandLine;
-using Redoubt.Kubectl.Verbs;
+using Redoubt.Docs.Tests.Commands;
 using Redoubt.WebConsole.Advice;
 
 namespace Redoubt.Docs.Tests;
 
 /// <summary>The web console shows only commands and options that exist.</summary>
+[Collection(nameof(Programs))]
 public sealed class ConsoleCommandTests
 {
     [Fact]
@@ -20,7 +20,7 @@ public sealed class ConsoleCommandTests
     [Fact]
     public void The_plugin_parses_every_command_of_its_own()
     {
-        var grammar = new Grammar(AllVerbs.Create());
+        var grammar = Programs.Plugin;
         var all = CommandTemplates.Of(new("kubectl redoubt", "shop", ["-n", "prod"], IsKubernetes: true)).Values;
         foreach (string[] words in all.Where(words => words[1] == "redoubt"))
         {

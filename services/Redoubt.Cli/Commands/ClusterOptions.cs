@@ -1,29 +1,38 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Commands;
 
 /// <summary>Options that name a cluster, the same for every command.</summary>
 internal static class ClusterOptions
 {
-    public static Option<string> Name() => new("--name") { Description = "Cluster name.", DefaultValueFactory = _ => "demo" };
+    /// <summary>The cluster of a command that names none.</summary>
+    public const string DefaultName = "demo";
 
-    public static Option<string?> Dir() => new("--dir") { Description = "Cluster directory (default: NAME in REDOUBT_HOME, else in .redoubt of a checkout, else in ~/.local/share/redoubt)." };
+    private static string Home => $"$REDOUBT_HOME, else in {(Installation.IsPresent ? "~/.local/share/redoubt" : "the clone's .redoubt")}";
+
+    public static Option<string> Name()
+    {
+        var option = SharedOptions.Cluster<string>();
+        option.DefaultValueFactory = _ => DefaultName;
+        return option;
+    }
+
+    public static Option<string?> Dir() => SharedOptions.Text("--dir", "DIR", $"Cluster directory (default: NAME in {Home}).");
+
+    public static Option<string?> NewDir() => SharedOptions.Text("--as-dir", "DIR", $"The new cluster's directory (default: NEW in {Home}).");
 
     public static Option<string?> Tls()
     {
-        var option = new Option<string?>("--tls") { Description = "Mutual TLS between processes: on or off (default: on)." };
+        var option = new Option<string?>("--tls") { Description = "Mutual TLS between processes (default: on)." };
         option.AcceptOnlyFromAmong("on", "off");
         return option;
     }
 
-    public static Option<string> Output(params string[] more)
-    {
-        var option = new Option<string>("--output", "-o") { Description = "Output format.", DefaultValueFactory = _ => "table" };
-        option.AcceptOnlyFromAmong(["table", "json", .. more]);
-        return option;
-    }
+    public static Option<string> Output() => SharedOptions.Output();
 
     /// <summary>The cluster that the options name. Where <c>--name</c> contradicts <c>--dir</c>, the folder counts, with a warning.</summary>
     /// <param name="destructive">The command deletes or replaces data, so a contradiction is refused.</param>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Commands;
@@ -10,7 +11,7 @@ internal static class FailoverCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var to = new Option<string?>("--to") { Description = "Replica to promote (default: the one with the least lag)." };
+        var to = SharedOptions.Successor();
         var command = new Command(verb, $"{does}\n\nExample: ./redoubt {verb} --to replica-0") { to, name, dir };
         command.SetAction(async (parsed, cancellation) =>
         {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Control.Load;
 using Redoubt.Control.Load.Drawing;
 using Redoubt.Local;
@@ -11,28 +12,12 @@ internal static class LoadCommand
 {
     public static Command Create()
     {
-        var since = new Option<string?>("--since") { HelpName = "TIME", Description = LoadHelp.Since };
-        var until = new Option<string?>("--until") { HelpName = "TIME", Description = LoadHelp.Until };
-        var by = new Option<string?>("--by") { Description = LoadHelp.By };
-        by.CompletionSources.Add(LoadHelp.Dimensions.Split('|'));
-        var branch = new Option<string?>("--branch") { HelpName = "NAME", Description = LoadHelp.Branch };
-        var instance = new Option<string?>("--instance") { HelpName = "NAME", Description = LoadHelp.Instance };
-        var (output, name, dir) = (ClusterOptions.Output(), ClusterOptions.Name(), ClusterOptions.Dir());
-        var command = new Command("load", $"{LoadHelp.Summary}\n\nExample: ./redoubt load --since 15m --by query")
-        {
-            since, until, by, branch, instance, output, name, dir,
-        };
+        var (options, name, dir) = (OptionSets.Load(), ClusterOptions.Name(), ClusterOptions.Dir());
+        var command = new Command("load", $"{SharedVerbs.Summary("load")}\n\nExample: ./redoubt load --since 15m --by query");
+        Array.ForEach([.. options.All, name, dir], command.Add);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var arguments = new LoadArguments
-            {
-                Since = parsed.GetValue(since),
-                Until = parsed.GetValue(until),
-                By = parsed.GetValue(by),
-                Branch = parsed.GetValue(branch),
-                Instance = parsed.GetValue(instance),
-                Output = parsed.GetValue(output),
-            };
+            var arguments = options.Read(parsed);
             LoadQuery query;
             try
             {

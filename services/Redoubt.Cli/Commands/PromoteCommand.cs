@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Local.Archives;
 using Redoubt.Local.Requests;
 
@@ -10,8 +11,8 @@ internal static class PromoteCommand
     public static Command Create()
     {
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
-        var force = new Option<bool>("--force") { Description = "Promote with the WAL replayed so far, even if the archive is unreadable or its cluster was restored in place." };
-        var command = new Command("promote", "Promote a standby cluster (restore --follow) after it has replayed the whole archive.\n\nExample: ./redoubt promote --name elsewhere") { name, dir, force };
+        var force = SharedOptions.ForcePromotion();
+        var command = new Command("promote", $"{SharedVerbs.Summary("promote")}\n\nExample: ./redoubt promote --name elsewhere") { name, dir, force };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);

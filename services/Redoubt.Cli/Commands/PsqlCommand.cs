@@ -1,7 +1,8 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Redoubt.Cli.Commands.Branches;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
@@ -18,12 +19,19 @@ internal static partial class PsqlCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var replica = UriCommand.Replica();
-        var branch = BranchOptions.Branch();
+        var branch = SharedOptions.Branch();
         var arguments = new Argument<string[]>("ARGS") { Description = "Arguments for psql, after --.", Arity = ArgumentArity.ZeroOrMore };
-        var command = new Command("psql", "Connect to a cluster with psql.\n\nExample: ./redoubt psql -- -c 'SELECT version()'") { name, dir, replica, branch, arguments };
+        var command = new Command("psql", $"{SharedVerbs.Summary("psql")}\n\nExample: ./redoubt psql -- -c 'SELECT version()'") { name, dir, replica, branch, arguments };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
+            if (!parsed.IsGiven(name) && !parsed.IsGiven(dir) && parsed.Tokens is [_, { Type: TokenType.Argument, Value: var word }, ..]
+                && ClusterPaths.InHome().Any(other => Path.GetFileName(other.Folder) == word))
+            {
+                Console.Error.WriteLine(
+                    $"psql takes {word} for a database of the cluster {ClusterOptions.DefaultName}; for the cluster {word}, write --name {word}.");
+            }
+
             var uri = new Uri(await UriCommand.FindAsync(paths, parsed.GetValue(replica), parsed.GetValue(branch), cancellation));
             int? major = parsed.GetValue(branch) is not { } named ? null
                 : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, named), cancellation)).Branches[0].Postgres;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Redoubt.Archive.Targets;
+using Redoubt.CommandLine;
 using Redoubt.Control.Values;
 using Redoubt.Local;
 using Redoubt.Local.Archives;
@@ -18,13 +19,13 @@ internal static class RestoreCommand
 {
     public static Command Create()
     {
-        var from = new Option<string?>("--from", "--archive") { Description = "Archive URL: s3://bucket/prefix or file:///folder. Append a volume ID to select one volume. --in-place defaults to the cluster's archive." };
+        var from = new Option<string?>("--from", "--archive") { Description = "Archive URL: s3://bucket/prefix or file:///folder. Append a volume ID to select one volume. Default: the archive of the cluster that is named, or is restored in place." };
         var key = ArchiveOptions.Key();
-        var lsn = new Option<string?>("--to-lsn") { Description = "Recovery target LSN, such as 0/1A2B3C4." };
-        var time = new Option<string?>("--to-time") { Description = "Recovery target time, such as '2026-03-01 12:30:00+01', '2026-03-01 12:30 Europe/Berlin' or '10 minutes ago' (UTC without a zone). Without a target, the whole archive is restored." };
-        var restored = new Option<string?>("--as") { Description = "Name of the new cluster." };
-        var restoredDir = new Option<string?>("--as-dir") { Description = "Directory of the new cluster (default: .redoubt/NEW)." };
-        var inPlace = new Option<bool>("--in-place") { Description = "Restore the cluster --name in place. Its current state is kept beside it." };
+        var lsn = SharedOptions.ToLsn();
+        var time = SharedOptions.ToTime();
+        var restored = SharedOptions.NewCluster();
+        var restoredDir = ClusterOptions.NewDir();
+        var inPlace = SharedOptions.InPlace();
         var follow = new Option<bool>("--follow") { Description = "Run as a read-only standby cluster that keeps replaying the archive until ./redoubt promote." };
         var file = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest for the new cluster, or - for standard input. Without --from, its spec.bootstrap.restore names the archive." };
         var restoreKey = new Option<string?>("--restore-key") { Description = "With --file: key file of the source archive, or none, if --archive-key is for the new cluster's archive (default: --archive-key)." };
@@ -33,7 +34,7 @@ internal static class RestoreCommand
         var port = new Option<int?>("--port") { Description = "PostgreSQL port. If it is in use, the next free one is taken (default: 5432, or the previous port)." };
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new Command(
-            "restore", "Restore a cluster from its archive to a point in time (PITR).\n\nExample: ./redoubt restore --from s3://backups/demo --to-time '2026-03-01 12:30:00' --as rescued --detach")
+            "restore", $"{SharedVerbs.Summary("restore")} Without a target, the whole archive is restored.\n\nExample: ./redoubt restore --from s3://backups/demo --to-time '2026-03-01 12:30:00' --as rescued --detach")
         {
             from, key, lsn, time, restored, restoredDir, inPlace, follow, file, restoreKey, unverified, name, dir, port, detach,
         };
@@ -83,6 +84,10 @@ internal static class RestoreCommand
                 SnapshotRestore.RequireNew(made!, paths);
             }
 
+            // The cluster whose archive is the default: the one that is restored in place, or one that is named in place of --from.
+            bool namesSource = !puts && manifest is null && !parsed.IsGiven(from) && (parsed.IsGiven(name) || parsed.IsGiven(dir));
+            var sourcePaths = namesSource ? ClusterOptions.Paths(parsed, name, dir, destructive: true) : paths;
+            var source = namesSource ? Archived(sourcePaths) : before;
             var asked = manifest is null ? null : RestoreWithManifest.AssignKeys(
                 new UpRequest(made!)
                 {
@@ -100,11 +105,11 @@ internal static class RestoreCommand
                 spec = (before ?? new ClusterSpec { Name = made!, Volume = default }) with { Volume = Guid.NewGuid() };
                 spec = spec with { Port = parsed.GetValue(port) ?? spec.Port };
                 spec.Validate();
-                string url = parsed.GetValue(from) ?? before?.Archive ?? throw new CliException("Name the archive with --from.", CliException.WrongUsage);
-                request = new RestoreRequest(url, parsed.GetValue(key) ?? before?.ArchiveKey, target ?? new RecoveryTarget.Latest())
+                string url = parsed.GetValue(from) ?? source?.Archive ?? throw new CliException("Name the archive with --from.", CliException.WrongUsage);
+                request = new RestoreRequest(url, parsed.GetValue(key) ?? source?.ArchiveKey, target ?? new RecoveryTarget.Latest())
                 {
-                    Volume = url.TrimEnd('/') == before?.Archive?.TrimEnd('/') ? before.Volume : null,
-                    IsInPlace = puts,
+                    Volume = url.TrimEnd('/') == source?.Archive?.TrimEnd('/') ? source.Volume : null,
+                    IsVolumeImplied = source is not null,
 
                     // Without a target, the end of a volume that an in-place restore has replaced may be meant as well.
                     AsksWhichVolume = target is null,
@@ -117,9 +122,9 @@ internal static class RestoreCommand
                 spec = RestoreWithManifest.Describe(asked, parsed.IsGiven(from) ? "--from" : null);
             }
 
-            if (puts && request.Volume is { } own && await LiveArchive.IsRefusedAsync(paths, cancellation))
+            if (source is not null && request.Volume is { } own && await LiveArchive.IsRefusedAsync(sourcePaths, cancellation))
             {
-                throw new CliException($"The storage of {before!.Name} refuses its archive, which may have another history; to restore that history, add /{own} to the URL in --from.");
+                throw new CliException($"The storage of {source.Name} refuses its archive, which may have another history; to restore that history, add /{own} to the URL in --from.");
             }
 
             var found = await ArchiveRestore.FindAsync(request with { Understood = understood, AllowsUnverified = parsed.GetValue(unverified) }, cancellation);
@@ -129,7 +134,7 @@ internal static class RestoreCommand
             {
                 parsed.WarnNoEffect("with --in-place: the cluster keeps its folder", restoredDir);
             }
-            else
+            else if (!namesSource)
             {
                 parsed.WarnNoEffect("without --in-place: --from names the archive, --as and --as-dir the new cluster", name, dir);
             }
@@ -163,6 +168,13 @@ internal static class RestoreCommand
         return command;
     }
 
+    private static ClusterSpec Archived(ClusterPaths paths) => ClusterSpec.Load(paths.Spec) switch
+    {
+        null => throw new CliException($"There is no cluster in {paths.Folder}; name the archive with --from.", CliException.WrongUsage),
+        { Archive: null } spec => throw new CliException($"{spec.Name} has no archive; name one with --from.", CliException.WrongUsage),
+        var spec => spec,
+    };
+
     /// <returns>The target, and the time as it was understood, for people; null what is not given.</returns>
     private static (RecoveryTarget? Target, string? Understood) TargetOf(string? lsn, string? time, DateTimeOffset now)
     {
@@ -183,6 +195,6 @@ internal static class RestoreCommand
         }
 
         var moment = PastTime.Parse("--to-time", time, now);
-        return (new RecoveryTarget.AtTime(moment), $"The target time is {PointInTime.Format(moment)}");
+        return (new RecoveryTarget.AtTime(moment), $"Target time: {PointInTime.Format(moment)}");
     }
 }

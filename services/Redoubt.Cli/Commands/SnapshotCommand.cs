@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
@@ -15,7 +16,7 @@ namespace Redoubt.Cli.Commands;
 internal static class SnapshotCommand
 {
     public static Command Create() => new(
-        "snapshot", "Manage snapshots. Storage takes them without involving PostgreSQL.\n\nExample: ./redoubt snapshot create before-upgrade")
+        "snapshot", $"{SharedVerbs.Summary("snapshot")}\n\nExample: ./redoubt snapshot create before-upgrade")
     {
         Make(), List(), Delete(), SnapshotRestoreCommand.Create(),
     };
@@ -37,7 +38,7 @@ internal static class SnapshotCommand
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
         var snapshot = new Argument<string?>("NAME") { Description = "Snapshot name, of lower-case letters, digits and '-' (default: the current time).", Arity = ArgumentArity.ZeroOrOne };
-        var command = new Command("create", "Take a snapshot of everything committed so far.\n\nExample: ./redoubt snapshot create before-upgrade") { snapshot, name, dir, output };
+        var command = new Command("create", $"{SharedVerbs.Summary("snapshot create")}\n\nExample: ./redoubt snapshot create before-upgrade") { snapshot, name, dir, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             string wanted = parsed.GetValue(snapshot) ?? DateTime.UtcNow.ToString("'snapshot-'yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
@@ -60,7 +61,7 @@ internal static class SnapshotCommand
     private static Command List()
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
-        var command = new Command("list", "List the snapshots.\n\nExample: ./redoubt snapshot list -o json") { name, dir, output };
+        var command = new Command("list", $"{SharedVerbs.Summary("snapshot list")}\n\nExample: ./redoubt snapshot list -o json") { name, dir, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
@@ -95,7 +96,7 @@ internal static class SnapshotCommand
             Description =
                 "For a snapshot from before an upgrade or a rollback: give up WAL that the archive lacks, and do not wait for storage.",
         };
-        var command = new Command("delete", "Delete a snapshot and free its space.\n\nExample: ./redoubt snapshot delete before-upgrade") { snapshot, name, dir, force, output };
+        var command = new Command("delete", $"{SharedVerbs.Summary("snapshot delete")}\n\nExample: ./redoubt snapshot delete before-upgrade") { snapshot, name, dir, force, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);

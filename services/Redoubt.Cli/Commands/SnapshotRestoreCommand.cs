@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Requests;
@@ -14,15 +15,15 @@ internal static class SnapshotRestoreCommand
     {
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
         var snapshot = new Argument<string>("NAME") { Description = "Snapshot name." };
-        var restored = new Option<string>("--as") { Description = "Name of the new cluster.", Required = true };
-        var restoredDir = new Option<string?>("--as-dir") { Description = "Directory of the new cluster (default: .redoubt/NEW)." };
+        var restored = SharedOptions.NewCluster().AsRequired();
+        var restoredDir = ClusterOptions.NewDir();
         var port = new Option<int?>("--port") { Description = "PostgreSQL port. If it is in use, the next free one is taken (default: the source's)." };
         var groups = new Option<int?>("--groups") { Description = "Number of protection groups (default: the source's)." };
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var file = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest for the new cluster, or - for standard input (default: the source's settings)." };
         var key = new Option<string?>("--archive-key") { Description = "Key file for the archive in the manifest's spec.objectStore." };
         var command = new Command(
-            "restore", "Create a cluster from a snapshot. It is usable at once, and pages are copied in the background.\n\nExample: ./redoubt snapshot restore before-upgrade --as trial --detach")
+            "restore", $"{SharedVerbs.Summary("snapshot restore")}\n\nExample: ./redoubt snapshot restore before-upgrade --as trial --detach")
         {
             snapshot, restored, restoredDir, port, groups, file, key, detach, name, dir,
         };

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Redoubt.CommandLine;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Local;
@@ -22,10 +23,9 @@ internal static class StatusCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var output = ClusterOptions.Output("wide");
-        output.Description = "Output format; wide adds the epoch and each copy's position in the WAL.";
+        var output = SharedOptions.Output("wide").WithNote("wide adds the epoch and each copy's position in the WAL.");
         var watch = new Option<bool>("--watch") { Description = "Refresh every second until Ctrl-C. With -o json, each refresh is one document." };
-        var command = new Command("status", "Show cluster status.\n\nExample: ./redoubt status -o json") { name, dir, output, watch };
+        var command = new Command("status", $"{SharedVerbs.Summary("status")}\n\nExample: ./redoubt status -o json") { name, dir, output, watch };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);

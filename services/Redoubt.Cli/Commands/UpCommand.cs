@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Redoubt.Cli.Commands.Branches;
+using Redoubt.CommandLine;
 using Redoubt.Control.Values;
 using Redoubt.Local;
 using Redoubt.Local.Archives;
@@ -17,72 +18,58 @@ internal static class UpCommand
 {
     public static Command Create()
     {
-        var name = new Option<string?>("--name") { Description = "Cluster name (default: demo, or the name in the manifest)." };
+        var name = SharedOptions.Cluster<string?>().WithNote("Default: the manifest's, or demo.");
         var dir = ClusterOptions.Dir();
-        var postgres = new Option<int?>("--postgres") { Description = "PostgreSQL major version: 17, 18 or 19 (default: 17)." };
+        var postgres = SharedOptions.Value<int?>("--postgres", "MAJOR", "PostgreSQL version: 17, 18 or 19 (default: 17).");
         var copies = new Option<int?>("--copies") { Description = "Number of storage copies: 6, 3 or 1 (default: 6)." };
-        var groups = new Option<int?>("--groups") { Description = "Number of protection groups over which pages are striped (default: 1)." };
-        var pageCopies = new Option<int?>("--page-copies")
-        {
-            Description = "Number of copies that hold each page: 6 or 3. All copies hold the WAL (default: all copies, or as before).",
-        };
-        var pageShards = new Option<int?>("--page-shards")
-        {
-            Description = "Number of shards into which pages are divided: 1, or 2 with --page-copies 3 (default: 1, or as before).",
-        };
-        var port = new Option<int?>("--port") { Description = "PostgreSQL port. If it is in use, the next free one is taken (default: 5432)." };
-        var replicas = new Option<int?>("--replicas") { Description = "Number of read replicas (default: 0, or the current number)." };
+        var groups = SharedOptions.Value<int?>("--groups", "N", "Protection groups that stripe pages (default: 1).");
+        var pageCopies = SharedOptions.Value<int?>("--page-copies", "N", "Copies that hold each page: 6 or 3 (default: all).");
+        var pageShards = SharedOptions.Value<int?>("--page-shards", "N", "Shards: 1, or 2 with --page-copies 3 (default: 1).");
+        var port = SharedOptions.Value<int?>("--port", "PORT", "Port, or the next free one (default: 5432).");
+        var replicas = SharedOptions.Value<int?>("--replicas", "N", "Number of read replicas (default: 0).");
         var manifest = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest, as for kubectl apply, or - for standard input. Options override it." };
-        var archive = new Option<string?>("--archive") { Description = "Archive continuously to s3://bucket/prefix or file:///folder. The usual AWS variables give the endpoint and credentials. none turns archiving off." };
+        var archive = SharedOptions.Text(
+            "--archive", "URL", "s3://bucket/prefix (with the usual AWS variables) or file:///folder. none turns archiving off.");
         var key = ArchiveOptions.Key();
-        var restoreKey = new Option<string?>("--restore-key") { Description = "Key file for the archive in the manifest's spec.bootstrap.restore (default: --archive-key)." };
+        var restoreKey = SharedOptions.Text(
+            "--restore-key", "FILE", "Key of the archive in the manifest's spec.bootstrap.restore (default: --archive-key).");
         var retention = ArchiveOptions.Retention();
         var tls = ClusterOptions.Tls();
         var gateway = new Option<string?>("--gateway")
         {
-            Description = "Run a gateway, whose sessions survive a switchover, a restart and a sleep. Alone it means on (default: off, or as before).",
+            Description = "Run a gateway, whose sessions survive switchovers, restarts and sleep (default: off). The options below turn it on too.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         gateway.AcceptOnlyFromAmong("on", "off");
-        var gatewayPort = new Option<int?>("--gateway-port") { Description = "Gateway port; implies --gateway. If it is in use, the next free one is taken (default: a free port, which is kept)." };
-        var sleepAfter = new Option<string?>("--sleep-after") { Description = "Stop PostgreSQL after this idle time, such as 5m, until a client needs it; implies --gateway. never turns that off." };
-        var pool = new Option<string?>("--pool")
-        {
-            Description = "Let the sessions of each database and role share this many backends, such as 20; implies --gateway. "
-                + "off ends that (default: off, or as before).",
-        };
-        var reads = new Option<string?>("--reads")
-        {
-            Description = "Reads that go to replicas. primary: none; read-only: read-only transactions; auto: also statements that only "
-                + "read. The last two imply --gateway (default: primary, or as before).",
-        };
-        var history = new Option<string?>("--history")
-        {
-            Description = "Keep page versions and WAL for this long, such as 24h, for branches, diff and undo. "
-                + "off ends that (default: off, or as before).",
-        };
-        var historyMaxSize = new Option<string?>("--history-max-size")
-        {
-            Description = "Size limit of the history window on each copy, such as 10GiB "
-                + "(default: a quarter of the file system, or as before).",
-        };
-        var loadHistory = new Option<string?>("--load-history")
-        {
-            Description = "Keep samples of the active sessions for this long, from 1h to 7d, for load and console. "
-                + "off ends the sampling (default: 7d, or as before).",
-        };
+        var gatewayPort = SharedOptions.Value<int?>("--gateway-port", "PORT", "Gateway port, or the next free one (default: any).");
+        var sleepAfter = SharedOptions.Text(
+            "--sleep-after", "DURATION", "Stop PostgreSQL after this idle time, such as 5m, until a client needs it (default: never).");
+        var pool = SharedOptions.Text(
+            "--pool", "N|off", "Let the sessions of each database and role share N backends (default: off).");
+        var reads = SharedOptions.Text(
+            "--reads", "MODE", "Reads that go to replicas. primary (default): none; read-only: read-only transactions; auto: also statements that only read.");
+        var history = SharedOptions.Text(
+            "--history", "DURATION|off", "Keep the past for this long, such as 24h, for branches, diff and undo (default: off).");
+        var historyMaxSize = SharedOptions.Text(
+            "--history-max-size", "SIZE", "Its limit on each copy, such as 10GiB (default: a quarter of the file system).");
+        var loadHistory = SharedOptions.Text(
+            "--load-history", "DURATION", "Keep samples of active sessions for load and console: 1h to 7d, or off (default: 7d).");
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
-        var command = new Command("up", "Start a cluster, and create it if it does not exist.\n\nExample: ./redoubt up --copies 3 --port 5433 --detach")
+        var command = new SectionedCommand(
+            "up",
+            "Start a cluster, and create it if it does not exist. The defaults are for a new cluster; one that exists keeps its settings.\n\n"
+            + "Example: ./redoubt up --copies 3 --port 5433 --detach")
         {
-            name, dir, postgres, copies, groups, pageCopies, pageShards,
-            replicas, port, manifest, archive, key, restoreKey, retention, tls, gateway, gatewayPort, sleepAfter,
-            pool, reads, history, historyMaxSize, loadHistory, detach,
+            { "Cluster", name, dir, manifest, postgres, port, replicas, tls, detach },
+            { "Storage", copies, pageCopies, pageShards, groups },
+            { "History and backup", history, historyMaxSize, loadHistory, archive, retention, key, restoreKey },
+            { "Gateway", gateway, gatewayPort, sleepAfter, pool, reads },
         };
         command.SetAction(async (parsed, cancellation) =>
         {
             var read = parsed.GetValue(manifest) is { } file ? await ManifestReader.ReadAsync(file, parsed.GetValue(name), cancellation) : null;
             string? named = parsed.GetValue(name) ?? read?.Cluster.Metadata.Name;
-            var request = new UpRequest(named ?? "demo")
+            var request = new UpRequest(named ?? ClusterOptions.DefaultName)
             {
                 Postgres = parsed.GetValue(postgres),
                 Copies = parsed.GetValue(copies),

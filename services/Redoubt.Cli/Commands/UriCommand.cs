@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Redoubt.Cli.Commands.Branches;
+using Redoubt.CommandLine;
 using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
@@ -12,7 +13,7 @@ internal static class UriCommand
 {
     public static Command Create()
     {
-        var (name, dir, replica, branch) = (ClusterOptions.Name(), ClusterOptions.Dir(), Replica(), BranchOptions.Branch());
+        var (name, dir, replica, branch) = (ClusterOptions.Name(), ClusterOptions.Dir(), Replica(), SharedOptions.Branch());
         var command = new Command("uri", "Print a cluster's connection URI and nothing else.\n\nExample: ./redoubt uri --replica 0")
         {
             name, dir, replica, branch,

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Redoubt.Cli.Commands.Branches;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Gateway;
@@ -17,7 +18,7 @@ internal static class VerifyClusterCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var output = ClusterOptions.Output();
-        var branch = BranchOptions.Branch();
+        var branch = SharedOptions.Branch();
         var command = new Command(
             "cluster", "Compare all copies at one LSN, compare storage with the caches of the primary and replicas, and run amcheck.\n\nExample: ./redoubt verify cluster -o json")
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Cli.Commands;
+using Redoubt.CommandLine;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Spectre.Console;
@@ -15,7 +16,8 @@ internal static class ListCommand
     {
         var output = ClusterOptions.Output();
         var command = new Command(
-            "list", "List the clusters in the default directory, with state, port and size.\n\nExample: ./redoubt list -o json")
+            "list",
+            $"{SharedVerbs.Summary("list")} Those that --dir has put elsewhere are left out.\n\nExample: ./redoubt list -o json")
         {
             output,
         };

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Redoubt.Cli.Commands;
+using Redoubt.CommandLine;
 using Redoubt.Control.Values;
 using Redoubt.Local;
 using Redoubt.Local.Children;
@@ -21,9 +22,9 @@ internal static class LogsCommand
                 + "(default: all, in time order).",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new lines until Ctrl-C." };
+        var follow = SharedOptions.Follow();
         var tail = new Option<int?>("--tail", "-n") { Description = "Start with the last N lines (default: all)." };
-        var command = new Command("logs", "Print the logs of a cluster's processes.\n\nExample: ./redoubt logs compute -f")
+        var command = new Command("logs", $"{SharedVerbs.Summary("logs")}\n\nExample: ./redoubt logs compute -f")
         {
             process, follow, tail.Within(0, int.MaxValue), name, dir,
         };

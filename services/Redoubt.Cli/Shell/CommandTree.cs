@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
+using System.CommandLine.Help;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
@@ -9,44 +9,33 @@ using Redoubt.Cli.Commands.Streams;
 using Redoubt.Cli.Commands.Upgrades;
 using Redoubt.Cli.Commands.WebConsole;
 using Redoubt.Cli.Inspect;
-using Redoubt.Control.Imports;
-using Redoubt.Control.Values;
+using Redoubt.CommandLine;
 using Redoubt.Local;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Shell;
 
-/// <summary>All commands of the program, and the checks that every argument passes before a command sees it.</summary>
+/// <summary>All commands of the program.</summary>
 internal static class CommandTree
 {
-    /// <summary>PATH_MAX: no name, path or URL is longer.</summary>
-    private const int LongestValue = 4096;
+    /// <summary>The commands that need the sources.</summary>
+    private static readonly string[] CloneOnly = ["kind", "test", "simulate", "pack", "bench failover"];
 
     /// <summary>Tells <see cref="CommandName"/> of the commands.</summary>
-    public static void Announce() => CommandName.Commands = new(() => [.. Build().Subcommands.Select(c => c.Name), "--help"]);
+    public static void Announce() => CommandName.Commands = new(() => [.. Create().Subcommands.Select(c => c.Name), "--help"]);
 
-    public static RootCommand Create()
+    public static RootCommand Create() => Create(Installation.IsPresent);
+
+    public static RootCommand Create(bool isInstalled)
     {
-        var root = Build();
-        foreach (var symbol in Walk(root).SelectMany(node => node.Command.Options.Prepend<Symbol>(node.Command)))
-        {
-            if (symbol.Description is { } description)
-            {
-                symbol.Description = CommandName.AsTyped(description);
-            }
-        }
-
-        return root;
-    }
-
-    /// <summary>The commands, with their help as a checkout shows it.</summary>
-    public static RootCommand Build()
-    {
-        var root = new RootCommand("Stock PostgreSQL over a log-only, quorum-replicated storage service.\n\nExample: ./redoubt up")
+        var help = new CommandHelp(isInstalled);
+        var root = new RootCommand("Stock PostgreSQL over a log-only, quorum-replicated storage service.")
         {
             UpCommand.Create(),
             DownCommand.Create(),
             SleepCommand.Create(),
+            WakeCommand.Create(),
             StatusCommand.Create(),
             ListCommand.Create(),
             LogsCommand.Create(),
@@ -58,7 +47,7 @@ internal static class CommandTree
             DrillCommand.Create(),
             ReplicaCommand.Create(),
             FailoverCommand.Create("failover", "Kill the primary and promote a replica on the same port."),
-            FailoverCommand.Create("switchover", "Shut the primary down cleanly and promote a replica on the same port."),
+            FailoverCommand.Create("switchover", SharedVerbs.Summary("switchover")),
             BranchCommand.Create(),
             HistoryCommands.List(),
             HistoryCommands.Diff(),
@@ -73,6 +62,7 @@ internal static class CommandTree
             PromoteCommand.Create(),
             UpgradeCommand.Create(),
             StorageCommand.Create(),
+            KindCommand.Create(),
             TestCommand.Create(),
             SimulateCommand.Create(),
             new Command("verify", "Verify stored data and the redo engine.\n\nExample: ./redoubt verify cluster")
@@ -83,9 +73,16 @@ internal static class CommandTree
             BenchCommand.Create(),
             PackCommand.Create(),
             CompletionCommand.Create(),
+            HelpCommands.Help(help),
+            HelpCommands.Version(),
             SuperviseCommand.Create(),
         };
-        root.HelpName = "redoubt";
+        root.Options.OfType<HelpOption>().Single().Action = help;
+        foreach (var command in Walk(root).Select(node => node.Command).Where(NeedsClone).ToList())
+        {
+            command.Hidden = isInstalled;
+        }
+
         return root;
     }
 
@@ -94,52 +91,29 @@ internal static class CommandTree
         command.Subcommands.Where(below => !below.Hidden).SelectMany(Walk).Prepend((WordsOf(command), command));
 
     /// <exception cref="CliException">The arguments fit no command.</exception>
-    public static ParseResult Parse(IReadOnlyList<string> arguments)
+    public static ParseResult Parse(IReadOnlyList<string> arguments) =>
+        Parse(Create(), arguments, name => File.Exists(ClusterPaths.Of(name, null).Spec));
+
+    public static ParseResult Parse(RootCommand root, IReadOnlyList<string> arguments, Func<string, bool> clusterExists)
     {
         // Without response files: a value that begins with @ is a value.
-        var parsed = Create().Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if ((FirstError(parsed) ?? parsed.CommandResult.Children.Select(UnusableValue).FirstOrDefault(e => e is not null)) is not { } error)
-        {
-            return parsed;
-        }
-
-        error = UriArgument.Redact(error);
-        string[] words = [.. error.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries), "See", "./redoubt"];
-        throw new CliException(string.Join(' ', [.. words, .. WordsOf(parsed.CommandResult.Command), "--help"]), CliException.WrongUsage);
+        ParseResult Read(string[] line) => root.Parse(line, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = Read(arguments.Count == 0 ? ["--help"] : new PluginSpelling(Read, clusterExists).Translate([.. arguments]));
+        _ = Available(parsed.CommandResult.Command);
+        UsageErrors.Check(parsed);
+        return parsed;
     }
 
-    private static string? FirstError(ParseResult parsed)
-    {
-        if (parsed.Errors.Count == 0)
-        {
-            return null;
-        }
+    /// <summary>Such as <c>branch create</c>; empty for the root.</summary>
+    public static string PathOf(Command command) => string.Join(' ', WordsOf(command));
 
-        // A word that fits nowhere says more than what is missing because of it.
-        var error = parsed.Errors.FirstOrDefault(e => parsed.UnmatchedTokens.Any(t => e.Message.Contains(t, StringComparison.Ordinal)))
-            ?? parsed.Errors[0];
+    public static bool NeedsClone(Command command) => CloneOnly.Contains(PathOf(command));
 
-        // "Cannot parse argument 'x' for option '--port' as expected type 'System.Int32'": the type is ours, not the caller's.
-        return error.Message.Split(" as expected type ")[0].TrimEnd('.') + '.';
-    }
-
-    /// <summary>An empty value is an unset shell variable more often than not, and must not pass for the default.</summary>
-    private static string? UnusableValue(SymbolResult result)
-    {
-        string? name = result switch
-        {
-            OptionResult { Option.Name: not "--filter" } option => option.Option.Name,
-            ArgumentResult { Argument.Arity.MaximumNumberOfValues: 1 } argument => argument.Argument.Name,
-            _ => null,
-        };
-        return name is null ? null : result.Tokens.Select(token => token.Value switch
-        {
-            "" => $"{name} is empty; give it a value.",
-            { Length: > LongestValue } => $"{name} {UserText.Quote(token.Value)} is too long; use at most {LongestValue} characters.",
-            var text when text.Any(char.IsControl) => $"{name} {UserText.Quote(text)} has a control character; remove it.",
-            _ => null,
-        }).FirstOrDefault(error => error is not null);
-    }
+    /// <exception cref="CliException">An installation cannot run it.</exception>
+    public static Command Available(Command command) => command.Hidden && NeedsClone(command)
+        ? throw new CliException(
+            $"{PathOf(command)} needs Redoubt's sources, which an installation lacks; run it in a clone of the repository.")
+        : command;
 
     private static string[] WordsOf(Command command) =>
         command.Parents.OfType<Command>().FirstOrDefault() is { } parent ? [.. WordsOf(parent), command.Name] : [];

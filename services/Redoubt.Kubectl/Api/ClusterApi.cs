@@ -86,15 +86,14 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     /// <inheritdoc cref="PatchAsync(string, string, JsonObject)"/>
     public Task PatchBranchAsync(string name, JsonObject patch) => PatchAsync(DatabaseBranch.Plural, name, patch);
 
-    /// <summary>Deletes this very branch, and no later one of its name.</summary>
-    public Task DeleteBranchAsync(DatabaseBranch branch) => SendAsync(t => client.CustomObjects.DeleteNamespacedCustomObjectAsync(
-        Group, Version, ns, DatabaseBranch.Plural, branch.Name(), new V1DeleteOptions { Preconditions = new() { Uid = branch.Uid() } },
-        cancellationToken: t));
+    /// <summary>Deletes this object, and no later one of its name.</summary>
+    public Task DeleteAsync(string plural, V1ObjectMeta which) => SendAsync(t => client.CustomObjects.DeleteNamespacedCustomObjectAsync(
+        Group, Version, ns, plural, which.Name, new V1DeleteOptions { Preconditions = new() { Uid = which.Uid } }, cancellationToken: t));
 
     public async Task<IReadOnlyList<string>> NamesAsync(string plural) =>
         [.. (await ListAsync(plural)).Select(item => (string)item!["metadata"]!["name"]!)];
 
-    private async Task<JsonArray> ListAsync(string plural)
+    public async Task<JsonArray> ListAsync(string plural)
     {
         try
         {

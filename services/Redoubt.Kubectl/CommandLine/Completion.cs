@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Tools;
 
@@ -26,16 +27,18 @@ internal sealed class Completion(Grammar grammar, Signals signals)
         using var invocation = new Invocation(parsed, Limit, signals) { Name = words.FirstOrDefault() };
         string? previous = unfinished.Split('=') is [['-', ..] name, _] ? name : finished.LastOrDefault();
         var awaiting = Options.Common.Concat(Options.Tolerated).Concat(verb?.OwnOptions ?? [])
-            .FirstOrDefault(o => o is Option<string> && o.Aliases.Append(o.Name).Contains(previous));
+            .FirstOrDefault(o => o is not Option<bool> && o.Aliases.Append(o.Name).Contains(previous));
         try
         {
             var candidates = finished.Contains("--") ? []
                 : awaiting is not null ? await ValuesAsync(awaiting, invocation)
-                : unfinished.StartsWith('-') ? OptionNames(verb)
+                : unfinished.StartsWith('-') ? OptionNames(verb, words.FirstOrDefault())
                 : verb is null ? grammar.Verbs.Select(v => v.Name)
                 : verb.Actions.Count > 0 ? words switch
                 {
-                    [] => verb.Actions,
+                    [] when verb.DefaultAction is not null =>
+                        [.. verb.Actions.Select(a => a.Name), .. await (await invocation.ApiAsync()).NamesAsync(DatabaseCluster.Plural)],
+                    [] => verb.Actions.Select(a => a.Name),
                     [not ("create" or "list")] => await (await invocation.ApiAsync()).NamesAsync(verb.ActionKind),
                     _ => [],
                 }
@@ -55,19 +58,20 @@ internal sealed class Completion(Grammar grammar, Signals signals)
         return 0;
     }
 
-    private static IEnumerable<string> OptionNames(Verb? verb) =>
-        (verb?.OwnOptions ?? []).Concat([Options.Namespace, Options.Context, Options.Timeout]).Select(o => o.Name);
+    private static IEnumerable<string> OptionNames(Verb? verb, string? action) =>
+        (verb?.FindAction(action)?.Options ?? verb?.OwnOptions ?? [])
+            .Concat([Options.Namespace, Options.Context, Options.Timeout]).Select(o => o.Name).Append("--cluster");
 
     private static async Task<IEnumerable<string>> ValuesAsync(Option option, Invocation invocation) => option.Name switch
     {
         "--namespace" => (await (await invocation.ApiAsync()).NamespacesAsync()).Select(n => n.Name()),
         "--context" => (await invocation.Kubectl.CaptureAsync(["config", "get-contexts", "--output=name"], invocation.Deadline)).Output
             .Split('\n', StringSplitOptions.RemoveEmptyEntries),
-        _ when option.Name == "--snapshot" || option.HelpName == Options.Point =>
+        _ when option.Name == "--snapshot" || option.HelpName == SharedOptions.Point =>
             await (await invocation.ApiAsync()).NamesAsync(DatabaseSnapshot.Plural),
         "--branch" or "--from" => await (await invocation.ApiAsync()).NamesAsync(DatabaseBranch.Plural),
-        "--cluster" => await (await invocation.ApiAsync()).NamesAsync(DatabaseCluster.Plural),
-        "--by" => option.HelpName!.Split('|'),
+        "--name" => await (await invocation.ApiAsync()).NamesAsync(DatabaseCluster.Plural),
+        "--by" or "--output" => option.HelpName!.Split('|'),
         "--to" => (await invocation.ClusterAsync()).Status?.ReplicaPods?.Select(r => r.Name) ?? [],
         _ => [],
     };

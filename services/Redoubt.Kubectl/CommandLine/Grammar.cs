@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.Tools;
@@ -33,6 +34,12 @@ internal sealed class Grammar
 
             _root.Add(command);
         }
+
+        // A flag must not take the next word, which may be the name true or false.
+        foreach (var flag in _root.Subcommands.Prepend(_root).SelectMany(command => command.Options).OfType<Option<bool>>())
+        {
+            flag.Arity = ArgumentArity.Zero;
+        }
     }
 
     public IReadOnlyList<Verb> Verbs { get; }
@@ -45,29 +52,55 @@ internal sealed class Grammar
         return (parsed, verb, [.. parsed.GetResult(_words)?.Tokens.Select(t => t.Value) ?? []]);
     }
 
-    public async Task<int> RunAsync(string[] arguments, Signals signals)
+    /// <summary>Parses a line without what follows <c>--</c>. The verb is null when the line asks for the overview.</summary>
+    /// <exception cref="PluginException">Wrong usage.</exception>
+    public (ParseResult Parsed, Verb? Verb, string[] Words) Read(string[] line)
     {
-        string[] own = [.. arguments.TakeWhile(a => a != "--")];
-        string[] passed = [.. arguments.Skip(own.Length + 1)];
-        var (parsed, verb, words) = Parse(own is ["help", .. var topic] ? [.. topic, "--help"] : own);
-        if (verb is null && parsed.UnmatchedTokens is [var unknown, ..])
+        line = line switch
         {
-            string kind = unknown.StartsWith('-') ? "option" : "command";
-            throw PluginException.Usage($"There is no {kind} {unknown}; see kubectl redoubt --help");
+            ["help" or "version", "help" or "version" or "--help" or "-h"] => [],
+            ["help", .. var topic] => [.. topic, "--help"],
+            _ => LocalSpelling.Translate(line),
+        };
+        var (parsed, verb, words) = Parse(line);
+        if (parsed.UnmatchedTokens is [var unknown, ..] && (verb is null || unknown is [not '-', ..]))
+        {
+            string error = unknown switch
+            {
+                "version" or "--version" or "help" => $"{unknown} must stand alone",
+                ['-', ..] => Typo.NoOption(unknown, "", Options.Common),
+                _ => LocalSpelling.Advice(unknown) ?? Typo.NoCommand(unknown, "", [.. Verbs.Select(v => v.Name), "help", "version"]),
+            };
+            throw PluginException.Usage($"{error}; see kubectl redoubt --help");
         }
 
-        if (verb is null || parsed.GetResult(Options.Help) is { Implicit: false })
+        if (verb is not null && !AsksForHelp(parsed) && Mistake(line, parsed, verb, words) is { } mistake)
         {
-            Console.Write(verb is null ? Help.Overview(Verbs) : Help.Of(verb));
+            string sentence = string.Join(' ', UriArgument.Redact(mistake).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+            throw PluginException.Usage($"{sentence}; see kubectl redoubt {PathOf(verb, words)} --help");
+        }
+
+        return (parsed, verb, words);
+    }
+
+    public async Task<int> RunAsync(string[] arguments, Signals signals)
+    {
+        if (arguments is ["version" or "--version"])
+        {
+            Console.WriteLine(ProductVersion.Current);
             return 0;
         }
 
-        if (Mistake(own, parsed, verb, words) is { } mistake)
+        string[] own = [.. arguments.TakeWhile(a => a != "--")];
+        string[] passed = [.. arguments.Skip(own.Length + 1)];
+        var (parsed, verb, words) = Read(own);
+        if (verb is null || AsksForHelp(parsed))
         {
-            throw PluginException.Usage($"{UriArgument.Redact(mistake)}; see kubectl redoubt {verb.Name} --help");
+            Console.Write(verb is null ? Help.Of(Verbs) : Help.Of(verb, verb.FindAction(words.FirstOrDefault())));
+            return 0;
         }
 
-        using var invocation = new Invocation(parsed, Timeout(parsed, verb), signals)
+        using var invocation = new Invocation(parsed, Timeout(parsed, verb, words), signals)
         {
             Name = words is [{ Length: > 0 } name, ..] ? name : null,
             SecondWord = words is [_, { Length: > 0 } second] ? second : null,
@@ -78,6 +111,10 @@ internal sealed class Grammar
         return await verb.RunAsync(invocation);
     }
 
+    private static bool AsksForHelp(ParseResult parsed) => parsed.GetResult(Options.Help) is { Implicit: false };
+
+    private static string PathOf(Verb verb, string[] words) => $"{verb.Name} {verb.FindAction(words.FirstOrDefault())?.Name}".TrimEnd();
+
     private static string? Mistake(string[] arguments, ParseResult parsed, Verb verb, string[] words)
     {
         // The parser would read --force=false as --force and a word.
@@ -87,9 +124,20 @@ internal sealed class Grammar
             return $"{valued} takes no value";
         }
 
-        if (words.FirstOrDefault(w => w.StartsWith('-')) is { } unknown)
+        var action = verb.FindAction(words.FirstOrDefault()) ?? verb.DefaultAction;
+        if (action is null && verb.Actions.Count > 0)
         {
-            return $"There is no option {unknown} for {verb.Name}";
+            string[] names = [.. verb.Actions.Select(a => a.Name)];
+            string word = words.FirstOrDefault() ?? "";
+            return LocalSpelling.Advice($"{verb.Name} {word}")
+                ?? $"Write one of {string.Join(", ", names)} after {verb.Name}{Typo.Suggestion(word, names)}";
+        }
+
+        var allowed = action?.Options ?? verb.OwnOptions;
+        var foreign = verb.OwnOptions.Except(allowed).Where(o => parsed.GetResult(o) is { Implicit: false }).Select(o => o.Name);
+        if (words.Where(w => w.StartsWith('-')).Concat(foreign).FirstOrDefault() is { } unknown)
+        {
+            return Typo.NoOption(unknown, PathOf(verb, words), allowed.Concat(Options.Common));
         }
 
         return parsed.Errors is [var error, ..] ? error.Message.TrimEnd('.')
@@ -113,11 +161,11 @@ internal sealed class Grammar
         unused.ForEach(what => Console.Error.WriteLine($"{what} has no effect on {verb.Name}; see kubectl redoubt {verb.Name} --help"));
     }
 
-    private static TimeSpan Timeout(ParseResult parsed, Verb verb)
+    private static TimeSpan Timeout(ParseResult parsed, Verb verb, string[] words)
     {
         if (parsed.GetValue(Options.Timeout) is not { } text)
         {
-            return verb.DefaultTimeout;
+            return verb.FindAction(words.FirstOrDefault())?.Timeout ?? verb.DefaultTimeout;
         }
 
         try

@@ -1,55 +1,50 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 
 namespace Redoubt.Kubectl.CommandLine;
 
-/// <summary>The help texts. System.CommandLine's own would name the program by its file, not as it is typed.</summary>
+/// <summary>The pages of help.</summary>
 internal static class Help
 {
-    public static string Overview(IReadOnlyList<Verb> verbs) => $"""
-        Manage Redoubt's PostgreSQL clusters on Kubernetes.
+    private const string Program = "kubectl redoubt";
 
-        Usage: kubectl redoubt COMMAND [NAME] [options]
+    public static string Of(IReadOnlyList<Verb> verbs) => Overview.Of(
+        Program, "Manage Redoubt's PostgreSQL clusters on Kubernetes.", verbs.Select(v => v.Name), "psql shop -- -c 'SELECT version()'");
 
-        Commands:
-        {Table.Format([.. verbs.Select(v => new[] { v.Name, v.Summary })], "  ")}
-
-        Options:
-        {Table.Format([.. Options.Common.Select(o => Row(o, ""))], "  ")}
-
-        NAME may be left out when the namespace has one cluster. kubectl redoubt COMMAND --help describes a command.
-        kubectl redoubt --version prints the version of the plugin.
-
-        Example: kubectl redoubt psql demo -- -c 'SELECT version()'
-
-        """;
-
-    public static string Of(Verb verb)
+    /// <summary>Of the verb itself when the action is null.</summary>
+    public static string Of(Verb verb, VerbAction? action)
     {
-        string timeout = $" Default: {(int)verb.DefaultTimeout.TotalMinutes}m.";
-        var options = verb.OwnOptions.Concat(Options.Common).Select(o => Row(o, verb.Describe(o) + (o == Options.Timeout ? timeout : "")));
-        return $"""
-            {verb.Summary}
-
-            {verb.Details}
-
-            Usage: {Usage(verb)}
-
-            Options:
-            {Table.Format([.. options], "  ")}
-
-            {string.Join('\n', verb.Examples.Select(e => $"Example: kubectl redoubt {e}"))}
-
-            """;
+        string timeout = $" Default: {(int)(action?.Timeout ?? verb.DefaultTimeout).TotalMinutes}m.";
+        (string, string, string)[] rows =
+        [
+            .. (action is null ? verb.Actions : []).Select(a => ("Commands", a.Name, Summary(verb, a).Split(". ")[0].TrimEnd('.'))),
+            .. OptionsOf(verb, action).Select(o => ("Options", HelpPage.Label(o, o.HelpName), verb.Describe(o))),
+            .. Options.Common.Select(
+                o => ("Common options", HelpPage.Label(o, o.HelpName), o.Description + (o == Options.Timeout ? timeout : ""))),
+        ];
+        return new HelpPage().Paragraph(Summary(verb, action)).Paragraph((action?.Details ?? verb.Details).ReplaceLineEndings(" "))
+            .Paragraph($"Usage: {Usage(verb, action)}").Sections(rows).Examples(Examples(verb, action)).ToString();
     }
 
-    public static string Usage(Verb verb)
-    {
-        string first = verb.Actions.Count > 0 ? string.Join('|', verb.Actions) : "[NAME]";
-        string words = verb.Syntax ?? $"{first}{(verb.SecondWord is { } word ? $" [{word}]" : "")}";
-        string syntax = $"{words} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
-        return $"kubectl redoubt {verb.Name} {syntax}";
-    }
+    public static string Summary(Verb verb, VerbAction? action) =>
+        action is null ? verb.Summary : SharedVerbs.Summary($"{verb.Name} {action.Name}");
 
-    private static string[] Row(Option option, string text) =>
-        [$"{string.Join(", ", option.Aliases.Append(option.Name))} {option.HelpName}", text];
+    public static IReadOnlyList<Option> OptionsOf(Verb verb, VerbAction? action) =>
+        action?.Options ?? (verb.Actions.Count > 0 ? [] : verb.OwnOptions);
+
+    public static IEnumerable<string> Examples(Verb verb, VerbAction? action) =>
+        (action is null ? verb.Examples : [$"{verb.Name} {action.Name} {action.Example}"]).Select(example => $"{Program} {example}");
+
+    public static string Usage(Verb verb, VerbAction? action)
+    {
+        string words = verb switch
+        {
+            _ when action is not null => $"{action.Name} {action.Syntax}",
+            { Actions.Count: > 0 } => "COMMAND",
+            { Syntax: { } syntax } => syntax,
+            { SecondWord: { } word } => $"[NAME] [{word}]",
+            _ => "[NAME]",
+        };
+        return $"{Program} {$"{verb.Name} {words}".TrimEnd()} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
+    }
 }

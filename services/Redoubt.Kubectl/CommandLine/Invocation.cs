@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s;
+using Redoubt.CommandLine;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.Tools;
@@ -29,9 +30,13 @@ internal sealed class Invocation(ParseResult parsed, TimeSpan timeout, Signals s
 
     public KubectlProgram Kubectl { get; } = Options.Kubectl(parsed);
 
+    public bool IsJson => Options.Last(parsed, Options.Output) == "json";
+
     public bool Has(Option option) => parsed.GetResult(option) is { Implicit: false };
 
-    public string? Value(Option<string> option) => parsed.GetValue(option);
+    public string? Value(Option<string?> option) => parsed.GetValue(option);
+
+    public T Read<T>(OptionSet<T> options) => options.Read(parsed);
 
     /// <summary>The cluster that an argument or <see cref="Options.Cluster"/> names; null: neither does.</summary>
     public string? OrClusterOption(string? name) => Value(Options.Cluster) is not { } given ? name
@@ -56,6 +61,7 @@ internal sealed class Invocation(ParseResult parsed, TimeSpan timeout, Signals s
     /// <param name="question">Stands before their names when there are several.</param>
     public async Task<DatabaseCluster> ClusterAsync(string? name, string question)
     {
+        name = OrClusterOption(name);
         var api = await ApiAsync();
         return await api.ClusterAsync(name ?? await api.NamesAsync(DatabaseCluster.Plural) switch
         {
@@ -63,6 +69,22 @@ internal sealed class Invocation(ParseResult parsed, TimeSpan timeout, Signals s
             [var only] => only,
             var names => throw PluginException.Usage($"{question} {string.Join(' ', names)}"),
         });
+    }
+
+    /// <summary>Keeps the objects of the cluster that <see cref="Options.Cluster"/> names, which must exist; all without it.</summary>
+    public async Task<List<T>> OfClusterAsync<T>(IEnumerable<T> objects, Func<T, string> clusterOf)
+    {
+        string? cluster = Value(Options.Cluster) is { } given ? (await (await ApiAsync()).ClusterAsync(given)).Metadata.Name : null;
+        return [.. objects.Where(item => cluster is null || clusterOf(item) == cluster)];
+    }
+
+    /// <exception cref="PluginException"><see cref="Options.Cluster"/> names another cluster than the object's.</exception>
+    public void RequireCluster(string name, string cluster)
+    {
+        if (Value(Options.Cluster) is { } given && given != cluster)
+        {
+            throw new PluginException($"{name} belongs to {cluster}, not to {given}; correct the cluster's name, or leave it out.");
+        }
     }
 
     public void Dispose()

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 
 namespace Redoubt.Kubectl.CommandLine;
 
@@ -7,8 +8,8 @@ internal abstract class Verb
 {
     public abstract string Name { get; }
 
-    /// <summary>One line for the list of verbs.</summary>
-    public abstract string Summary { get; }
+    /// <summary>The first sentences of its help. Only a verb that the local command line lacks has its own.</summary>
+    public virtual string Summary => SharedVerbs.Summary(Name);
 
     /// <summary>What the verb's own help says after the summary.</summary>
     public abstract string Details { get; }
@@ -16,10 +17,13 @@ internal abstract class Verb
     /// <summary>Command lines, without the program's name.</summary>
     public abstract IReadOnlyList<string> Examples { get; }
 
-    public virtual IReadOnlyList<Option> OwnOptions => [];
+    public virtual IReadOnlyList<Option> OwnOptions => [.. Actions.SelectMany(action => action.Options).Distinct()];
 
     /// <summary>The words of which one stands in the place of NAME; none: it is a cluster's name.</summary>
-    public virtual IReadOnlyList<string> Actions => [];
+    public virtual IReadOnlyList<VerbAction> Actions => [];
+
+    /// <summary>The action when a cluster's name stands first, or nothing; null: an action must be written.</summary>
+    public virtual VerbAction? DefaultAction => null;
 
     /// <summary>Plural of the kind whose object the word after an action names.</summary>
     public virtual string ActionKind => "";
@@ -40,6 +44,8 @@ internal abstract class Verb
 
     /// <summary>What its help says of an option, which other verbs may share.</summary>
     public virtual string Describe(Option option) => option.Description ?? "";
+
+    public VerbAction? FindAction(string? word) => Actions.FirstOrDefault(action => action.Name == word);
 
     /// <returns>The exit status.</returns>
     public abstract Task<int> RunAsync(Invocation invocation);

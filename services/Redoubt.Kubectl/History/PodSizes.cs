@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.CommandLine;
 
@@ -9,11 +10,12 @@ namespace Redoubt.Kubectl.History;
 /// <summary>The options that size a <see cref="CommandPod"/>.</summary>
 internal static partial class PodSizes
 {
-    private static readonly Dictionary<string, Option<string>> Sizes = new()
+    private static readonly Dictionary<string, Option<string?>> Sizes = new()
     {
-        ["cpu"] = Options.Value("--cpu", "CPU", "CPU request and limit of the pod, such as 500m."),
-        ["memory"] = Options.Value("--memory", "SIZE", "Memory request and limit of the pod. Default limit: 1Gi."),
-        ["ephemeral-storage"] = Options.Value("--disk", "SIZE", "Ephemeral storage request and limit of the pod. Default limit: 10Gi."),
+        ["cpu"] = SharedOptions.Text("--cpu", "CPU", "CPU request and limit of the pod, such as 500m."),
+        ["memory"] = SharedOptions.Text("--memory", "SIZE", "Memory request and limit of the pod. Default limit: 1Gi."),
+        ["ephemeral-storage"] =
+        SharedOptions.Text("--disk", "SIZE", "Ephemeral storage request and limit of the pod. Default limit: 10Gi."),
     };
 
     public static IEnumerable<Option> All => Sizes.Values;

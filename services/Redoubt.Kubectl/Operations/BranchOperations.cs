@@ -37,7 +37,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
                 Console.WriteLine(output.TrimEnd());
             }
 
-            await api.DeleteBranchAsync(branch);
+            await api.DeleteAsync(DatabaseBranch.Plural, branch.Metadata);
             throw new PluginException($"{name} is not created: {branch.Status!.Message!.TrimEnd('.')}.");
         }
 
@@ -93,7 +93,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     public async Task DeleteAsync(DatabaseBranch branch)
     {
         string name = branch.Name();
-        await api.DeleteBranchAsync(branch);
+        await api.DeleteAsync(DatabaseBranch.Plural, branch.Metadata);
         await new Wait(deadline, $"branch {name} to be deleted", "The operator continues.").ForAsync(
             () => api.FindAsync<DatabaseBranch>(DatabaseBranch.Plural, name),
             b => b?.Uid() != branch.Uid(),

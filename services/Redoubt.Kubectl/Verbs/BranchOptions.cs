@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using Redoubt.CommandLine;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
@@ -14,27 +15,22 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary>The options that describe a branch, and the spec that they make.</summary>
 internal static partial class BranchOptions
 {
-    public static readonly Option<string> Script = Options.Value(
-        "--script", "FILE", "create, reset: SQL that runs before the first client gets in, such as for masking.");
+    public static readonly Option<string?> Script = SharedOptions.Script();
 
-    public static readonly Option<string> ScriptDatabase = Options.Value(
-        "--script-database", "DATABASE", "create, reset: where the script runs. Default: the application's database.");
+    public static readonly Option<string?> ScriptDatabase = SharedOptions.ScriptDatabase();
 
     /// <summary>As the CRD has them.</summary>
     private const int LongestScript = 131_072, LargestNumber = 99_999;
 
-    private static readonly Option<string> From = Options.Value("--from", "BRANCH", "create: the parent branch. Default: the cluster.");
-    private static readonly Option<string> At = Options.Value("--at", "LSN|TIME|SNAPSHOT", "create: where to start. Default: now.");
-    private static readonly Option<string> Expires = Options.Value(
-        "--expires", "DURATION", "create: delete the branch so long after its creation or last reset, such as 7d. Default: never.");
+    private static readonly Option<string?> From = SharedOptions.Parent();
+    private static readonly Option<string?> At = SharedOptions.BranchPoint();
+    private static readonly Option<string?> Expires = SharedOptions.Expires().WithNote("A reset starts the time again.");
 
-    private static readonly Option<string> MaxSize = Options.Value(
-        "--max-size", "SIZE", "create: limit of what the branch adds to each copy, such as 500Mi. Default: 10Gi.");
+    private static readonly Option<string?> MaxSize = SharedOptions.MaxSize();
 
-    private static readonly Option<string> SleepAfter = Options.Value(
-        "--sleep-after", "DURATION", "create: stop PostgreSQL after this idle time, or never. Default: 5m.");
+    private static readonly Option<string?> SleepAfter = SharedOptions.SleepAfter();
 
-    private static readonly Option<bool> Backup = Options.Flag("--backup", "create: archive the branch in the cluster's object store.");
+    private static readonly Option<bool> Backup = SharedOptions.Backup();
 
     public static IReadOnlyList<Option> All => [From, At, Expires, MaxSize, SleepAfter, Script, ScriptDatabase, Backup];
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.Api;
@@ -13,40 +14,29 @@ internal sealed class BranchVerb : Verb
 {
     private const int LongestName = 40;
 
-    private static readonly Option<string> Cluster = Options.Value("--cluster", "NAME", "create, list: the cluster, if there are several.");
-    private static readonly Option<string> As = Options.Value("--as", "NEW", "detach: name of the new cluster.");
-    private static readonly Option<bool> Off = Options.Flag("--off", "backup: turn it off. What is archived stays.");
-
-    private static readonly Dictionary<string, Option[]> ActionOptions = new()
-    {
-        ["create"] = [Cluster, .. BranchOptions.All],
-        ["list"] = [Cluster],
-        ["reset"] = [BranchOptions.Script, BranchOptions.ScriptDatabase],
-        ["delete"] = [],
-        ["detach"] = [As],
-        ["backup"] = [Off],
-    };
+    private static readonly Option<string?> As = SharedOptions.NewCluster();
+    private static readonly Option<bool> Off = SharedOptions.BackupOff();
 
     public override string Name => "branch";
 
-    public override string Summary =>
-        "Create, list, reset, delete, detach or back up branches: writable copies that share a cluster's storage.";
-
-    public override string Details => """
-        create and reset return when clients can connect with the Secret BRANCH-app. reset discards the branch's data and keeps
-        its address and passwords; one that fails or has not begun by --timeout is withdrawn. delete works also with children.
-        detach makes a cluster of the branch, and deletes the branch when that has all pages. Run it again after an interruption.
-        backup turns on the backup of a branch that exists; kubectl redoubt restore --branch restores it.
-        """;
+    public override string Details => "create and reset return when clients can connect with the Secret BRANCH-app.";
 
     public override IReadOnlyList<string> Examples =>
     [
         "branch create pr-123 --cluster shop --expires 7d --script mask.sql", "branch reset pr-123", "branch detach pr-123 --as staging",
     ];
 
-    public override IReadOnlyList<Option> OwnOptions => [Cluster, .. BranchOptions.All, As, Off];
-
-    public override IReadOnlyList<string> Actions => [.. ActionOptions.Keys];
+    public override IReadOnlyList<VerbAction> Actions =>
+    [
+        new("create", "BRANCH", "pr-123 --cluster shop --expires 7d", BranchOptions.All),
+        new("list", "", "--cluster shop -o json", [Options.Output]),
+        new(
+            "reset", "BRANCH", "pr-123", [BranchOptions.Script, BranchOptions.ScriptDatabase],
+            "A reset that fails or has not begun by --timeout is withdrawn."),
+        new("delete", "BRANCH", "pr-123", []),
+        new("detach", "BRANCH --as NEW", "pr-123 --as staging", [As], "Run it again after an interruption."),
+        new("backup", "BRANCH", "pr-123", [Off], "kubectl redoubt restore --branch restores the backup."),
+    ];
 
     public override string ActionKind => DatabaseBranch.Plural;
 
@@ -67,7 +57,13 @@ internal sealed class BranchVerb : Verb
 
     public override async Task<int> RunAsync(Invocation invocation)
     {
-        string action = Action(invocation);
+        string action = invocation.Name!;
+        if (action is not ("create" or "list") && invocation.Has(Options.Cluster))
+        {
+            string name = BranchName(invocation, action);
+            invocation.RequireCluster(name, (await (await invocation.ApiAsync()).BranchAsync(name)).Spec.Cluster);
+        }
+
         await (action switch
         {
             "list" => ListAsync(invocation),
@@ -96,8 +92,8 @@ internal sealed class BranchVerb : Verb
         }
 
         var api = await invocation.ApiAsync();
-        string? cluster = invocation.Value(Cluster) is { } given ? (await api.ClusterAsync(given)).Name() : null;
-        Console.WriteLine(Format((await api.BranchesAsync()).Where(b => cluster is null || b.Spec.Cluster == cluster)));
+        var branches = await invocation.OfClusterAsync(await api.BranchesAsync(), b => b.Spec.Cluster);
+        Console.WriteLine(invocation.IsJson ? JsonOutput.Of(branches) : Format(branches));
     }
 
     private static async Task CreateAsync(Invocation invocation, string name)
@@ -105,7 +101,7 @@ internal sealed class BranchVerb : Verb
         var spec = BranchOptions.Read(invocation, DateTimeOffset.UtcNow);
         var api = await invocation.ApiAsync();
         string? parents = spec.Parent is { } parent ? (await api.BranchAsync(parent)).Spec.Cluster : null;
-        var cluster = await invocation.ClusterAsync(invocation.Value(Cluster) ?? parents, "Write --cluster with one of:");
+        var cluster = await invocation.ClusterAsync(invocation.Value(Options.Cluster) ?? parents, "Write --cluster with one of:");
         if (parents is not null && parents != cluster.Name())
         {
             throw new PluginException($"{spec.Parent} is a branch of {parents}, not of {cluster.Name()}; leave --cluster out.");
@@ -134,17 +130,5 @@ internal sealed class BranchVerb : Verb
         string cluster = ObjectName.Checked(
             invocation.Value(As) ?? throw PluginException.Usage("Detach as what? Write --as NEW."), "cluster");
         await new BranchOperations(await invocation.ApiAsync(), invocation.Deadline).DetachAsync(name, cluster);
-    }
-
-    private string Action(Invocation invocation)
-    {
-        if (invocation.Name is not { } action || !ActionOptions.TryGetValue(action, out var allowed))
-        {
-            throw PluginException.Usage($"Write one of {string.Join(", ", Actions)} after branch; see kubectl redoubt branch --help");
-        }
-
-        return OwnOptions.Except(allowed).FirstOrDefault(invocation.Has) is { } unused
-            ? throw PluginException.Usage($"There is no option {unused.Name} for branch {action}; see kubectl redoubt branch --help")
-            : action;
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.History;
@@ -12,19 +13,16 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt console</c>.</summary>
 internal sealed class ConsoleVerb : Verb
 {
-    private static readonly Option<string> Port = Options.Value("--port", "PORT", "Port on 127.0.0.1. Default: a free one.");
+    private static readonly Option<string?> Port = SharedOptions.ConsolePort<string?>();
 
     public override string Name => "console";
 
-    public override string Summary => "Serve a read-only web console of a cluster on this machine.";
-
     public override string Details =>
-        "It prints its URL, with the token, as its first line, and runs until Ctrl+C.\n"
-        + "The history page starts a pod, which stays until the console ends. --timeout limits the start of that pod.";
+        "The history page starts a pod, which stays until the console ends. --timeout limits the start of that pod.";
 
     public override IReadOnlyList<string> Examples => ["console shop --port 8080"];
 
-    public override IReadOnlyList<Option> OwnOptions => [Port, Options.Cluster, .. PodSizes.All];
+    public override IReadOnlyList<Option> OwnOptions => [Port, .. PodSizes.All];
 
     public override int MostWords => 1;
 
@@ -36,7 +34,7 @@ internal sealed class ConsoleVerb : Verb
             : ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number) ? number
             : throw PluginException.Usage($"--port {UserText.Quote(text)} is not a valid port; use 1 to 65535, or leave it out.");
         var sizes = PodSizes.Read(invocation);
-        var cluster = await invocation.ClusterAsync(invocation.OrClusterOption(invocation.Name), "Which cluster?");
+        var cluster = await invocation.ClusterAsync();
         var api = await invocation.ApiAsync();
         await using var history = new KeptPod(invocation, api, cluster.Name(), sizes);
         await ConsoleServer.RunAsync(new KubernetesSource(invocation, api, cluster.Name(), history), port, invocation.Signals.Token);

@@ -9,8 +9,6 @@ internal sealed class ExportVerb : Verb
 {
     public override string Name => "export";
 
-    public override string Summary => "Copy a cluster into another PostgreSQL server, which then follows its changes.";
-
     public override string Details => """
         Returns when the copy is under way; import status, verify, cutover and cancel do the rest. The compute pods are replaced
         once, for the Secret and for wal_level = logical.
@@ -19,7 +17,7 @@ internal sealed class ExportVerb : Verb
     public override IReadOnlyList<string> Examples => ["export shop --to postgresql://postgres@other-rw/postgres"];
 
     public override IReadOnlyList<Option> OwnOptions =>
-        [ImportOptions.To, ImportOptions.Secret, ImportOptions.Databases, ImportOptions.Address];
+        [ImportOptions.To, ImportOptions.Secret, .. ImportOptions.Databases.All, ImportOptions.Address];
 
     public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);
 

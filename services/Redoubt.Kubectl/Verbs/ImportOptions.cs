@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
@@ -10,18 +11,18 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary>The options of <c>import</c> and <c>export</c>.</summary>
 internal static class ImportOptions
 {
-    public static readonly Option<string> From = Options.Value("--from", "URI", $"check, start: the source, {UriArgument.Help}");
-    public static readonly Option<string> To = Options.Value("--to", "URI", $"The target, {UriArgument.Help}");
-    public static readonly Option<string> Secret = Options.Value("--secret", "SECRET", "In place of a URI: a Secret with the key uri.");
-    public static readonly Option<string> Databases = Options.Value("--databases", "A,B", "Copy only these databases (default: all).");
-    public static readonly Option<bool> Physical = Options.Flag("--physical", "check, start: copy a base backup into a new cluster.");
-    public static readonly Option<string> Postgres = Options.Value("--postgres", "MAJOR", "start: version of a new cluster (default: 17).");
-    public static readonly Option<bool> Reverse = Options.Flag("--reverse", "cutover: keep the old server current, for a rollback.");
-    public static readonly Option<string> Address = Options.Value(
-        "--address", "HOST:PORT", "Where the other server reaches the primary (default: the Service NAME-rw).");
+    public static readonly Option<string?> From = SharedOptions.Source();
+    public static readonly Option<string?> To = SharedOptions.Target();
+    public static readonly Option<string?> Secret =
+        SharedOptions.Text("--secret", "SECRET", "In place of a URI: a Secret with the key uri.");
+    public static readonly OptionSet<string[]?> Databases = OptionSets.Databases();
+    public static readonly Option<bool> Physical = SharedOptions.Physical();
+    public static readonly Option<string?> Postgres = SharedOptions.Text("--postgres", "MAJOR", "Version of a new cluster (default: 17).");
+    public static readonly Option<bool> Reverse = SharedOptions.Reverse();
+    public static readonly Option<string?> Address = SharedOptions.Address().WithNote("Default: the Service NAME-rw.");
 
     /// <summary>What the options say of a new import or export, and the URI if no Secret has it yet.</summary>
-    public static (ImportSpec Spec, string? Uri) Read(Invocation invocation, Option<string> server)
+    public static (ImportSpec Spec, string? Uri) Read(Invocation invocation, Option<string?> server)
     {
         if (invocation.Has(server) == invocation.Has(Secret))
         {
@@ -38,7 +39,7 @@ internal static class ImportOptions
             throw PluginException.Usage(e.Message);
         }
 
-        string[]? databases = invocation.Has(Databases) ? [.. (invocation.Value(Databases) ?? "").Split(',').Distinct()] : null;
+        string[]? databases = invocation.Read(Databases);
         if (databases?.Contains("") == true || (databases is not null && invocation.Has(Physical)))
         {
             throw PluginException.Usage("--databases takes names that commas separate, and does not go with --physical.");

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Imports;
@@ -12,34 +11,29 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt import</c>. The actions after the start serve an export too.</summary>
 internal sealed class ImportVerb : Verb
 {
-    private static readonly Dictionary<string, Option[]> ActionOptions = new()
-    {
-        ["check"] = [From, Secret, Databases, Physical],
-        ["start"] = [From, Secret, Databases, Physical, Postgres],
-        ["status"] = [],
-        ["verify"] = [],
-        ["cutover"] = [Reverse, Address],
-        ["rollback"] = [],
-        ["cancel"] = [],
-    };
-
     public override string Name => "import";
 
-    public override string Summary => "Move a running PostgreSQL server into a cluster, with a short pause.";
-
-    public override string Details => """
-        check lists every obstacle, and changes no database. start takes an empty cluster or creates one, and returns when the copy
-        is under way. Both replace the compute pods once. verify compares every row. cutover returns when the target takes writes;
-        at --timeout it is withdrawn. rollback goes back after cutover --reverse. cancel removes slots and publications, and before
-        the cutover also the copied databases.
-        """;
+    public override string Details => "The commands after start serve an export too.";
 
     public override IReadOnlyList<string> Examples =>
         ["import start shop --secret old-superuser", "import status shop", "import cutover shop --reverse"];
 
-    public override IReadOnlyList<Option> OwnOptions => [From, Secret, Databases, Physical, Postgres, Reverse, Address];
-
-    public override IReadOnlyList<string> Actions => [.. ActionOptions.Keys];
+    public override IReadOnlyList<VerbAction> Actions =>
+    [
+        new(
+            "check", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, Physical],
+            "It changes no database, and replaces the compute pods once."),
+        new(
+            "start", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, Physical, Postgres],
+            "It replaces the compute pods once, and returns when the copy is under way. --physical needs a new cluster."),
+        new("status", "[NAME]", "shop -o json", [Options.Output]),
+        new("verify", "[NAME]", "shop", []),
+        new(
+            "cutover", "[NAME]", "shop --reverse", [Reverse, Address],
+            "It returns when the target takes writes. At --timeout it is withdrawn."),
+        new("rollback", "[NAME]", "shop", []),
+        new("cancel", "[NAME]", "shop", [], "Before the cutover, the copied databases are dropped."),
+    ];
 
     public override string ActionKind => DatabaseCluster.Plural;
 
@@ -49,22 +43,13 @@ internal sealed class ImportVerb : Verb
 
     public override async Task<int> RunAsync(Invocation invocation)
     {
-        if (invocation.Name is not { } action || !ActionOptions.TryGetValue(action, out var allowed))
-        {
-            throw PluginException.Usage($"Write one of {string.Join(", ", Actions)} after import.");
-        }
-
-        if (OwnOptions.Except(allowed).FirstOrDefault(invocation.Has) is { } other)
-        {
-            throw PluginException.Usage($"There is no option {other.Name} for import {action}.");
-        }
-
+        string action = invocation.Name!;
         if (invocation.Has(Address) && !invocation.Has(Reverse))
         {
             throw PluginException.Usage("--address is used only by --reverse; add that, or leave it out.");
         }
 
-        var (name, address) = (NameIn(invocation.SecondWord), AddressIn(invocation));
+        var (name, address) = (NameIn(invocation.OrClusterOption(invocation.SecondWord)), AddressIn(invocation));
         var (spec, uri) = action is "check" or "start" ? Read(invocation, From) : (new ImportSpec(), null);
         var fresh = action == "start" ? await NewClusterAsync(invocation, name) : null;
         var cluster = fresh ?? await invocation.ClusterAsync(name, "Which cluster?");
@@ -74,6 +59,7 @@ internal sealed class ImportVerb : Verb
         {
             "check" => operations.CheckAsync(spec, uri),
             "start" => operations.StartAsync(spec, uri),
+            "status" when invocation.IsJson => Console.Out.WriteLineAsync(JsonOutput.Of(operations.Status)),
             "status" => Console.Out.WriteLineAsync(string.Join('\n', operations.Status.Page())),
             "verify" => operations.VerifyAsync(),
             "cutover" => operations.CutOverAsync(ImportGoal.Cutover, invocation.Has(Reverse), address),

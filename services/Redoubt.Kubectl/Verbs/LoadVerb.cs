@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Control.Load;
 using Redoubt.Control.Load.Drawing;
 using Redoubt.Kubectl.CommandLine;
@@ -10,37 +11,22 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt load</c>.</summary>
 internal sealed class LoadVerb : Verb
 {
-    private static readonly Option<string> Since = Options.Value("--since", "TIME", LoadHelp.Since);
-    private static readonly Option<string> Until = Options.Value("--until", "TIME", LoadHelp.Until);
-    private static readonly Option<string> By = Options.Value("--by", LoadHelp.Dimensions, LoadHelp.By);
-    private static readonly Option<string> Branch = Options.Value("--branch", "BRANCH", LoadHelp.Branch);
-    private static readonly Option<string> Instance = Options.Value("--instance", "POD", LoadHelp.Instance);
-    private static readonly Option<string> Output = new("--output", "-o") { HelpName = "table|json", Description = "Output format." };
+    private static readonly OptionSet<LoadArguments> Shared = OptionSets.Load();
 
     public override string Name => "load";
-
-    public override string Summary => LoadHelp.Summary;
 
     public override string Details => "It reads the load history in a storage pod, through kubectl exec, and wakes no database.";
 
     public override IReadOnlyList<string> Examples => ["load shop --since 15m --by query"];
 
-    public override IReadOnlyList<Option> OwnOptions => [Since, Until, By, Branch, Instance, Output, Options.Cluster];
+    public override IReadOnlyList<Option> OwnOptions => Shared.All;
 
     public override int MostWords => 1;
 
     public override async Task<int> RunAsync(Invocation invocation)
     {
         string? name = invocation.OrClusterOption(invocation.Name);
-        var arguments = new LoadArguments
-        {
-            Since = invocation.Value(Since),
-            Until = invocation.Value(Until),
-            By = invocation.Value(By),
-            Branch = invocation.Value(Branch),
-            Instance = invocation.Value(Instance),
-            Output = invocation.Value(Output),
-        };
+        var arguments = invocation.Read(Shared);
         LoadQuery query;
         try
         {

@@ -11,9 +11,9 @@ internal sealed class LogsVerb : Verb
 {
     public override string Name => "logs";
 
-    public override string Summary => "Print the logs of PostgreSQL and its agent, from all pods.";
-
-    public override string Details => "Each line begins with its pod. --timeout limits the lookup of the cluster, not the output.";
+    public override string Details =>
+        "By default those of PostgreSQL and its agent. Each line begins with its pod. "
+        + "--timeout limits the lookup of the cluster, not the output.";
 
     public override IReadOnlyList<string> Examples => ["logs shop --storage -f"];
 

@@ -13,8 +13,6 @@ internal sealed class PromoteVerb : Verb
 {
     public override string Name => "promote";
 
-    public override string Summary => "Promote a standby cluster, which follows another cluster's archive.";
-
     public override string Details => """
         The cluster replays all that is archived, stops following and accepts writes. This cannot be undone.
         On a cluster that follows no archive, promote is a switchover.

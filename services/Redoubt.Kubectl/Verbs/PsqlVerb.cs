@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Kubectl.Api;
@@ -12,15 +13,13 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt psql</c>.</summary>
 internal sealed class PsqlVerb : Verb
 {
-    private static readonly Option<string> Branch = Options.Value("--branch", "BRANCH", "Connect to this branch, and wake it.");
-    private static readonly Option<string> At = Options.Value("--at", "ENTRY", "Connect to this entry of spec.pointInTimeReplicas.");
+    private static readonly Option<string?> Branch = SharedOptions.Branch();
+    private static readonly Option<string?> At = SharedOptions.Text("--at", "ENTRY", "Connect to this entry of spec.pointInTimeReplicas.");
 
     public override string Name => "psql";
 
-    public override string Summary => "Open psql on this machine, connected to the cluster.";
-
     public override string Details => """
-        Connects through a port-forward, with TLS, as the application's role. ARGS are psql's, and so is the exit status.
+        Runs on this machine, through a port-forward, with TLS, as the application's role. ARGS are psql's, and so is the exit status.
         --timeout limits the setup of the port-forward, not the session.
         """;
 
@@ -79,7 +78,7 @@ internal sealed class PsqlVerb : Verb
         }
 
         var branch = await (await invocation.ApiAsync()).BranchAsync(name);
-        return invocation.Name is { } cluster && cluster != branch.Spec.Cluster
+        return invocation.OrClusterOption(invocation.Name) is { } cluster && cluster != branch.Spec.Cluster
                 ? throw new PluginException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster}; leave the cluster's name out.")
 
             // A Secret of its name may be another's.

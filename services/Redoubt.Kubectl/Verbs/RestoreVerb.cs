@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
@@ -9,14 +10,13 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt restore</c>.</summary>
 internal sealed class RestoreVerb : Verb
 {
-    private static readonly Option<string> As = Options.Value("--as", "NEW", "Restore into a new cluster of this name.");
-    private static readonly Option<bool> InPlace = Options.Flag("--in-place", "Restore the cluster itself. The default without --as.");
-    private static readonly Option<string> Branch = Options.Value("--branch", "BRANCH", "With --as: restore the backup of this branch.");
+    private static readonly Option<string?> As = SharedOptions.NewCluster();
+    private static readonly Option<bool> InPlace = SharedOptions.InPlace().WithNote("The default without --as and --name.");
+    private static readonly Option<string?> Branch =
+        SharedOptions.Text("--branch", "BRANCH", "With --as: restore the backup of this branch.");
     private static readonly Option[] Targets = [Options.Snapshot, Options.ToTime, Options.ToLsn];
 
     public override string Name => "restore";
-
-    public override string Summary => "Restore a snapshot or a point in time (PITR), as a new cluster or in place.";
 
     public override string Details => """
         --as creates a cluster with the settings of NAME, but without its archive and TLS host names. NAME is not changed.
@@ -43,7 +43,7 @@ internal sealed class RestoreVerb : Verb
 
         var target = Target(invocation, isInPlace: newName is null);
         var branch = branchName is null ? null : await (await invocation.ApiAsync()).BranchAsync(branchName);
-        if (branch is not null && invocation.Name is { } other && other != branch.Spec.Cluster)
+        if (branch is not null && invocation.OrClusterOption(invocation.Name) is { } other && other != branch.Spec.Cluster)
         {
             throw new PluginException($"{branchName} is a branch of {branch.Spec.Cluster}, not of {other}; leave the cluster's name out.");
         }
@@ -68,6 +68,12 @@ internal sealed class RestoreVerb : Verb
         if (!isInPlace && invocation.Has(InPlace))
         {
             throw PluginException.Usage("--as makes a new cluster and --in-place changes this one; choose one.");
+        }
+
+        // Locally, the same line changes nothing.
+        if (isInPlace && !invocation.Has(InPlace) && invocation.Has(Options.Cluster))
+        {
+            throw PluginException.Usage("Write --as NEW for a new cluster, or --in-place to restore the named cluster itself.");
         }
 
         return Targets.Where(invocation.Has).ToList() switch

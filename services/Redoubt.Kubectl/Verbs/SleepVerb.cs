@@ -15,8 +15,6 @@ internal sealed class SleepVerb : Verb
 
     public override string Name => "sleep";
 
-    public override string Summary => "Stop an idle primary until a client of the gateway needs it.";
-
     public override string Details => "The cluster needs spec.gateway. Open transactions and direct connections keep the primary awake.";
 
     public override IReadOnlyList<string> Examples => ["sleep shop"];

@@ -18,15 +18,13 @@ internal sealed class StatusVerb : Verb
 
     public override string Name => "status";
 
-    public override string Summary => "List the clusters, or show one in detail.";
-
     public override string Details =>
-        "With NAME: the storage copies, the primary, replicas, gateways, pools, branches, streams, archive, history window and events.";
+        "It shows the primary, replicas, storage copies, gateways, pools, branches, streams, archive, history window and events.\n"
+        + "Without NAME it is the same as list.";
 
     public override IReadOnlyList<string> Examples => ["status shop"];
 
-    /// <summary>The history commands advise <c>status</c> with their own options.</summary>
-    public override IReadOnlyList<Option> OwnOptions => [Options.Cluster];
+    public override IReadOnlyList<Option> OwnOptions => [Options.Output];
 
     public override async Task<int> RunAsync(Invocation invocation)
     {
@@ -34,15 +32,16 @@ internal sealed class StatusVerb : Verb
         var api = await invocation.ApiAsync();
         if (named is null)
         {
-            // The columns are the server's. The first request gives the same errors as every other verb.
-            await api.NamesAsync(DatabaseCluster.Plural);
-            var table = await invocation.Kubectl.CaptureAsync(["get", "dbc"], invocation.Deadline);
-            Console.Write(table.Output);
-            Console.Error.Write(table.Errors);
-            return table.ExitCode;
+            return await new ListVerb().RunAsync(invocation);
         }
 
         var cluster = await api.ClusterAsync(named);
+        if (invocation.IsJson)
+        {
+            Console.WriteLine(JsonOutput.Of(cluster));
+            return 0;
+        }
+
         string name = cluster.Name();
         var status = cluster.Status ?? new DatabaseClusterStatus();
         Console.WriteLine($"{name}: {status.Phase ?? "Unknown"}\n{status.Message ?? cluster.Progress()}");
@@ -67,13 +66,15 @@ internal sealed class StatusVerb : Verb
             Console.WriteLine(mismatch.Message);
         }
 
+        Section($"Connect: kubectl redoubt psql {name} -n {api.Namespace}\n"
+            + $"Applications use the Service {cluster.WriteService()} and the Secret {name}-app.");
+        Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
         Section(Copies(status) + (status.PageLayout is { } pages ? $"\nPages: {pages.Message}" : ""));
         if (cluster.Condition(ConditionTypes.VolumesCanGrow) is { } growth)
         {
             Section(growth.Message);
         }
 
-        Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
         if (cluster.Condition(ConditionTypes.GatewayReady) is { } gateways)
         {
             Section(string.Join('\n', [gateways.Message, .. Sleep(status.Sleep)]));

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
@@ -13,22 +14,21 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt stream</c>.</summary>
 internal sealed class StreamVerb : Verb
 {
-    private static readonly Option<string> Cluster = Options.Value("--cluster", "NAME", "list: only the streams of this cluster.");
-    private static readonly Option<string> Tables = Options.Value(
-        "--tables", "A,B", "snapshot: only these tables, named as in SQL (default: all of the stream's).");
+    private static readonly Option<string?> Tables = SharedOptions.SnapshotTables<string?>();
 
     public override string Name => "stream";
-
-    public override string Summary => "List change streams, show one with its tables, or request a new snapshot.";
 
     public override string Details => "A stream is a ChangeStream object: create, change and delete it with kubectl.";
 
     public override IReadOnlyList<string> Examples =>
         ["stream list --cluster shop", "stream status orders", "stream snapshot orders --tables customers"];
 
-    public override IReadOnlyList<Option> OwnOptions => [Cluster, Tables];
-
-    public override IReadOnlyList<string> Actions => ["list", "status", "snapshot"];
+    public override IReadOnlyList<VerbAction> Actions =>
+    [
+        new("list", "", "--cluster shop", [Options.Output]),
+        new("status", "STREAM", "orders -o json", [Options.Output]),
+        new("snapshot", "STREAM", "orders --tables customers", [Tables]),
+    ];
 
     public override string ActionKind => ChangeStream.Plural;
 
@@ -49,17 +49,12 @@ internal sealed class StreamVerb : Verb
     {
         await ((invocation.Name, invocation.SecondWord) switch
         {
-            ("list" or "status", _) when invocation.Has(Tables) =>
-                throw PluginException.Usage($"There is no option --tables for stream {invocation.Name}."),
             ("list", null) => ListAsync(invocation),
             ("list", var word) => throw PluginException.Usage($"stream list takes no name; write kubectl redoubt stream status {word}."),
-            ("status" or "snapshot", null) =>
+            (_, null) =>
                 throw PluginException.Usage($"Which stream? Write kubectl redoubt stream {invocation.Name} STREAM."),
-            ("status" or "snapshot", _) when invocation.Has(Cluster) =>
-                throw PluginException.Usage($"There is no option --cluster for stream {invocation.Name}."),
             ("status", var name) => ShowAsync(invocation, name),
-            ("snapshot", var name) => RequestSnapshotAsync(invocation, name),
-            _ => throw PluginException.Usage("Write list, status or snapshot after stream; kubectl apply and kubectl delete do the rest."),
+            (_, var name) => RequestSnapshotAsync(invocation, name),
         });
         return 0;
     }
@@ -69,8 +64,8 @@ internal sealed class StreamVerb : Verb
     private static async Task ListAsync(Invocation invocation)
     {
         var api = await invocation.ApiAsync();
-        string? cluster = invocation.Value(Cluster) is { } given ? (await api.ClusterAsync(given)).Name() : null;
-        Console.WriteLine(Format((await api.StreamsAsync()).Where(s => cluster is null || s.Spec.Cluster == cluster)));
+        var streams = await invocation.OfClusterAsync(await api.StreamsAsync(), s => s.Spec.Cluster);
+        Console.WriteLine(invocation.IsJson ? JsonOutput.Of(streams) : Format(streams));
     }
 
     private static async Task<ChangeStream> FindAsync(ClusterApi api, string name) =>
@@ -91,6 +86,7 @@ internal sealed class StreamVerb : Verb
 
         var api = await invocation.ApiAsync();
         var stream = await FindAsync(api, name);
+        invocation.RequireCluster(name, stream.Spec.Cluster);
         if (tables.Find(table => !MayHave(stream, table)) is { } other)
         {
             throw new PluginException(
@@ -123,6 +119,13 @@ internal sealed class StreamVerb : Verb
     private static async Task ShowAsync(Invocation invocation, string name)
     {
         var stream = await FindAsync(await invocation.ApiAsync(), name);
+        invocation.RequireCluster(name, stream.Spec.Cluster);
+        if (invocation.IsJson)
+        {
+            Console.WriteLine(JsonOutput.Of(stream));
+            return;
+        }
+
         var status = stream.Status ?? new ChangeStreamStatus();
         Console.WriteLine($"{name}: {status.Phase ?? "Unknown"}\n{status.Message ?? "The operator has not reported on it yet"}");
         if (status.Conditions?.FirstOrDefault(c => c is { Type: ChangeStreamStatus.SlotAtRisk, Status: "True" }) is { } risk)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
@@ -9,14 +10,12 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt switchover</c>.</summary>
 internal sealed class SwitchoverVerb : Verb
 {
-    private static readonly Option<string> To = Options.Value("--to", "POD", "The replica. Default: the ready one with the least lag.");
+    private static readonly Option<string?> To = SharedOptions.Successor();
 
     public override string Name => "switchover";
 
-    public override string Summary => "Make a replica the primary.";
-
     public override string Details => """
-        The operator shuts the primary down and promotes the replica. No acknowledged commit is lost; connections drop once.
+        REPLICA is a pod. No acknowledged commit is lost; connections drop once.
         A switchover that has not begun by --timeout is withdrawn.
         """;
 

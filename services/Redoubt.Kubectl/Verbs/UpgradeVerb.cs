@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Redoubt.CommandLine;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
@@ -9,17 +10,16 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt upgrade</c>.</summary>
 internal sealed class UpgradeVerb : Verb
 {
-    private static readonly Option<string> Postgres = Options.Value("--postgres", "MAJOR", "The new major version, such as 18.");
-    private static readonly Option<string> Image = Options.Value("--image", "IMAGE", "Its image, if the cluster runs one of its own.");
-    private static readonly Option<string> Rehearse = Options.Value("--rehearse", "BRANCH", "Upgrade only a new branch of this name.");
-    private static readonly Option<bool> Rollback = Options.Flag("--rollback", "Return to the state and version before the last upgrade.");
+    private static readonly Option<string?> Postgres = SharedOptions.NewVersion<string?>();
+    private static readonly Option<string?> Image =
+        SharedOptions.Text("--image", "IMAGE", "Its image, if the cluster runs one of its own.");
+    private static readonly Option<string?> Rehearse = SharedOptions.Rehearse();
+    private static readonly Option<bool> Rollback = SharedOptions.Rollback();
 
     public override string Name => "upgrade";
 
-    public override string Summary => "Upgrade to a newer PostgreSQL major version in place, rehearse that, or roll it back.";
-
     public override string Details => """
-        The upgrade is rehearsed on a branch while the cluster serves. Then PostgreSQL pauses, and the gateways hold its clients.
+        After the rehearsal PostgreSQL pauses, and the gateways hold its clients.
         Findings such as replication slots or branches stop it before the pause, unless --force accepts them.
         --rollback says how many commits it loses, for which it runs psql. It needs --force unless there are none.
         """;
@@ -32,7 +32,7 @@ internal sealed class UpgradeVerb : Verb
     public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(60);
 
     public override string Describe(Option option) =>
-        option == Options.Force ? "Accept all findings, or the loss of commits in a rollback." : base.Describe(option);
+        option == Options.Force ? SharedOptions.ForceUpgrade().Description! : base.Describe(option);
 
     public override async Task<int> RunAsync(Invocation invocation)
     {

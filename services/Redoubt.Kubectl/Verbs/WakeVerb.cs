@@ -10,9 +10,7 @@ internal sealed class WakeVerb : Verb
 {
     public override string Name => "wake";
 
-    public override string Summary => "Start a sleeping primary.";
-
-    public override string Details => "A client of the gateway wakes it too. It sleeps again when it has been idle for spec.sleepAfter.";
+    public override string Details => "It sleeps again when it has been idle for spec.sleepAfter.";
 
     public override IReadOnlyList<string> Examples => ["wake shop"];
 

@@ -21,7 +21,7 @@ internal static class ArchiveRestore
             var finder = new TargetFinder(archive.Catalog, Console.Error.WriteLine)
             {
                 ConsentBy = request.AllowsUnverified ? null : "run ./redoubt restore with --allow-unverified",
-                IsVolumeImplied = (request.Volume is null || request.IsInPlace) && !request.Url.Contains(archive.Archive.Volume, StringComparison.OrdinalIgnoreCase),
+                IsVolumeImplied = (request.Volume is null || request.IsVolumeImplied) && !request.Url.Contains(archive.Archive.Volume, StringComparison.OrdinalIgnoreCase),
             };
             var point = await archive.AskAsync(named => finder.FindAsync(named.Volume, request.Target, cancellation), request.Understood);
             RequireSame("PostgreSQL", request.Postgres, point.Base.PgVersion);

@@ -12,7 +12,7 @@ internal sealed record RestoreRequest(string Url, string? KeyFile, RecoveryTarge
     public Guid? Volume { get; init; }
 
     /// <summary><see cref="Volume"/> is the cluster's own, and not the user's choice.</summary>
-    public bool IsInPlace { get; init; }
+    public bool IsVolumeImplied { get; init; }
 
     /// <summary>Several volumes are listed for the user to choose from, also when they are all of one cluster.</summary>
     public bool AsksWhichVolume { get; init; }

@@ -311,7 +311,7 @@ internal sealed class StatusReader : IDisposable
 
         if (compute.State is ProcessStates.Failed or ProcessStates.Fenced)
         {
-            return (ClusterPhases.Failed, $"compute is {compute.State}: {compute.Message ?? "see its log"}");
+            return (ClusterPhases.Failed, $"{compute.Name} is {compute.State}: {compute.Message ?? "see its log"}");
         }
 
         if (compute.State == ProcessStates.Ready || sleeps)
@@ -326,7 +326,7 @@ internal sealed class StatusReader : IDisposable
                 : (sleeps ? ClusterPhases.Sleeping : ClusterPhases.Ready, string.Join("; ", new[] { Following(spec, compute), compute.Message, Copying(storage), NotArchiving(storage) }.OfType<string>()) is { Length: > 0 } said ? said : null);
         }
 
-        string doing = compute.Message ?? $"compute is {compute.State}";
+        string doing = compute.Message ?? $"{compute.Name} is {compute.State}";
         return (
             compute.State is ProcessStates.Stopped or ProcessStates.Isolated ? ClusterPhases.Unavailable : ClusterPhases.Starting,
             Reasons(storage.Where(s => s.Message is not null), "") is { Length: > 0 } reasons ? $"{reasons}; {doing}" : doing);

@@ -30,7 +30,7 @@ internal static class CommandReference
         {
             string[] parts = (command.Description ?? "").Split("\n\nExample: ");
             page.Heading(name.Contains(' ', StringComparison.Ordinal) ? 4 : 3, $"redoubt {name}");
-            page.Paragraph(page.Describe(name, parts[0]));
+            page.Paragraph(page.Describe(name, parts[0]) + (CommandTree.NeedsClone(command) ? " Only in a clone." : ""));
             if (command.Subcommands.Count == 0)
             {
                 page.CodeBlock(parts[1..]);

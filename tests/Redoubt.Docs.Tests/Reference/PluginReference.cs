@@ -17,12 +17,22 @@ internal static class PluginReference
         page.Heading(2, "Commands");
         foreach (var verb in AllVerbs.Create())
         {
-            page.Heading(3, $"kubectl redoubt {verb.Name}");
-            page.Paragraph(page.Describe(verb.Name, verb.Summary));
-            page.CodeBlock([Help.Usage(verb), .. verb.Examples.Select(example => $"kubectl redoubt {example}")]);
-            page.Paragraph(string.Join('\n', verb.Details.Split('\n').Select(line => page.Describe(verb.Name, line))));
-            page.Table(Header, verb.OwnOptions.Select(option => Row(option, verb.Describe(option))));
-            page.Paragraph($"Default `--timeout`: {(int)verb.DefaultTimeout.TotalMinutes}m.");
+            foreach (var action in verb.Actions.Prepend(null))
+            {
+                page.Heading(action is null ? 3 : 4, $"kubectl redoubt {verb.Name} {action?.Name}".TrimEnd());
+                page.Paragraph(page.Describe(verb.Name, Help.Summary(verb, action)));
+                page.CodeBlock([Help.Usage(verb, action), .. Help.Examples(verb, action)]);
+                if ((action?.Details ?? verb.Details) is [_, ..] details)
+                {
+                    page.Paragraph(string.Join('\n', details.Split('\n').Select(line => page.Describe(verb.Name, line))));
+                }
+
+                page.Table(Header, Help.OptionsOf(verb, action).Select(option => Row(option, verb.Describe(option))));
+                if ((action is null ? verb.DefaultTimeout : action.Timeout) is { } timeout)
+                {
+                    page.Paragraph($"Default `--timeout`: {(int)timeout.TotalMinutes}m.");
+                }
+            }
         }
 
         string[] Row(Option option, string? description) =>

@@ -1,24 +1,29 @@
+using Redoubt.Control.Values;
+
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Help, completion, and what <c>kubectl redoubt</c> says about wrong input and a server that it cannot use.</summary>
 public sealed class PluginUsageTests
 {
     private const string Verbs =
-        "status psql switchover promote snapshot restore history recover diff undo branch stream import export upgrade bench sleep wake "
-        + "restart-gateways logs report load console";
+        "status list psql switchover promote snapshot restore history recover diff undo branch stream import export upgrade bench sleep "
+        + "wake restart-gateways logs report load console";
 
     [Fact]
-    public async Task Every_help_names_the_program_and_has_an_example()
+    public async Task Help_names_the_program_and_has_an_example()
     {
         using var plugin = await PluginRunner.OfAsync(null);
         string overview = await plugin.RunAsync(0);
         Assert.Equal(overview, await plugin.RunAsync(0, "help"));
-        foreach (string verb in Verbs.Split(' '))
+        Assert.All(Verbs.Split(' '), verb => Assert.Contains($"\n  {verb} ", overview));
+        Assert.Equal(ProductVersion.Current, (await plugin.RunAsync(0, "version")).Trim());
+
+        // HelpTests of Redoubt.Docs.Tests checks every page, without a process for each.
+        foreach (string command in (string[])["status", "branch create"])
         {
-            Assert.Contains($"\n  {verb} ", overview);
-            string help = await plugin.RunAsync(0, verb, "--help");
-            Assert.Contains($"\nUsage: kubectl redoubt {verb} ", help);
-            Assert.Contains($"\nExample: kubectl redoubt {verb} ", help);
+            string help = await plugin.RunAsync(0, [.. command.Split(' '), "--help"]);
+            Assert.Contains($"\nUsage: kubectl redoubt {command} ", help);
+            Assert.Contains($"\nExample: kubectl redoubt {command} ", help);
         }
     }
 
@@ -38,6 +43,7 @@ public sealed class PluginUsageTests
     [InlineData("restore demo --snapshot a --to-lsn 0/1", 2, "choose one")]
     [InlineData("restore demo --snapshot a --as b --in-place", 2, "choose one")]
     [InlineData("restore demo --snapshot a --as ../b", 2, "is not a valid name")]
+    [InlineData("restore --name demo --to-lsn 0/1", 2, "or --in-place")]
     [InlineData("restore demo --to-lsn 12", 2, "is not an LSN")]
     [InlineData("restore demo --to-time 01.12.2026", 2, "--to-time: ")]
     [InlineData("restore demo --to-time 2999-01-01", 1, "is in the future")]
@@ -53,7 +59,7 @@ public sealed class PluginUsageTests
     [InlineData("restore --branch a --in-place", 2, "restored into a new cluster")]
     [InlineData("restore --branch a --as b --snapshot c", 2, "no --snapshot")]
     [InlineData("branch detach a", 2, "Write --as NEW")]
-    [InlineData("stream create a", 2, "Write list, status or snapshot")]
+    [InlineData("stream create a", 2, "kubectl apply creates")]
     [InlineData("stream snapshot a --tables a.b.c", 2, "more than two parts")]
     [InlineData("stream status a --tables a", 2, "no option --tables")]
     [InlineData("stream status", 2, "Which stream?")]
@@ -132,7 +138,7 @@ public sealed class PluginUsageTests
     [InlineData("psql demo |", "")]
     [InlineData("restore demo --snapshot |", "yesterday")]
     [InlineData("restore --snapshot yesterday |", "demo")]
-    [InlineData("psql demo --|", "--superuser --replica --at --branch --namespace --context --timeout")]
+    [InlineData("psql demo --|", "--superuser --replica --at --branch --namespace --context --timeout --cluster")]
     public async Task Commands_names_and_options_are_completed(string typed, string offered)
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
@@ -13,29 +14,23 @@ namespace Redoubt.Cli.Commands.Branches;
 internal static class BranchCommand
 {
     public static Command Create() => new(
-        "branch", "Manage branches: writable copies that share their parent's pages.\n\nExample: ./redoubt branch create dev")
+        "branch", $"{SharedVerbs.Summary("branch")}\n\nExample: ./redoubt branch create dev")
     {
-        Make(), List(), Reset(), Update(), Delete(), DetachCommand.Create(),
+        Make(), List(), Reset(), Update(), SetBackup(), Delete(), DetachCommand.Create(),
     };
 
     private static Command Make()
     {
-        var (at, expires) = (BranchOptions.At(), BranchOptions.Expires());
-        var (maxSize, sleepAfter) = (BranchOptions.MaxSize(), BranchOptions.SleepAfter());
-        var from = new Option<string?>("--from") { Description = "Parent branch (default: the cluster)." };
-        var script = new Option<string?>("--script")
-        {
-            Description = "SQL file, or - for standard input, that runs once before any client gets in, such as for masking.",
-        };
-        var database = new Option<string?>("--script-database")
-        {
-            Description = "Database in which the script runs (default: the application's, else postgres).",
-        };
-        var backup = new Option<bool>("--backup") { Description = "Archive the branch beside the cluster, which needs an archive." };
+        var (at, expires) = (SharedOptions.BranchPoint(), SharedOptions.Expires());
+        var (maxSize, sleepAfter) = (SharedOptions.MaxSize(), SharedOptions.SleepAfter());
+        var from = SharedOptions.Parent();
+        var script = SharedOptions.Script().WithNote("- is standard input.");
+        var database = SharedOptions.ScriptDatabase();
+        var backup = SharedOptions.Backup();
         var start = Start();
         return OnOne(
             "create",
-            "Create a branch. It copies no data, and sleeps until a client connects.",
+            $"{SharedVerbs.Summary("branch create")} It sleeps until a client connects.",
             "dev --at '30 seconds ago' --expires 7d",
             [from, at, expires, maxSize, sleepAfter, script, database, backup, start],
             parsed => new BranchRequest(BranchVerb.Create)
@@ -58,10 +53,10 @@ internal static class BranchCommand
 
     private static Command Reset()
     {
-        var (at, start) = (BranchOptions.At(), Start());
+        var (at, start) = (SharedOptions.BranchPoint(), Start());
         return OnOne(
             "reset",
-            "Discard a branch's changes, and start it again from its parent as that is now. Its URI stays, and its script runs again.",
+            SharedVerbs.Summary("branch reset"),
             "dev",
             [at, start],
             parsed => new BranchRequest(BranchVerb.Reset) { At = BranchOptions.ReadPoint(parsed.GetValue(at)) },
@@ -71,8 +66,8 @@ internal static class BranchCommand
 
     private static Command Update()
     {
-        var (expires, maxSize, sleepAfter) = (BranchOptions.Expires(), BranchOptions.MaxSize(), BranchOptions.SleepAfter());
-        var backup = new Option<string?>("--backup") { Description = "Turn the branch's backup on or off. What is archived stays." };
+        var (expires, maxSize, sleepAfter) = (SharedOptions.Expires(), SharedOptions.MaxSize(), SharedOptions.SleepAfter());
+        var backup = new Option<string?>("--backup") { Description = SharedVerbs.Summary("branch backup") };
         backup.AcceptOnlyFromAmong("on", "off");
         Option[] options = [expires, maxSize, sleepAfter, backup];
         foreach (var option in options)
@@ -82,7 +77,7 @@ internal static class BranchCommand
 
         return OnOne(
             "update",
-            "Change a branch's expiry, size limit, idle time or backup.",
+            "Change a branch's expiry, size limit, idle time or backup. A new expiry counts from now.",
             "dev --expires 30d --max-size 20GiB",
             options,
             parsed => !options.Any(parsed.IsGiven)
@@ -98,9 +93,21 @@ internal static class BranchCommand
             (_, branch) => $"Updated branch {branch.Name}; its size limit is {Size(branch.MaxBytes)}{Expiry(branch)}.{Backup(branch)}");
     }
 
+    private static Command SetBackup()
+    {
+        var off = SharedOptions.BackupOff();
+        return OnOne(
+            "backup",
+            SharedVerbs.Summary("branch backup"),
+            "dev --off",
+            [off],
+            parsed => new BranchRequest(BranchVerb.Update) { Backup = !parsed.GetValue(off) },
+            (request, branch) => $"The backup of branch {branch.Name} is {(request.Backup == true ? $"on.{Backup(branch)}" : "off.")}");
+    }
+
     private static Command Delete() => OnOne(
         "delete",
-        "Delete a branch and end its sessions. Its own branches stay.",
+        SharedVerbs.Summary("branch delete"),
         "dev",
         [],
         _ => new BranchRequest(BranchVerb.Delete),
@@ -109,7 +116,10 @@ internal static class BranchCommand
     private static Command List()
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
-        var command = new Command("list", "List the branches.\n\nExample: ./redoubt branch list -o json") { name, dir, output };
+        var command = new Command("list", $"{SharedVerbs.Summary("branch list")}\n\nExample: ./redoubt branch list -o json")
+        {
+            name, dir, output,
+        };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);

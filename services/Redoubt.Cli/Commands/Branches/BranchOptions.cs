@@ -17,23 +17,6 @@ internal static partial class BranchOptions
 
     public static Argument<string> Name() => new("NAME") { Description = "Branch name, of lower-case letters, digits and '-'." };
 
-    /// <summary><c>--branch</c> of a command that otherwise acts on the cluster.</summary>
-    public static Option<string?> Branch() => new("--branch") { Description = "Use this branch instead of the cluster." };
-
-    public static Option<string?> At() => new("--at")
-    {
-        Description = "The parent's state to start from: an LSN, a snapshot's name, or a time such as '30 seconds ago' (default: now).",
-    };
-
-    public static Option<string?> Expires() =>
-        new("--expires") { Description = "Delete the branch after this time from now, such as 7d or 12h, or never (default: never)." };
-
-    public static Option<string?> MaxSize() =>
-        new("--max-size") { Description = "Limit of what the branch adds to one storage copy, such as 500MiB (default: 10GiB)." };
-
-    public static Option<string?> SleepAfter() =>
-        new("--sleep-after") { Description = "Stop the branch's PostgreSQL after this idle time, or never (default: 5m)." };
-
     public static string RequireName(string name) =>
         BranchName.IsValid(name) ? name : throw Wrong($"{UserText.Quote(name)} is not a valid branch name; {BranchName.Rule}.");
 

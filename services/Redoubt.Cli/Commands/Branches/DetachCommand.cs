@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
@@ -13,8 +14,8 @@ internal static class DetachCommand
     public static Command Create()
     {
         var (branch, name, dir) = (BranchOptions.Name(), ClusterOptions.Name(), ClusterOptions.Dir());
-        var made = new Option<string>("--as") { Description = "Name of the new cluster.", Required = true };
-        var madeDir = new Option<string?>("--as-dir") { Description = "Directory of the new cluster (default: .redoubt/NEW)." };
+        var made = SharedOptions.NewCluster().AsRequired();
+        var madeDir = ClusterOptions.NewDir();
         var port = new Option<int?>("--port")
         {
             Description = "PostgreSQL port. If it is in use, the next free one is taken (default: the source's).",
@@ -24,8 +25,8 @@ internal static class DetachCommand
             Description = "Leave the new cluster running in the background, which is the default. With false, Ctrl-C stops it.",
             DefaultValueFactory = _ => true,
         };
-        const string Does = "Turn a branch into a cluster of its own. The branch is deleted when that cluster has all of its pages.";
-        var command = new Command("detach", $"{Does}\n\nExample: ./redoubt branch detach dev --as staging")
+        string does = SharedVerbs.Summary("branch detach");
+        var command = new Command("detach", $"{does}\n\nExample: ./redoubt branch detach dev --as staging")
         {
             branch, made, madeDir, port.Within(1, 65_535), detach, name, dir,
         };

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Requests;
 
@@ -10,8 +11,8 @@ internal static class SleepCommand
     public static Command Create()
     {
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
-        const string Does = "Stop PostgreSQL until a client of the gateway needs it. Idle sessions of the gateway stay open.";
-        var command = new Command("sleep", $"{Does}\n\nExample: ./redoubt sleep --name demo") { name, dir };
+        string does = SharedVerbs.Summary("sleep");
+        var command = new Command("sleep", $"{does}\n\nExample: ./redoubt sleep --name demo") { name, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);

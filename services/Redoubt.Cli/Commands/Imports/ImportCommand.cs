@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Control.Imports;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
@@ -11,7 +12,7 @@ namespace Redoubt.Cli.Commands.Imports;
 internal static class ImportCommand
 {
     public static Command Create() =>
-        new("import", "Move a running PostgreSQL server into a cluster, with a short pause.\n\nExample: ./redoubt import status")
+        new("import", $"{SharedVerbs.Summary("import")}\n\nExample: ./redoubt import status")
         {
             ImportStart.Check(), ImportStart.Start(), Status(), Verify(), Cutover(), Rollback(), Cancel(),
         };
@@ -19,8 +20,8 @@ internal static class ImportCommand
     private static Command Status()
     {
         var options = new ImportOptions();
-        const string Does = "Show the phase, progress, lag and time left of the import or export.";
-        return options.Make("status", Does, "import status -o json", [options.Output], async (parsed, cancel) =>
+        string does = SharedVerbs.Summary("import status");
+        return options.Make("status", does, "import status -o json", [options.Output], async (parsed, cancel) =>
         {
             var paths = options.Paths(parsed, destructive: false);
             string name = NameOf(paths);
@@ -38,8 +39,8 @@ internal static class ImportCommand
     private static Command Verify()
     {
         var options = new ImportOptions();
-        const string Does = "Compare every row while the source takes writes, and name those that differ. Waits for the copy first.";
-        return options.Make("verify", Does, "import verify", [options.Output], async (parsed, cancel) =>
+        string does = $"{SharedVerbs.Summary("import verify")} Waits for the copy first.";
+        return options.Make("verify", does, "import verify", [options.Output], async (parsed, cancel) =>
         {
             bool isJson = options.IsJson(parsed);
             var result = await ImportProgress.ShowAsync(options.Paths(parsed, destructive: false), isJson, c => c.VerifyAsync(cancel));
@@ -51,10 +52,10 @@ internal static class ImportCommand
     private static Command Cutover()
     {
         var options = new ImportOptions();
-        var reverse = new Option<bool>("--reverse") { Description = "Keep the old server current, so that import rollback can go back." };
-        const string Does = "Wait until the copy has caught up, verify it, and lock the source's writers out. "
+        var reverse = SharedOptions.Reverse();
+        string does = $"{SharedVerbs.Summary("import cutover")} "
             + "Returns when the target takes writes.";
-        return options.Make("cutover", Does, "import cutover --reverse", [reverse, options.Address, options.Output], (parsed, cancel) =>
+        return options.Make("cutover", does, "import cutover --reverse", [reverse, options.Address, options.Output], (parsed, cancel) =>
         {
             var order = options.Order(parsed, ImportGoal.Cutover) with { Reverse = parsed.GetValue(reverse) };
             return order is { Reverse: false, ClusterAddress: not null }
@@ -66,8 +67,8 @@ internal static class ImportCommand
     private static Command Rollback()
     {
         var options = new ImportOptions();
-        const string Does = "After cutover --reverse, cut over back to the old server, with all that was written since.";
-        return options.Make("rollback", Does, "import rollback", [options.Output], (parsed, cancel) =>
+        string does = SharedVerbs.Summary("import rollback");
+        return options.Make("rollback", does, "import rollback", [options.Output], (parsed, cancel) =>
             CutOverAsync(options, parsed, ImportClient.NewOrder(ImportGoal.Rollback), cancel));
     }
 
@@ -75,9 +76,9 @@ internal static class ImportCommand
     {
         var options = new ImportOptions();
         var force = new Option<bool>("--force") { Description = "Give up on a server that does not answer, and print what it keeps." };
-        const string Does = "End the import or export, remove its slots and publications, and forget the password. "
+        string does = $"{SharedVerbs.Summary("import cancel")} The password is forgotten. "
             + "Before the cutover, the copied databases are dropped. After it, all data stays.";
-        return options.Make("cancel", Does, "import cancel", [force, options.Output], async (parsed, cancel) =>
+        return options.Make("cancel", does, "import cancel", [force, options.Output], async (parsed, cancel) =>
         {
             var (paths, isJson) = (options.Paths(parsed), options.IsJson(parsed));
             ImportStatus status;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Redoubt.CommandLine;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Resources;
 using Redoubt.Local;
@@ -25,34 +26,25 @@ internal sealed class ImportOptions
 
     public Option<string> Output { get; } = ClusterOptions.Output();
 
-    public Option<string> From { get; } = new("--from") { Description = $"The source, {UriArgument.Help}", Required = true };
+    public Option<string?> From { get; } = SharedOptions.Source().AsRequired();
 
-    public Option<string> To { get; } = new("--to") { Description = $"The target, {UriArgument.Help}", Required = true };
+    public Option<string?> To { get; } = SharedOptions.Target().AsRequired();
 
-    public Option<string[]> Database { get; } = new("--database")
-    {
-        Description = "Copy only this database, or several if repeated (default: all).",
-    };
+    public OptionSet<string[]?> Databases { get; } = OptionSets.Databases();
 
-    public Option<bool> Physical { get; } = new("--physical")
-    {
-        Description = "Copy a base backup and follow the WAL. The source needs the cluster's major version.",
-    };
+    public Option<bool> Physical { get; } = SharedOptions.Physical();
 
     public Option<int?> Postgres { get; } = new("--postgres")
     {
         Description = "PostgreSQL major version of a new cluster: 17, 18 or 19 (default: 17, or the source's if that is newer).",
     };
 
-    public Option<string?> Address { get; } = new("--address")
-    {
-        Description = "HOST:PORT at which the other server reaches this cluster. Only a server on another machine needs it.",
-    };
+    public Option<string?> Address { get; } = SharedOptions.Address().WithNote("Only a server on another machine needs it.");
 
     public static void PrintJson<T>(T value) => Console.WriteLine(JsonSerializer.Serialize(value, ClusterSpec.Json));
 
     /// <summary>The URI with its password. No process that is started from here on inherits that.</summary>
-    public static string Uri(ParseResult parsed, Option<string> option)
+    public static string Uri(ParseResult parsed, Option<string?> option)
     {
         try
         {
@@ -85,7 +77,12 @@ internal sealed class ImportOptions
     /// <summary>A new order, as the options describe it.</summary>
     public ImportOrder Order(ParseResult parsed, ImportGoal goal)
     {
-        string[]? databases = parsed.IsGiven(Database) ? [.. parsed.GetValue(Database)!.Distinct()] : null;
+        string[]? databases = Databases.Read(parsed);
+        if (databases?.Contains("") == true)
+        {
+            throw new CliException("--databases has an empty name; write names with commas between them.", CliException.WrongUsage);
+        }
+
         bool isPhysical = parsed.IsGiven(Physical) && parsed.GetValue(Physical);
         return isPhysical && databases is not null
             ? throw new CliException("--physical copies all databases; leave --database out.", CliException.WrongUsage)

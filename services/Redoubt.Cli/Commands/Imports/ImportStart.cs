@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Control.Imports;
 using Redoubt.Local;
 using Redoubt.Local.Archives;
@@ -17,9 +18,9 @@ internal static class ImportStart
     public static Command Check()
     {
         var options = new ImportOptions();
-        const string Does = "List every obstacle to an import, with its fix. Changes nothing, and needs no cluster.";
-        Option[] own = [options.From, options.Database, options.Physical, options.Postgres, options.Output];
-        return options.Make("check", Does, "import check --from postgresql://admin@db.example.com/shop", own, async (parsed, cancel) =>
+        string does = $"{SharedVerbs.Summary("import check")} Changes nothing, and needs no cluster.";
+        Option[] own = [options.From, .. options.Databases.All, options.Physical, options.Postgres, options.Output];
+        return options.Make("check", does, "import check --from postgresql://admin@db.example.com/shop", own, async (parsed, cancel) =>
         {
             string uri = ImportOptions.Uri(parsed, options.From);
             var (paths, order) = (options.Paths(parsed, destructive: false), options.Order(parsed, ImportGoal.Check));
@@ -41,10 +42,10 @@ internal static class ImportStart
         var options = new ImportOptions();
         var copies = new Option<int?>("--copies") { Description = "Number of storage copies of a new cluster: 6, 3 or 1 (default: 6)." };
         var port = new Option<int?>("--port") { Description = "Port of a new cluster (default: 5432, or the next free one)." };
-        const string Does = "Copy a running server into an empty cluster, which is created if it does not exist, and follow its changes. "
+        string does = $"{SharedVerbs.Summary("import start")} "
             + "Returns when the copy is under way. Repeat it to change the password.";
-        Option[] own = [options.From, options.Database, options.Physical, options.Postgres, copies, port];
-        return options.Make("start", Does, "import start --from postgresql://admin@db.example.com/shop", own, async (parsed, cancel) =>
+        Option[] own = [options.From, .. options.Databases.All, options.Physical, options.Postgres, copies, port];
+        return options.Make("start", does, "import start --from postgresql://admin@db.example.com/shop", own, async (parsed, cancel) =>
         {
             string uri = ImportOptions.Uri(parsed, options.From);
             var (paths, order) = (options.Paths(parsed), options.Order(parsed, ImportGoal.Follow));
@@ -66,10 +67,10 @@ internal static class ImportStart
     public static Command Export()
     {
         var options = new ImportOptions();
-        const string Does = "Copy the cluster into another PostgreSQL server, which then follows its changes. Returns when the copy is "
+        string does = $"{SharedVerbs.Summary("export")} Returns when the copy is "
             + "under way; import status, verify, cutover and cancel do the rest. PostgreSQL restarts once, for wal_level = logical.";
-        Option[] own = [options.To, options.Database, options.Address];
-        return options.Make("export", Does, "export --to postgresql://postgres@127.0.0.1:5433/postgres", own, async (parsed, cancel) =>
+        Option[] own = [options.To, .. options.Databases.All, options.Address];
+        return options.Make("export", does, "export --to postgresql://postgres@127.0.0.1:5433/postgres", own, async (parsed, cancel) =>
         {
             string uri = ImportOptions.Uri(parsed, options.To);
             var paths = options.Paths(parsed);

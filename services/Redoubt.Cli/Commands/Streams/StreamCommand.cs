@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Redoubt.CommandLine;
 using Redoubt.Control.Streams;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
@@ -14,7 +15,7 @@ internal static class StreamCommand
 {
     public static Command Create() => new(
         "stream",
-        "Manage change streams: every committed change, once, to Kafka or a folder (change data capture).\n\n"
+        $"{SharedVerbs.Summary("stream")}\n\n"
             + "Example: ./redoubt stream create orders --to kafka://localhost:9092/shop")
     {
         Make(), List(), Status(), Update(), Resnapshot(), Delete(),
@@ -24,7 +25,7 @@ internal static class StreamCommand
     {
         var to = new Option<string?>("--to")
         {
-            Description = "kafka://HOST:PORT[,HOST:PORT]/PREFIX or file:///FOLDER (default: events/NAME in the cluster's directory).",
+            Description = "kafka://HOST:PORT[,HOST:PORT]/PREFIX or file:///FOLDER (default: DIR/events/NAME).",
         };
         var database = new Option<string?>("--database") { Description = "Database (default: the application's, else postgres)." };
         var tables = Tables(" (default: all tables, also those created later).");
@@ -121,10 +122,10 @@ internal static class StreamCommand
 
     private static Command Resnapshot()
     {
-        var tables = Tables(" (default: all of the stream's).");
+        var tables = SharedOptions.SnapshotTables<string[]>();
         return OnOne(
             "snapshot",
-            "Publish the rows of a stream's tables again, after a truncate event, as for a consumer that has come late.",
+            SharedVerbs.Summary("stream snapshot"),
             "orders --tables customers",
             [tables],
             async (parsed, paths, name, say, cancellation) =>
@@ -137,7 +138,7 @@ internal static class StreamCommand
 
     private static Command Status() => OnOne(
         "status",
-        "Show a stream's state, position, lag and tables.",
+        SharedVerbs.Summary("stream status"),
         "orders -o json",
         [],
         async (_, paths, name, _, cancellation) =>
@@ -165,7 +166,10 @@ internal static class StreamCommand
     private static Command List()
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
-        var command = new Command("list", "List the streams.\n\nExample: ./redoubt stream list -o json") { name, dir, output };
+        var command = new Command("list", $"{SharedVerbs.Summary("stream list")}\n\nExample: ./redoubt stream list -o json")
+        {
+            name, dir, output,
+        };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);

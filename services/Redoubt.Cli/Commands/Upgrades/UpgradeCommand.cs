@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Cli.Commands.Branches;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
@@ -17,20 +18,13 @@ internal static class UpgradeCommand
     public static Command Create()
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
-        var postgres = new Option<int?>("--postgres") { Description = "The new major version of PostgreSQL." };
-        var rehearse = new Option<string?>("--rehearse")
-        {
-            Description = "Only create this branch with the new version, to test against, and print the expected pause.",
-            HelpName = "BRANCH",
-        };
-        var rollback = new Option<bool>("--rollback") { Description = "Return to the version and the data from before the last upgrade." };
-        var force = new Option<bool>("--force")
-        {
-            Description = "Consent to what the upgrade cannot carry over, or to losing the commits that the rollback undoes.",
-        };
+        var postgres = SharedOptions.NewVersion<int?>();
+        var rehearse = SharedOptions.Rehearse().WithNote("The expected pause is printed.");
+        var rollback = SharedOptions.Rollback();
+        var force = SharedOptions.ForceUpgrade();
         var command = new Command(
             "upgrade",
-            "Upgrade a cluster to a newer major version of PostgreSQL. It is rehearsed first, while the cluster serves.\n\n"
+            $"{SharedVerbs.Summary("upgrade")}\n\n"
             + "Example: ./redoubt upgrade --postgres 18")
         {
             postgres, rehearse, rollback, force, name, dir, output,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.WebConsole.Model;
@@ -12,10 +13,10 @@ internal static class ConsoleCommand
     public static Command Create()
     {
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
-        var port = new Option<int?>("--port") { Description = "Port on 127.0.0.1 (default: any free one)." }.Within(1, 65535);
+        var port = SharedOptions.ConsolePort<int?>().Within(1, 65535);
         var command = new Command(
             "console",
-            "Serve a read-only web console on loopback until Ctrl-C. The first line is its URL, with the token.\n\n"
+            $"{SharedVerbs.Summary("console")}\n\n"
             + "Example: ./redoubt console --port 8080")
         {
             port, name, dir,

@@ -1,19 +1,13 @@
-using System.CommandLine;
+using Redoubt.CommandLine;
 using Redoubt.Control.History;
 using Redoubt.Kubectl.CommandLine;
 
 namespace Redoubt.Kubectl.Verbs.History;
 
 /// <summary><c>kubectl redoubt undo</c>.</summary>
-internal sealed class UndoVerb : PodVerb
+internal sealed class UndoVerb() : PodVerb(OptionSets.Undo())
 {
-    private static readonly Option<bool> Apply = Options.Flag("--apply", "Run the SQL in one transaction, instead of printing it.");
-    private static readonly Option<bool> Skip = Options.Flag("--skip-conflicts", "Leave rows that have changed since, and undo the rest.");
-    private static readonly Option<string> Output = OutputOption("table|json|sql", "Output format.");
-
     public override string Name => "undo";
-
-    public override string Summary => "Print or run the SQL that reverses one transaction.";
 
     public override string Details =>
         $"XID is the number that history or txid_current() prints. Rows that have changed since are conflicts, and stop the undo.\n{InPod}";
@@ -24,15 +18,6 @@ internal sealed class UndoVerb : PodVerb
 
     public override string SecondWord => "XID";
 
-    protected override IReadOnlyList<Option> VerbOptions => [Apply, Skip, Output];
-
-    protected override (string? Cluster, HistoryArguments Arguments) Read(Invocation invocation) => (
-        invocation.Words is [var cluster, _] ? cluster : null,
-        new HistoryArguments(HistoryVerb.Undo)
-        {
-            Xid = invocation.Words is [.., var xid] ? xid : null,
-            Apply = invocation.Has(Apply),
-            SkipConflicts = invocation.Has(Skip),
-            Output = invocation.Value(Output),
-        });
+    protected override (string? Cluster, HistoryArguments Arguments) ReadWords(Invocation invocation, HistoryArguments options) =>
+        (invocation.Words is [var cluster, _] ? cluster : null, options with { Xid = invocation.Words is [.., var xid] ? xid : null });
 }

@@ -42,7 +42,7 @@ internal static class SmallCommitsBench
             double seconds = clock.Elapsed.TotalSeconds;
             if (rows != own.Objects)
             {
-                throw new CliException($"The restored cluster has {rows} of {own.Objects} commits; run ./redoubt test --filter Archive.");
+                throw new CliException($"The restored cluster has {rows} of {own.Objects} commits; please report this as a bug.");
             }
 
             report.Add($"restore after {own.Objects} small commits, {how}", "s", seconds, estimate.Seconds, "estimate in the status");

@@ -1,0 +1,91 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using Redoubt.Local;
+
+namespace Redoubt.Cli.Shell;
+
+/// <summary>
+/// Reads a line as <c>kubectl redoubt</c> spells it, with the cluster as an argument. A line that has a meaning here keeps it.
+/// </summary>
+internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, Func<string, bool> clusterExists)
+{
+    /// <summary>Not where a word could be taken for another name, as in <c>replica add NAME</c>.</summary>
+    public static bool TakesClusterName(Command command) => command.Arguments.Count == 0
+        && command.Options.Any(option => option.Aliases.Contains("--cluster"))
+        && CommandTree.PathOf(command).Split(' ') is [_] or ["import" or "archive" or "verify", _];
+
+    /// <summary>The line in this program's own spelling.</summary>
+    /// <exception cref="CliException">It is ambiguous.</exception>
+    public string[] Translate(string[] line)
+    {
+        line = WithNameOption(line);
+        int snapshot = Array.FindIndex(line, word => word.Split('=')[0] == "--snapshot");
+        if (line is not ["restore", ..] || snapshot < 0 || parse(line).Errors.Count == 0)
+        {
+            return line;
+        }
+
+        return line.Contains("--in-place")
+            ? throw Wrong("On one machine a snapshot is restored into a new cluster; write --as NEW in place of --in-place.")
+            : ["snapshot", .. line[..snapshot], .. line[snapshot].Split('=', 2)[1..], .. line[(snapshot + 1)..]];
+    }
+
+    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
+
+    private static string[] Named(string[] before, string cluster, string[] after)
+    {
+        string[] words = [.. before.Concat(after).SelectMany(word => word.Split('=', 2))];
+        return words.SkipWhile(word => word is not ("--name" or "--cluster")).ElementAtOrDefault(1) switch
+        {
+            null => [.. before, "--name", cluster, .. after],
+            var given when given == cluster => [.. before, .. after],
+            _ => throw Wrong($"The argument {cluster} and --name name different clusters; give one."),
+        };
+    }
+
+    /// <summary>A number is more likely a version, a port or a transaction; <c>up help</c> must not create a cluster.</summary>
+    [GeneratedRegex(@"^(?!help\z|[0-9]+\z)[a-z0-9][a-z0-9-]{0,39}\z")]
+    private static partial Regex ClusterName();
+
+    [GeneratedRegex(@"^((compute|gateway|upgrade|supervisor|certificates|membership|restore)\z|(replica|storage|branch|stream|kept)-)")]
+    private static partial Regex ProcessName();
+
+    private bool IsCluster(string word) => ClusterName().IsMatch(word) && clusterExists(word);
+
+    private string[] WithNameOption(string[] line)
+    {
+        var parsed = parse(line);
+        var command = parsed.CommandResult.Command;
+        bool IsAction(string word) =>
+            parsed.RootCommandResult.Command.Subcommands.Any(verb => verb.Name == line[0] && verb.Subcommands.Any(c => c.Name == word));
+        switch (line)
+        {
+            case ["logs", var name, .. var rest] when !ProcessName().IsMatch(name) && IsCluster(name):
+                return Named(["logs"], name, rest);
+            case var _ when parsed.Errors.Count == 0:
+                return line;
+            case ["undo", var name, .. var rest] when ClusterName().IsMatch(name):
+                return Named(["undo"], name, rest);
+            case ["recover", var name and not "table", "table", .. var rest] when ClusterName().IsMatch(name):
+                return Named(["recover", "table"], name, rest);
+
+            // The cluster must exist, or a mistyped subcommand would pass for one.
+            case ["snapshot", var name, .. var rest] when !IsAction(name) && IsCluster(name):
+                return rest.FirstOrDefault(IsAction) is { } action
+                    ? throw Wrong($"{action} may be a command or a snapshot's name; write ./redoubt snapshot COMMAND --name {name}")
+                    : Named(["snapshot", "create"], name, rest);
+        }
+
+        if (!TakesClusterName(command) || parsed.UnmatchedTokens is not [var stray, ..] || !ClusterName().IsMatch(stray))
+        {
+            return line;
+        }
+
+        // The word may be an option without its dashes, or the rest of a value without its quotes. Then the cluster must exist.
+        int first = CommandTree.PathOf(command).Split(' ').Length;
+        int at = Array.IndexOf(line, stray, first);
+        bool isPlain = at == first && command.Options.All(option => option.Name != $"--{stray}");
+        bool isName = isPlain || (at >= first && at == Array.LastIndexOf(line, stray) && IsCluster(stray));
+        return isName ? Named(line[..at], stray, line[(at + 1)..]) : line;
+    }
+}

@@ -1,0 +1,116 @@
+using System.CommandLine;
+using Redoubt.Control.History;
+using Redoubt.Control.Load;
+using static Redoubt.CommandLine.SharedOptions;
+
+namespace Redoubt.CommandLine;
+
+/// <summary>The options that both programs also read alike.</summary>
+internal static class OptionSets
+{
+    public static OptionSet<HistoryArguments> History()
+    {
+        var since = Text("--since", "TIME", "Only transactions that committed at or after this time, such as '2 hours ago' or 2h.");
+        var until = Text("--until", "TIME", "Only transactions that committed at or before this time.");
+        var table = Text("--table", "TABLE", "Only transactions that changed this table.");
+        var minRows = Text("--min-rows", "N", "Only transactions that changed at least this many rows, or dropped or truncated something.");
+        var limit = Text("--limit", "N", "Show only the newest N transactions; 0 shows all.");
+        var database = Text("--database", "NAME", "Only transactions in this database (default: all).");
+        var output = Output();
+        return new([since, until, table, minRows, limit, database, output], parsed => new HistoryArguments(HistoryVerb.List)
+        {
+            Since = parsed.GetValue(since),
+            Until = parsed.GetValue(until),
+            Table = parsed.GetValue(table),
+            MinRows = parsed.GetValue(minRows),
+            Limit = parsed.GetValue(limit),
+            Database = parsed.GetValue(database),
+            Output = parsed.GetValue(output),
+        });
+    }
+
+    public static OptionSet<HistoryArguments> Recover()
+    {
+        var xid = Text("--before", "XID", "Take the table as it was just before this transaction committed.");
+        var at = Text("--at", Point, "Take the table as it was at this point, such as '10 minutes ago'.");
+        var newName = Text("--as", "NAME", "Create the table under this name, beside the present one.");
+        var replace = Flag("--replace", "Replace the present table's rows, after taking a snapshot.");
+        var database = Text("--database", "NAME", "The table's database (default: the one that has the table).");
+        var output = Output();
+        return new([xid, at, newName, replace, database, output], parsed => new HistoryArguments(HistoryVerb.Recover)
+        {
+            Xid = parsed.GetValue(xid),
+            At = parsed.GetValue(at),
+            As = parsed.GetValue(newName),
+            Replace = parsed.GetValue(replace),
+            Database = parsed.GetValue(database),
+            Output = parsed.GetValue(output),
+        });
+    }
+
+    public static OptionSet<HistoryArguments> Diff()
+    {
+        var from = Text("--from", Point, "The earlier state, such as '10 minutes ago'.");
+        var to = Text("--to", Point, "The later state (default: now).");
+        var branch = Text("--branch", "BRANCH", "Compare this branch with the point where it began.");
+        var table = Text("--table", "TABLE", "Compare only this table.");
+        var limit = Text("--limit", "N", "Show at most N rows of each table; 0 shows all. Only for -o table.");
+        var database = Text("--database", "NAME", "Compare only this database (default: all that have changed).");
+        var output = Output("sql");
+        return new([from, to, branch, table, limit, database, output], parsed => new HistoryArguments(HistoryVerb.Diff)
+        {
+            From = parsed.GetValue(from),
+            To = parsed.GetValue(to),
+            Branch = parsed.GetValue(branch),
+            Table = parsed.GetValue(table),
+            Limit = parsed.GetValue(limit),
+            Database = parsed.GetValue(database),
+            Output = parsed.GetValue(output),
+        });
+    }
+
+    public static OptionSet<HistoryArguments> Undo()
+    {
+        var apply = Flag("--apply", "Run the SQL in one transaction instead of printing it.");
+        var skipConflicts = Flag("--skip-conflicts", "Leave rows that have changed since, and undo the rest.");
+        var output = Output("sql");
+        return new([apply, skipConflicts, output], parsed => new HistoryArguments(HistoryVerb.Undo)
+        {
+            Apply = parsed.GetValue(apply),
+            SkipConflicts = parsed.GetValue(skipConflicts),
+            Output = parsed.GetValue(output),
+        });
+    }
+
+    public static OptionSet<LoadArguments> Load()
+    {
+        var since = Text("--since", "TIME", LoadHelp.Since);
+        var until = Text("--until", "TIME", LoadHelp.Until);
+        var by = Text("--by", LoadHelp.Dimensions, LoadHelp.By);
+        by.CompletionSources.Add(LoadHelp.Dimensions.Split('|'));
+        var branch = Text("--branch", "BRANCH", LoadHelp.Branch);
+        var instance = Text("--instance", "NAME", LoadHelp.Instance);
+        var output = Output();
+        return new([since, until, by, branch, instance, output], parsed => new LoadArguments
+        {
+            Since = parsed.GetValue(since),
+            Until = parsed.GetValue(until),
+            By = parsed.GetValue(by),
+            Branch = parsed.GetValue(branch),
+            Instance = parsed.GetValue(instance),
+            Output = parsed.GetValue(output),
+        });
+    }
+
+    /// <summary>The databases of an import or export; null: all. Only <c>--database</c> can name one that has a comma.</summary>
+    public static OptionSet<string[]?> Databases()
+    {
+        var one = Value<string[]>("--database", "NAME", "Copy only this database, or several if repeated (default: all).");
+        var several = Text("--databases", "A,B", "The same, with commas between the names.");
+        return new([one, several], parsed =>
+        {
+            string[] names = [.. (parsed.GetValue(one) ?? []).Concat(parsed.GetValue(several)?.Split(',') ?? []).Distinct()];
+            return names.Length > 0 ? names : null;
+        });
+    }
+}
