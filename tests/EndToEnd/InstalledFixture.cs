@@ -25,6 +25,9 @@ public sealed class InstalledFixture : IAsyncLifetime
     /// <summary>Namespace of the databases.</summary>
     public string Namespace { get; } = $"e2e-{Guid.NewGuid().ToString("N")[..6]}";
 
+    /// <summary>What enforces the NetworkPolicies; null on any but the test cluster.</summary>
+    internal Network.PolicyEnforcer? Policies => (_target as LocalCluster)?.Policies;
+
     /// <inheritdoc />
     public async ValueTask InitializeAsync()
     {
@@ -66,6 +69,7 @@ public sealed class InstalledFixture : IAsyncLifetime
         var yaml = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "examples", "standard.yaml"));
         yaml = yaml.Replace("requests: {cpu: \"1\", memory: 2Gi}", "requests: {cpu: 50m, memory: 256Mi}").Replace("requests: {cpu: 250m, memory: 512Mi}", "requests: {cpu: 50m, memory: 128Mi}")
             .Replace("size: 20Gi", "size: 1Gi").Replace("cacheSize: 20Gi", "cacheSize: 2Gi").Replace("deletionPolicy: Retain", "deletionPolicy: Delete");
+        yaml += "  monitoring: {podMonitor: true}\n"; // its NetworkPolicies then admit Prometheus
         Assert.Contains("created", await database.ApplyAsync(yaml));
         await database.IsWholeAsync();
         Console.WriteLine($"six copies, from apply to ready: {clock.Elapsed.TotalSeconds:0.0} s");

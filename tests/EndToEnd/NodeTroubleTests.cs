@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
+using System.Text.Json;
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Status;
@@ -25,7 +25,6 @@ public sealed class NodeTroubleTests(InstalledFixture installed)
         var copies = (await database.PodsAsync("storage")).ToLookup(p => p.Spec.NodeName == node);
         Assert.NotEmpty(copies[true]);
         var generation = await GenerationAsync(database);
-        using var http = new HttpClient();
 
         await using (new Starvation(compute, copies[true], [leader, follower]))
         {
@@ -47,8 +46,9 @@ public sealed class NodeTroubleTests(InstalledFixture installed)
         async Task<bool> IsReportedAsync() =>
             await database.ConditionAsync("Degraded") is ("True", "NodeStarved", { } message) && message.Contains($"node {node} answer slowly");
 
-        async Task<long> SilenceAsync() => (await Task.WhenAll(copies[false].Select(p => http.GetFromJsonAsync($"http://{p.Status.PodIP}:{p.HttpPort()}/status", StatusJson.Storage))))
-            .SelectMany(report => report!.Segments).Min(segment => segment.WriterSilentMs ?? 0);
+        async Task<long> SilenceAsync() => (await Task.WhenAll(copies[false].Select(p => Target.Local.GetAsync(p, "/status"))))
+            .SelectMany(report => JsonSerializer.Deserialize(report, StatusJson.Storage)!.Segments)
+            .Min(segment => segment.WriterSilentMs ?? 0);
     }
 
     [Fact]

@@ -60,11 +60,10 @@ public sealed class UpkeepTests(InstalledFixture installed)
     {
         _ = Target.Local;
         const string Metric = "redoubt_tls_certificate_expires_timestamp_seconds";
-        using var http = new HttpClient();
         var shown = new Dictionary<string, double>();
         foreach (var pod in (await database.LivingPodsAsync()).Where(p => p.Status.Phase == "Running"))
         {
-            var line = (await http.GetStringAsync($"http://{pod.Status.PodIP}:{pod.HttpPort()}/metrics")).Split('\n').Single(l => l.StartsWith(Metric, StringComparison.Ordinal));
+            var line = (await Target.Local.GetAsync(pod, "/metrics")).Split('\n').Single(l => l.StartsWith(Metric, StringComparison.Ordinal));
             shown[pod.Name()] = double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture);
         }
         return shown;

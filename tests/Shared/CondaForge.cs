@@ -5,15 +5,19 @@ namespace Redoubt.Shared;
 /// <summary>Programs that tests need and Debian lacks: conda-forge's, installed once into the user's cache, else the PATH's.</summary>
 internal static class CondaForge
 {
+    /// <summary>The folder that has the environments.</summary>
+    public static string Cache => Path.Combine(
+        Environment.GetEnvironmentVariable("XDG_CACHE_HOME")
+            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache"),
+        "redoubt");
+
     /// <summary>The path of a program; skips the test, with the reason, where there is neither the program nor micromamba.</summary>
     /// <param name="program">Its name.</param>
     /// <param name="environment">Name of the folder that the packages go to.</param>
     /// <param name="packages">As micromamba takes them.</param>
     public static async Task<string> RequireAsync(string program, string environment, params string[] packages)
     {
-        string cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME")
-            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache");
-        string prefix = Path.Combine(cache, "redoubt", environment), installed = prefix + ".installed";
+        string prefix = Path.Combine(Cache, environment), installed = prefix + ".installed";
         if (File.Exists(installed))
         {
             return Path.Combine(prefix, "bin", program);

@@ -60,6 +60,7 @@ crashLoopBackOff: {maxContainerRestartPeriod: 2s}
 END
 
 cd "$state"
+keep "$node-policies" "$here/policies.sh" "$node"
 keep "$node-containerd" containerd --config "$disk/containerd.toml"
 until ctr -a "$disk/containerd.sock" version >/dev/null 2>&1; do sleep 0.2; done
 keep "$node-kubelet" kubelet --config "$disk/kubelet.yaml" --kubeconfig "$node.conf" --node-ip "$net.1$n" \

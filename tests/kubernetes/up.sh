@@ -9,8 +9,9 @@ set -euo pipefail
 "$here/images.sh"
 rm -rf "$logs"
 mkdir -m 700 "$state"
-mkdir -p "$state/run" "$logs"
+mkdir -p "$state"/{run,policies} "$logs"
 cd "$state"
+for n in "${nodes[@]}"; do touch "policies/node-$n".{nft,dropped}; done
 began=$SECONDS
 
 cgroup_plan "redoubt-kube-$$" >cgroups

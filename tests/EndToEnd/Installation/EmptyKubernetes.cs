@@ -1,9 +1,12 @@
+using Redoubt.EndToEnd.Network;
+
 namespace Redoubt.EndToEnd.Installation;
 
 /// <summary>A second Kubernetes with the images and nothing installed, as a user has after <c>kind create cluster</c>.</summary>
 internal sealed class EmptyKubernetes : IAsyncDisposable
 {
     private readonly string _state = $"/tmp/redoubt-kube-{Guid.NewGuid().ToString("N")[..8]}";
+    private PolicyEnforcer? _policies;
 
     private EmptyKubernetes()
     {
@@ -13,6 +16,7 @@ internal sealed class EmptyKubernetes : IAsyncDisposable
     {
         var kubernetes = new EmptyKubernetes();
         await kubernetes.KubeAsync(null, "up");
+        kubernetes._policies = new PolicyEnforcer(kubernetes._state);
         return kubernetes;
     }
 
@@ -26,7 +30,18 @@ internal sealed class EmptyKubernetes : IAsyncDisposable
         input, "run", "timeout", $"{minutes}m", "bash", "-eo", "pipefail", "-c",
         $"trap 'jobs -p | xargs -r kill || :' EXIT\n{commands}");
 
-    public async ValueTask DisposeAsync() => await KubeAsync(null, "down");
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            await _policies!.NoFlowIsMissingAsync();
+        }
+        finally
+        {
+            _policies?.Dispose();
+            await KubeAsync(null, "down");
+        }
+    }
 
     /// <summary>Its own home keeps its logs apart from those of the suite's cluster, whose images it shares.</summary>
     private Task<string> KubeAsync(string? input, params string[] arguments) => Tool.RunAsync(

@@ -5,6 +5,7 @@ using System.Net;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
+using Redoubt.EndToEnd.Network;
 
 namespace Redoubt.EndToEnd;
 
@@ -33,6 +34,7 @@ public sealed class LocalCluster : Target
         Client = new Kubernetes(KubernetesClientConfiguration.BuildConfigFromConfigFile(Kubeconfig));
         ImagePrefix = "";
         _volumes = new VolumeProvisioner(Client, state);
+        Policies = new PolicyEnforcer(state);
     }
 
     /// <summary>The nodes, in zones a, b and c.</summary>
@@ -45,6 +47,10 @@ public sealed class LocalCluster : Target
     public override LocalCluster Local => this;
 
     internal static string Script { get; } = Path.Combine(Repository.Root, "tests", "kubernetes", "kube");
+
+    internal static string Busybox { get; } = Path.Combine(CondaForge.Cache, "container-runtime", "root", "bin", "busybox");
+
+    internal PolicyEnforcer Policies { get; }
 
     /// <inheritdoc />
     public override Task<(string Storage, string Compute)?> OtherImagesAsync(Database database) =>
@@ -139,6 +145,21 @@ public sealed class LocalCluster : Target
     [SuppressMessage("Performance", "CA1822", Justification = "Only a test that has this cluster may call it.")]
     public Task<string> OnNodeAsync(string node, params string[] command) => RunAsync(["on", node, .. command]);
 
+    /// <summary>Reads from a pod's HTTP port as its kubelet would, which no NetworkPolicy hinders.</summary>
+    /// <exception cref="HttpRequestException">The pod gave no answer, or an error.</exception>
+    public async Task<string> GetAsync(V1Pod pod, string path)
+    {
+        try
+        {
+            return await OnNodeAsync(
+                pod.Spec.NodeName, "timeout", "60", Busybox, "wget", "-qO-", $"http://{pod.Status.PodIP}:{pod.HttpPort()}{path}");
+        }
+        catch (InvalidOperationException e)
+        {
+            throw new HttpRequestException(e.Message, e);
+        }
+    }
+
     /// <summary>Imports an image archive, as <c>docker save</c> writes it, into every node.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "Only a test that has this cluster may call it.")]
     public Task LoadImageAsync(string archive) => RunAsync("load", archive);
@@ -177,6 +198,7 @@ public sealed class LocalCluster : Target
     public override async ValueTask DisposeAsync()
     {
         await _volumes.DisposeAsync();
+        Policies.Dispose();
         Client.Dispose();
     }
 
