@@ -25,7 +25,7 @@ public sealed class HelpTests
     public void Every_command_has_a_group()
     {
         string local = LocalOutput(""), plugin = Help.Of(Plugin.Verbs);
-        var names = Programs.Local.Subcommands.Where(command => !command.Hidden).Select(command => command.Name).Except(["help", "version"]);
+        var names = Programs.Local.Subcommands.Where(c => !c.Hidden).Select(c => c.Name).Except(["help", "version"]);
         Assert.All(names, name => Assert.Contains($"\n  {name} ", local, StringComparison.Ordinal));
         Assert.All(Plugin.Verbs, verb => Assert.Contains($"\n  {verb.Name} ", plugin, StringComparison.Ordinal));
     }

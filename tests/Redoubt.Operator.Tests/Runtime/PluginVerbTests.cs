@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using k8s.Models;
 using Microsoft.AspNetCore.Http;
 using Redoubt.Operator.Planning;
@@ -165,6 +166,75 @@ public sealed class PluginVerbTests
         Assert.StartsWith("demo is not promoted. Why.", await plugin.ErrorAsync(1, "promote", "demo"));
         Assert.Null(harness.Cluster()!.Spec.Promote);
     }
+
+    [Fact]
+    public async Task Every_list_and_status_prints_one_json_document()
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        using var plugin = await PluginRunner.OfAsync(harness);
+        harness.Apply("{}");
+        harness.Apply("{}", "other");
+        SetStatus(harness, "demo", "{phase: Ready, import: {phase: Copying}}");
+        Create(harness, "DatabaseSnapshot", "first");
+        Create(harness, "DatabaseBranch", "dev");
+        Create(harness, "ChangeStream", "orders", ", topicPrefix: shop, kafka: {brokers: ['127.0.0.1:9092']}");
+
+        Assert.Equal("demo other", await NamesAsync("status"));
+        Assert.Equal("first", await NamesAsync("snapshot list"));
+        Assert.Equal("dev", await NamesAsync("branch list --name demo"));
+        Assert.Equal("", await NamesAsync("stream list --cluster other"));
+        Assert.Equal("Ready", (string?)(await JsonAsync("status --name demo"))["status"]!["phase"]);
+        Assert.Equal("demo", (string?)(await JsonAsync("stream status orders"))["spec"]!["cluster"]);
+        Assert.Equal("Copying", (string?)(await JsonAsync("import status --name demo"))["phase"]);
+
+        async Task<JsonNode> JsonAsync(string typed) => JsonNode.Parse(await plugin.RunAsync(0, [.. typed.Split(' '), "-o", "json"]))!;
+
+        async Task<string> NamesAsync(string typed) =>
+            string.Join(' ', (await JsonAsync(typed)).AsArray().Select(item => (string?)item!["metadata"]!["name"]));
+    }
+
+    [Fact]
+    public async Task The_local_spelling_acts_on_the_named_cluster_and_a_released_line_keeps_its_meaning()
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        using var plugin = await PluginRunner.OfAsync(harness);
+        harness.Apply("{}");
+        harness.Apply("{}", "delete");
+        Create(harness, "DatabaseSnapshot", "first");
+        Create(harness, "DatabaseBranch", "dev");
+
+        Assert.Contains("belongs to demo", await RunAsync(1, "branch delete dev --name delete"));
+        Assert.Contains("belongs to demo", await RunAsync(1, "snapshot delete first --name delete"));
+        Assert.Contains("different clusters", await RunAsync(2, "sleep demo --name delete"));
+        Assert.Matches("(?s)takes a snapshot of it.*already", await RunAsync(1, "snapshot delete first"));
+        Assert.Contains("already", await RunAsync(1, "snapshot create first --name demo"));
+        Assert.Contains("first is deleted", await RunAsync(0, "snapshot delete first --name demo"));
+        Assert.DoesNotContain("first", await RunAsync(0, "snapshot list"));
+
+        Task<string> RunAsync(int exitCode, string typed) => plugin.RunAsync(exitCode, typed.Split(' '));
+    }
+
+    [Fact]
+    public async Task Snapshot_restore_makes_a_cluster_from_the_snapshot()
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        using var plugin = await PluginRunner.OfAsync(harness);
+        harness.Apply("{replicas: 2}");
+        SetStatus(harness, "demo", $"{{volumeId: {Volume}}}");
+        Create(harness, "DatabaseSnapshot", "first");
+
+        var run = plugin.RunAsync(0, "snapshot", "restore", "first", "--as", "new");
+        await harness.UntilAsync(() => harness.Cluster("new") is not null || run.IsCompleted, () => "it is created");
+        Assert.False(run.IsCompleted, run.Exception?.Message);
+        SetStatus(harness, "new", $"{{conditions: [{Ready}]}}");
+        await run;
+        var spec = harness.Cluster("new")!.Spec;
+        Assert.Equal((2, "first"), (spec.Replicas, spec.Bootstrap.Snapshot?.Name));
+    }
+
+    private static void Create(OperatorHarness harness, string kind, string name, string more = "") => harness.Create(
+        $"{{apiVersion: redoubt.dev/v1alpha1, kind: {kind}, metadata: {{name: {name}, namespace: default}}, "
+        + $"spec: {{cluster: demo{more}}}}}");
 
     /// <summary>The API server asks the kubelet of a pod's node for /containerLogs/NAMESPACE/POD/CONTAINER.</summary>
     private static LoopbackServer ServeLogs(OperatorHarness harness)
