@@ -57,6 +57,10 @@ public sealed class GatewayCommandTests
         await using var session = await OpenAsync(uri);
         await session.ScalarAsync("SET work_mem = '7MB'");
 
+        await clusters.OnAsync(Name, "sleep");
+        Assert.Equal("source is awake.\n", await clusters.OnAsync(Name, "wake"));
+        Assert.Equal(ProcessStates.Ready, (await clusters.StatusAsync(Name)).Processes.Single(p => p.Role == ProcessRoles.Primary).State);
+
         // A parameter that needs a restart is in force after the next sleep, in the same session.
         await clusters.OnAsync(Name, "sleep");
         await ApplyAsync(buffers: 40);
