@@ -161,6 +161,7 @@ public sealed class ClusterReconciler(
             if (ScratchClusterBuilder.SourceOf(cluster) is null)
             {
                 Measure(key, status);
+                ClusterSeries.Publish(metrics, key, status, pods);
             }
         }
 
@@ -256,6 +257,7 @@ public sealed class ClusterReconciler(
         expectations.Forget(key);
         caches.ForgetSecrets(key);
         caches.Orphans.Forget(key);
+        ClusterSeries.Publish(metrics, key, status: null, []);
         metrics.ClusterReady.RemoveLabelled(key.Namespace, key.Name);
         metrics.VolumesCanGrow.RemoveLabelled(key.Namespace, key.Name);
         metrics.Gateways.Set(key, status: null);

@@ -31,6 +31,15 @@ public sealed class OperatorMetrics
         KeptVolumes = factory.CreateGauge(
             "redoubt_cluster_kept_volume_incomplete", "1 while a kept volume lacks a copy, or cannot archive its WAL.",
                 "namespace", "name");
+        Conditions = new ClusterGauge(
+            factory, "redoubt_cluster_condition", "1 when the condition is True, 0 when it is False. Otherwise there is no series.", "type");
+        ReadOnly = new ClusterGauge(
+            factory, "redoubt_cluster_read_only", "1 for a standby cluster, before the cutover of an import, and after that of an export.");
+        Pods = new ClusterGauge(
+            factory, "redoubt_cluster_pod_info",
+            "Always 1, also for a missing storage pod. The role is primary, former-primary, replica, point-in-time, gateway, storage, "
+            + "or kept for the storage of a kept volume.",
+            "pod", "role");
         Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process is the leader.");
         Verify = new VerifyMetrics(factory);
         Gateways = new ClusterGatewayMetrics(factory);
@@ -52,6 +61,9 @@ public sealed class OperatorMetrics
     public Gauge ClusterBranches { get; }
     public Gauge StreamReady { get; }
     public Gauge KeptVolumes { get; }
+    public ClusterGauge Conditions { get; }
+    public ClusterGauge ReadOnly { get; }
+    public ClusterGauge Pods { get; }
     public Gauge Leader { get; }
     public VerifyMetrics Verify { get; }
     public ClusterGatewayMetrics Gateways { get; }
@@ -59,7 +71,8 @@ public sealed class OperatorMetrics
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()
     {
-        foreach (var gauge in (Gauge[])[ClusterReady, VolumesCanGrow, ClusterSegments, DataLost, DataAtRisk, ClusterBranches, StreamReady, KeptVolumes, .. Verify.Gauges, .. Gateways.Gauges])
+        foreach (var gauge in (Gauge[])[ClusterReady, VolumesCanGrow, ClusterSegments, DataLost, DataAtRisk, ClusterBranches, StreamReady, KeptVolumes,
+            Conditions.Gauge, ReadOnly.Gauge, Pods.Gauge, .. Verify.Gauges, .. Gateways.Gauges])
         {
             foreach (var labels in gauge.GetAllLabelValues().ToList())
             {

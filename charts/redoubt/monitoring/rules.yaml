@@ -1,28 +1,35 @@
 # Alerts in Prometheus' own form: `promtool check rules` reads this file, the chart wraps it into a PrometheusRule. RUNBOOKS/ is replaced by the chart's value.
 # redoubt_cluster names the database. cluster does too, unless Thanos or Grafana Cloud has put the Kubernetes cluster there; alerts group by both.
+# The operator's series lose instance and pod, or a new leader would resolve each alert and start its delay again.
 groups:
   - name: redoubt
     rules:
       - alert: RedoubtNotReady
-        expr: redoubt_cluster_ready == 0
+        expr: max without (instance, pod) (redoubt_cluster_ready) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.name }} is not accepting connections"
           runbook_url: RUNBOOKS/RedoubtNotReady.md
       - alert: RedoubtGatewayDown
-        expr: redoubt_cluster_gateways_ready == 0
+        expr: max without (instance, pod) (redoubt_cluster_gateways_ready) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "No gateway of {{ $labels.namespace }}/{{ $labels.name }} is accepting connections"
           runbook_url: RUNBOOKS/RedoubtGatewayDown.md
       - alert: RedoubtCommitsWait
-        expr: redoubt_quorum_wait_seconds > 5
+        # The wait returns to 0 when the lease ends and PostgreSQL stops. A new cluster has no quorum either, but no writer yet.
+        expr: |
+          (
+            redoubt_quorum_wait_seconds > 5
+            or redoubt_vdl_bytes > 0 and on (namespace, redoubt_cluster)
+              label_replace(redoubt_cluster_condition{type="WriteQuorum"} == 0, "redoubt_cluster", "$1", "name", "(.*)")
+          ) unless on (namespace, pod) redoubt_cluster_pod_info{role="former-primary"}
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Commits in {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} have been waiting for a write quorum for {{ $value | humanizeDuration }}"
+          summary: "Commits in {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} cannot reach a write quorum"
           runbook_url: RUNBOOKS/RedoubtCommitsWait.md
       - alert: RedoubtNoLeader
         expr: (sum(redoubt_operator_leader) or vector(0)) < 1
@@ -32,7 +39,7 @@ groups:
           summary: "No operator is the leader, so failed pods are not replaced"
           runbook_url: RUNBOOKS/RedoubtNoLeader.md
       - alert: RedoubtSegmentsIncomplete
-        expr: sum by (namespace, name) (redoubt_cluster_segments{state!="complete"}) > 0
+        expr: sum by (namespace, name) (max by (namespace, name, state) (redoubt_cluster_segments{state!="complete"})) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -46,14 +53,28 @@ groups:
           summary: "The volume of {{ $labels.namespace }}/{{ $labels.pod }} is nearly full"
           runbook_url: RUNBOOKS/RedoubtVolumeNearlyFull.md
       - alert: RedoubtKeptVolumeIncomplete
-        expr: redoubt_cluster_kept_volume_incomplete > 0
+        expr: max without (instance, pod) (redoubt_cluster_kept_volume_incomplete) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "A kept volume of {{ $labels.namespace }}/{{ $labels.name }} is incomplete"
           runbook_url: RUNBOOKS/RedoubtKeptVolumeIncomplete.md
+      - alert: RedoubtOrphans
+        expr: max by (namespace, name) (redoubt_cluster_condition{type="Orphans"}) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ $labels.name }} keeps data that no object stands for"
+          runbook_url: RUNBOOKS/RedoubtOrphans.md
+      - alert: RedoubtMetricsMissing
+        expr: max by (namespace, cluster, redoubt_cluster, pod) (up{redoubt_cluster!=""}) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.namespace }}/{{ $labels.pod }}, so its alerts cannot fire"
+          runbook_url: RUNBOOKS/RedoubtMetricsMissing.md
       - alert: RedoubtVolumesCannotGrow
-        expr: redoubt_cluster_volumes_can_grow == 0
+        expr: max without (instance, pod) (redoubt_cluster_volumes_can_grow) == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -73,31 +94,35 @@ groups:
           summary: "{{ $labels.namespace }}/{{ $labels.pod }} has lacked {{ $value }} branches for an hour"
           runbook_url: RUNBOOKS/RedoubtBranchesIncomplete.md
       - alert: RedoubtPageHoldersLow
-        expr: min by (namespace, cluster, redoubt_cluster) (sum by (namespace, cluster, redoubt_cluster, shard) (redoubt_storage_shard_current)) < 2
+        expr: |
+          min by (namespace, cluster, redoubt_cluster) (sum by (namespace, cluster, redoubt_cluster, shard) (
+            redoubt_storage_shard_current unless on (namespace, pod) redoubt_cluster_pod_info{role="kept"}
+          )) < 2
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "Some pages of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} have {{ $value }} current holders of 3"
           runbook_url: RUNBOOKS/RedoubtPageHoldersLow.md
       - alert: RedoubtDataAtRisk
-        expr: redoubt_cluster_data_at_risk > 0
+        expr: max without (instance, pod) (redoubt_cluster_data_at_risk) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "A branch, a snapshot or unarchived WAL of {{ $labels.namespace }}/{{ $labels.name }} has fewer than two holders"
           runbook_url: RUNBOOKS/RedoubtDataAtRisk.md
       - alert: RedoubtDataLost
-        expr: redoubt_cluster_data_lost > 0
+        expr: max without (instance, pod) (redoubt_cluster_data_lost) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} branches or snapshots of {{ $labels.namespace }}/{{ $labels.name }} are lost"
           runbook_url: RUNBOOKS/RedoubtDataLost.md
       - alert: RedoubtCopySlow
+        # Idle copies are left out: their NaN could become the median.
         expr: |
-          sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))
+          sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]) > 0)
           > on (namespace, cluster, redoubt_cluster) group_left clamp_min(
-            5 * quantile by (namespace, cluster, redoubt_cluster) (0.5, sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))),
+            5 * quantile by (namespace, cluster, redoubt_cluster) (0.5, sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]) > 0)),
             0.02)
         for: 15m
         labels: {severity: warning}
@@ -155,28 +180,39 @@ groups:
           summary: "A transaction in {{ $labels.datname }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} has been open for {{ $value | humanizeDuration }}"
           runbook_url: RUNBOOKS/RedoubtLongTransaction.md
       - alert: RedoubtArchiveVerifyFailed
-        expr: redoubt_cluster_verify_failed == 1 or redoubt_cluster_verify_deadline_timestamp_seconds < time()
+        expr: max without (instance, pod) (redoubt_cluster_verify_failed) == 1 or max without (instance, pod) (redoubt_cluster_verify_deadline_timestamp_seconds) < time()
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The test restore of the archive of {{ $labels.namespace }}/{{ $labels.name }} has failed or is overdue"
           runbook_url: RUNBOOKS/RedoubtArchiveVerifyFailed.md
       - alert: RedoubtCertificateExpires
-        expr: redoubt_tls_certificate_expires_timestamp_seconds - time() < 14 * 86400
+        # Storage without TLS reports 0.
+        expr: (redoubt_tls_certificate_expires_timestamp_seconds > 0) - time() < 14 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.namespace }}/{{ $labels.pod }} expires in {{ $value | humanizeDuration }} and has not been renewed"
           runbook_url: RUNBOOKS/RedoubtCertificateExpires.md
       - alert: RedoubtArchiveBehind
-        expr: min by (namespace, cluster, redoubt_cluster, group) (redoubt_storage_archive_lag_seconds) > 300
+        # A copy that has missed the last upload reports too much lag, and one that gets no WAL reports none.
+        expr: |
+          max by (namespace, cluster, redoubt_cluster, group) (
+            redoubt_storage_archive_lag_seconds unless on (namespace, pod) redoubt_cluster_pod_info{role="kept"}
+            unless redoubt_storage_archived_lsn_bytes < on (namespace, cluster, redoubt_cluster, group) group_left
+              max by (namespace, cluster, redoubt_cluster, group) (
+                redoubt_storage_archived_lsn_bytes unless on (namespace, pod) redoubt_cluster_pod_info{role="kept"})
+          ) > 300
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "WAL archiving of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} is {{ $value | humanizeDuration }} behind"
           runbook_url: RUNBOOKS/RedoubtArchiveBehind.md
       - alert: RedoubtArchiveNotRestorable
-        expr: max by (namespace, cluster, redoubt_cluster, group) (redoubt_storage_archive_restorable) == 0
+        expr: |
+          max by (namespace, cluster, redoubt_cluster, group) (
+            redoubt_storage_archive_restorable unless on (namespace, pod) redoubt_cluster_pod_info{role="kept"}
+          ) == 0
         for: 30m
         labels: {severity: critical}
         annotations:
@@ -203,7 +239,7 @@ groups:
           summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} has stopped: {{ $labels.reason }}"
           runbook_url: RUNBOOKS/RedoubtStreamStopped.md
       - alert: RedoubtStreamDown
-        expr: redoubt_cluster_stream_ready == 0 unless on (namespace, stream) redoubt_stream_stopped == 1
+        expr: max without (instance, pod) (redoubt_cluster_stream_ready) == 0 unless on (namespace, stream) redoubt_stream_stopped == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -220,7 +256,14 @@ groups:
           summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} is {{ $value | humanizeDuration }} behind"
           runbook_url: RUNBOOKS/RedoubtStreamLags.md
       - alert: RedoubtStreamSlotAtRisk
-        expr: max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_slot_used_ratio) >= 0.5
+        # The slot of a stream that is down only grows, so its last measurement stands.
+        expr: |
+          (
+            max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_slot_used_ratio)
+            or last_over_time((max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_slot_used_ratio))[1d:1m])
+              and on (namespace, stream) redoubt_cluster_stream_ready == 0
+              unless on (namespace, stream) redoubt_stream_stopped{reason="SlotLost"} == 1
+          ) >= 0.5
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -55,6 +55,12 @@ tests:
       - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="bad", group="0", pod="a"}', values: '0x9 60+60x200'}
       - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="good", group="0", pod="a"}', values: '0x9 60+60x200'}
       - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="good", group="0", pod="b"}', values: '1x210'}
+      - {series: 'redoubt_storage_archived_lsn_bytes{namespace="n", cluster="good", group="0", pod="a"}', values: '5x210'}
+      - {series: 'redoubt_storage_archived_lsn_bytes{namespace="n", cluster="good", group="0", pod="b"}', values: '5+1x210'}
+      - {series: 'redoubt_cluster_condition{namespace="n", name="bad", type="Orphans"}', values: '_x10 1x200'}
+      - {series: 'redoubt_cluster_condition{namespace="n", name="good", type="Orphans"}', values: '_x10 1x20 stale'}
+      - {series: 'up{namespace="n", cluster="bad", redoubt_cluster="bad", pod="a"}', values: '1x9 0x200'}
+      - {series: 'up{namespace="n", cluster="good", redoubt_cluster="good", pod="a"}', values: '1x9 0x5 1x200'}
       - {series: 'redoubt_storage_archive_restorable{namespace="n", cluster="bad", group="0", pod="a"}', values: '1x9 0x200'}
       - {series: 'redoubt_storage_archive_restorable{namespace="n", cluster="good", group="0", pod="a"}', values: '0x210'}
       - {series: 'redoubt_storage_archive_restorable{namespace="n", cluster="good", group="0", pod="b"}', values: '0x20 1x190'}
@@ -94,6 +100,8 @@ tests:
           - {labels: '{alertname="RedoubtVolumeNearlyFull"}', value: 1}
           - {labels: '{alertname="RedoubtKeptVolumeIncomplete"}', value: 1}
           - {labels: '{alertname="RedoubtVolumesCannotGrow"}', value: 1}
+          - {labels: '{alertname="RedoubtOrphans"}', value: 1}
+          - {labels: '{alertname="RedoubtMetricsMissing"}', value: 1}
           - {labels: '{alertname="RedoubtDiskLies"}', value: 1}
           - {labels: '{alertname="RedoubtBranchesIncomplete"}', value: 1}
           - {labels: '{alertname="RedoubtPageHoldersLow"}', value: 1}
@@ -154,3 +162,63 @@ tests:
           - {labels: '{alertname="RedoubtStreamDown", stream="down"}', value: 1}
           - {labels: '{alertname="RedoubtStreamLags", stream="slow"}', value: 1}
           - {labels: '{alertname="RedoubtStreamSlotAtRisk", stream="full"}', value: 1}
+  # A new leader, a kept volume, a cut-off or idle copy and a dead stream hide no alert. A fenced primary and storage without TLS raise none.
+  - interval: 1m
+    input_series:
+      - {series: 'redoubt_operator_leader{namespace="n", pod="new"}', values: '1x60'}
+      - {series: 'redoubt_cluster_ready{namespace="n", name="c", pod="old"}', values: '0x58 stale'}
+      - {series: 'redoubt_cluster_ready{namespace="n", name="c", pod="new"}', values: '_x59 0 0'}
+      - {series: 'redoubt_cluster_pod_info{namespace="n", pod="kept", role="kept"}', values: '1x60'}
+      - {series: 'redoubt_cluster_pod_info{namespace="n", pod="fenced", role="former-primary"}', values: '1x60'}
+      - {series: 'redoubt_quorum_wait_seconds{namespace="n", pod="fenced"}', values: '60x60'}
+      - {series: 'redoubt_tls_certificate_expires_timestamp_seconds{namespace="n", pod="a"}', values: '0x60'}
+      - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", pod="a"}', values: '400x60'}
+      - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", pod="cut-off"}', values: '0x60'}
+      - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", pod="kept"}', values: '0x60'}
+      - {series: 'redoubt_storage_archived_lsn_bytes{namespace="n", pod="a"}', values: '5x60'}
+      - {series: 'redoubt_storage_archived_lsn_bytes{namespace="n", pod="cut-off"}', values: '5x60'}
+      - {series: 'redoubt_storage_archived_lsn_bytes{namespace="n", pod="kept"}', values: '9x60'}
+      - {series: 'redoubt_storage_archive_restorable{namespace="n", pod="a"}', values: '0x60'}
+      - {series: 'redoubt_storage_archive_restorable{namespace="n", pod="cut-off"}', values: '0x60'}
+      - {series: 'redoubt_storage_archive_restorable{namespace="n", pod="kept"}', values: '1x60'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", pod="a"}', values: '1x60'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", pod="cut-off"}', values: '0x60'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", pod="kept"}', values: '1x60'}
+      - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", pod="a"}', values: '0+1x60'}
+      - {series: 'redoubt_storage_ack_seconds_count{namespace="n", pod="a"}', values: '0+500x60'}
+      - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", pod="b"}', values: '0+1x60'}
+      - {series: 'redoubt_storage_ack_seconds_count{namespace="n", pod="b"}', values: '0+500x60'}
+      - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", pod="slow"}', values: '0+50x60'}
+      - {series: 'redoubt_storage_ack_seconds_count{namespace="n", pod="slow"}', values: '0+500x60'}
+      - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", pod="idle-1"}', values: '0+0x60'}
+      - {series: 'redoubt_storage_ack_seconds_count{namespace="n", pod="idle-1"}', values: '0+0x60'}
+      - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", pod="idle-2"}', values: '0+0x60'}
+      - {series: 'redoubt_storage_ack_seconds_count{namespace="n", pod="idle-2"}', values: '0+0x60'}
+      - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", pod="idle-3"}', values: '0+0x60'}
+      - {series: 'redoubt_storage_ack_seconds_count{namespace="n", pod="idle-3"}', values: '0+0x60'}
+      - {series: 'redoubt_stream_slot_used_ratio{namespace="n", stream="dead"}', values: '0.6x9 stale'}
+      - {series: 'redoubt_cluster_stream_ready{namespace="n", stream="dead"}', values: '1x9 0x50'}
+      - {series: 'redoubt_stream_slot_used_ratio{namespace="n", stream="deleted"}', values: '0.6x9 stale'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="RedoubtNotReady"}', value: 1}
+          - {labels: '{alertname="RedoubtArchiveBehind"}', value: 1}
+          - {labels: '{alertname="RedoubtArchiveNotRestorable"}', value: 1}
+          - {labels: '{alertname="RedoubtPageHoldersLow"}', value: 1}
+          - {labels: '{alertname="RedoubtCopySlow"}', value: 1}
+          - {labels: '{alertname="RedoubtStreamDown"}', value: 1}
+          - {labels: '{alertname="RedoubtStreamSlotAtRisk"}', value: 1}
+  # The lease of `lost` has ended, so no commit waits any more. `new` is being created.
+  - interval: 1m
+    input_series:
+      - {series: 'redoubt_cluster_condition{namespace="n", name="lost", type="WriteQuorum"}', values: '0x2'}
+      - {series: 'redoubt_cluster_condition{namespace="n", name="new", type="WriteQuorum"}', values: '0x2'}
+      - {series: 'redoubt_vdl_bytes{namespace="n", redoubt_cluster="lost"}', values: '9x2'}
+      - {series: 'redoubt_vdl_bytes{namespace="n", redoubt_cluster="new"}', values: '0x2'}
+    promql_expr_test:
+      - expr: count by (alertname, redoubt_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="RedoubtCommitsWait", redoubt_cluster="lost"}', value: 1}
