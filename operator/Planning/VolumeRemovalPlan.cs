@@ -18,6 +18,7 @@ internal static class VolumeRemovalPlan
 
         var unused = VolumeLedger.Of(draft.Name, draft.Snapshot.Claims)
             .Where(v => v.Generation < draft.StorageGeneration && (v.IsReleased || v.IsDiscardedBy(draft.Cluster)))
+            .Where(v => v.Snapshots?.Any(s => v.AwaitsReader(s, draft.Cluster)) != true)
             .Where(v => !snapshots.Any(s => ObjectRecord.For(s).Snapshot?.VolumeId == v.Id)
                 && !sources.Any(s => s.Status!.VolumeId == v.Id) && !draft.Snapshot.AwaitedVolumes.Contains(v.Id));
         foreach (var volume in unused)

@@ -16,10 +16,9 @@ internal static class FinishedRequests
 
     public static bool HasRestore(PlanDraft draft, string id) => draft.Claims.Any(claim => claim.Metadata.Annotation(RestoredTo) == id);
 
-    /// <summary>Only a status that has seen the volume being made knows the request.</summary>
     public static void RecordRestore(PlanDraft draft)
     {
-        if (draft.OldStatus is { Restore.Id: not null, RestoredTo: { } id })
+        if (LastRestore(draft) is { } id)
         {
             var mark = new Dictionary<string, string> { [RestoredTo] = id };
             draft.Steps.AddRange(draft.Claims.Where(c => c.Metadata.DeletionTimestamp is null && c.Metadata.Annotation(RestoredTo) is null)
@@ -33,4 +32,21 @@ internal static class FinishedRequests
         : volume[..^MarkDigits] + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(reset)))[..MarkDigits];
 
     public static bool HasReset(string? volume, string reset) => volume?.Length > MarkDigits && WithReset(volume, reset) == volume;
+
+    /// <summary>
+    /// A status knows the request only if it has seen that request make the volume. Otherwise it may come from an older backup, and a
+    /// replaced claim, an upgrade or a regrouping passes on the mark of the latest claims that have one.
+    /// </summary>
+    private static string? LastRestore(PlanDraft draft)
+    {
+        var (madeBy, finished) = (draft.OldStatus.Restore?.Id, draft.OldStatus.RestoredTo);
+        if (madeBy is not null && madeBy == finished)
+        {
+            return finished;
+        }
+
+        return VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Where(volume => volume.Generation <= draft.StorageGeneration)
+            .SelectMany(volume => volume.Claims).Select(claim => claim.Metadata.Annotation(RestoredTo)).LastOrDefault(id => id is not null)
+            ?? (madeBy is null ? null : finished);
+    }
 }

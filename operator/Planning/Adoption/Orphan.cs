@@ -12,6 +12,11 @@ internal sealed record Orphan(string What, string Command)
     public static Orphan Of(VolumeLedger volume, StoredSnapshot snapshot) =>
         new($"snapshot {snapshot.ObjectName}", volume.Command(VolumeLedger.SnapshotOrder + snapshot.Pin));
 
+    /// <summary>A deleted snapshot whose reader has not come back from the backup.</summary>
+    public static Orphan WithoutReader(VolumeLedger volume, StoredSnapshot snapshot) => new(
+        $"deleted snapshot {snapshot.ObjectName}, which an absent cluster was copying",
+        volume.AnnotateCommand($"{VolumeLedger.ReaderMark}{snapshot.Pin}-"));
+
     /// <summary>The kept volumes that no DatabaseSnapshot refers to.</summary>
     public static IEnumerable<Orphan> Volumes(ClusterSnapshot seen) => VolumeLedger.Of(seen.Cluster.Name(), seen.Claims)
         .Where(v => v.Generation < Names.StorageGeneration(seen.Cluster) && seen.Snapshots?.All(s => s.Status?.VolumeId != v.Id) == true)

@@ -21,6 +21,12 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
     /// <inheritdoc cref="SnapshotOrder"/>
     public const string VolumeOrder = "delete.redoubt.dev/volume-";
 
+    /// <summary>
+    /// Followed by the pin of a snapshot that another cluster copies. The value is the uid of the DatabaseCluster that has seen that
+    /// reader. One with another uid comes from a backup, as the reader may yet do, so its absence releases nothing.
+    /// </summary>
+    public const string ReaderMark = "copied.redoubt.dev/snapshot-";
+
     /// <summary>The value of an order. Any other orders nothing.</summary>
     public const string Yes = "yes";
 
@@ -60,6 +66,10 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
     public bool HasKeptItsObjects(IEnumerable<DatabaseSnapshot> objects) =>
         objects.Any(s => s.Status?.VolumeId == Id) || Ordered(SnapshotOrder).Count > 0;
 
+    /// <summary>Whether the snapshot had a reader before the cluster's object was created again. See <see cref="ReaderMark"/>.</summary>
+    public bool AwaitsReader(StoredSnapshot snapshot, DatabaseCluster cluster) =>
+        Claims.Any(c => c.Metadata.Annotation(ReaderMark + snapshot.Pin) is { } uid && uid != cluster.Uid());
+
     public bool Has(string order) => Claims.Any(c => c.Metadata.Annotation(order) == Yes);
 
     /// <summary>An object that was deleted before it knew its pin has left an order with its name in storage.</summary>
@@ -73,8 +83,10 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
     ];
 
     /// <summary>How a user gives an order.</summary>
-    public string Command(string order) =>
-        $"kubectl -n {Claims[0].Namespace()} annotate pvc -l {Names.VolumeLabel}={Id} --overwrite {order}={Yes}";
+    public string Command(string order) => AnnotateCommand($"{order}={Yes}");
+
+    public string AnnotateCommand(string change) =>
+        $"kubectl -n {Claims[0].Namespace()} annotate pvc -l {Names.VolumeLabel}={Id} --overwrite {change}";
 
     private static List<StoredSnapshot>? SnapshotsOn(V1PersistentVolumeClaim claim)
     {

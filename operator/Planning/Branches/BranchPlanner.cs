@@ -105,10 +105,9 @@ public static class BranchPlanner
     /// <summary>Whether a branch that is deleted may go. Its children do not hold it back.</summary>
     private static bool IsReleased(BranchDraft draft, DateTime since)
     {
-        if (draft.Old.Detach is not { Pin: null } && DetachPlan.Reader(draft) is { } reader)
+        if (DetachPlan.Awaited(draft) is { } awaited)
         {
-            draft.NotReady(
-                BranchPhases.Deleting, "StillCopied", $"The branch is deleted when DatabaseCluster {reader} has copied all pages");
+            draft.NotReady(BranchPhases.Deleting, "StillCopied", $"The branch is deleted when {awaited}");
             return false;
         }
 
@@ -127,7 +126,7 @@ public static class BranchPlanner
         // Storage may still carry out a creation that it has not answered.
         var volumes = draft.View.Stored?.Select(b => b.Volume).Append(draft.Old.Next?.VolumeId) ?? BranchAdoption.Volumes(draft.Branch);
         var orders = volumes.OfType<string>().Distinct().ToDictionary(volume => VolumeLedger.BranchOrder + volume, _ => VolumeLedger.Yes);
-        if (hasFinalizer && orders.Count > 0 && (draft.Old.Detach is { Pin: null } || DetachPlan.Reader(draft) is null))
+        if (hasFinalizer && orders.Count > 0 && DetachPlan.Awaited(draft) is null)
         {
             draft.Steps.AddRange((draft.View.Root?.Claims ?? []).Select(
                 claim => new PlanStep.Annotate(ResourceType.Claims, ObjectKey.Of(claim), orders, "storage has yet to delete the branch")));

@@ -43,6 +43,9 @@ public sealed record BranchView
     /// <summary>The clusters whose <c>spec.bootstrap.branch</c> names it.</summary>
     public IReadOnlyList<DatabaseCluster> Copies { get; init; } = [];
 
+    /// <summary>The name of a cluster whose claims lack its pages. They can outlast that cluster's object.</summary>
+    public string? ClaimsOfCopy { get; init; }
+
     /// <summary>Those with its label, which an earlier branch of its name may have left.</summary>
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 

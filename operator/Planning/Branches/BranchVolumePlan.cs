@@ -79,7 +79,7 @@ internal static class BranchVolumePlan
         var (status, now) = (draft.Status, draft.View.Now);
         bool isGone = draft.View.Stored is null ? draft.Old.Phase == BranchPhases.Lost : stored is null;
         var stopped = BranchBackupPlan.Stopped(status.Backup);
-        var end = DetachPlan.Reader(draft) is null ? status.CreatedAt + draft.Spec.Lifetime() : null;
+        var end = DetachPlan.Awaited(draft) is null ? status.CreatedAt + draft.Spec.Lifetime() : null;
         if (end <= now || (isGone && status.ExpiresAt <= now))
         {
             draft.Events.Add(new PlannedEvent(false, "Expired", "The branch has expired, and its data is deleted"));

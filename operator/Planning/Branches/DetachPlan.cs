@@ -8,9 +8,16 @@ namespace Redoubt.Operator.Planning.Branches;
 /// <summary><see cref="Detach"/> on Kubernetes, for a cluster with <c>spec.bootstrap.branch</c>.</summary>
 internal static class DetachPlan
 {
-    /// <summary>The cluster that still needs the branch's pages; null: none does.</summary>
-    public static string? Reader(BranchDraft draft) => Clusters(draft)
-        .FirstOrDefault(c => c.Status?.Restore is { } restore ? !restore.Copied : draft.Status.Detach is not null)?.Metadata.Name;
+    /// <summary>What must happen before the branch's pages may go; null: nobody needs them.</summary>
+    public static string? Awaited(BranchDraft draft) => (Reader(draft), draft.View.ClaimsOfCopy) switch
+    {
+        // A deletion overtakes a detach that has no snapshot yet.
+        ({ } reader, _) when draft.Old.Detach is not { Pin: null } || draft.View.Branch.Metadata.DeletionTimestamp is null =>
+            $"DatabaseCluster {reader} has copied all pages",
+        (_, { } absent) => $"the retained claims of DatabaseCluster {absent} no longer need its pages. "
+            + $"To delete them with their data: kubectl delete pvc -l {Names.ClusterLabel}={absent}",
+        _ => null,
+    };
 
     /// <summary>Whether a pod has to run the scripts, which the new cluster would not.</summary>
     public static bool AwaitsScripts(BranchDraft draft) => draft.Status is { Scripts: > 0, ScriptsDone: not true } && Copies(draft).Any();
@@ -63,6 +70,10 @@ internal static class DetachPlan
             draft.NotReady(BranchPhases.Detaching, "Detaching", $"DatabaseCluster {Reader(draft)} is copying the branch's pages");
         }
     }
+
+    /// <summary>The cluster that still needs the branch's pages; null: none does.</summary>
+    private static string? Reader(BranchDraft draft) => Clusters(draft)
+        .FirstOrDefault(c => c.Status?.Restore is { } restore ? !restore.Copied : draft.Status.Detach is not null)?.Metadata.Name;
 
     /// <summary>A cluster that comes back after the branch has reopened lacks the commits since, so it does not close it again.</summary>
     private static IEnumerable<DatabaseCluster> Copies(BranchDraft draft) =>

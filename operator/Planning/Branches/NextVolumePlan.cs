@@ -152,9 +152,9 @@ internal static class NextVolumePlan
             return (BranchBackupPlan.NoArchive, refusal);
         }
 
-        if (DetachPlan.Reader(draft) is { } reader)
+        if (DetachPlan.Awaited(draft) is { } awaited)
         {
-            return ("StillCopied", $"The branch is reset when DatabaseCluster {reader} has copied all pages");
+            return ("StillCopied", $"The branch is reset when {awaited}");
         }
 
         if (draft.Spec.Parent is { } name && AgainstParent(draft) is { } unusable)

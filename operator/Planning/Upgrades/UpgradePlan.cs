@@ -143,10 +143,12 @@ internal sealed class UpgradePlan(PlanDraft draft)
         };
     }
 
-    /// <summary>An object that is absent may still come back from a backup, as long as its kept volume has the snapshot.</summary>
+    /// <summary>An absent object may still come back from a backup, and so may its claims. Only they prove a deletion.</summary>
     private bool IsDeleted(string snapshot) => draft.Snapshot.Snapshots?.All(s => s.Name() != snapshot) == true
-        && !VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Exists(
-            v => !v.IsReleased && v.Snapshots?.Any(s => s.ObjectName == snapshot && s.IsLeftOver != true && !v.IsOrdered(s)) == true);
+        && VolumeLedger.Of(draft.Name, draft.Snapshot.Claims)
+            .SelectMany(v => (v.Snapshots ?? []).Where(s => s.ObjectName == snapshot)
+                .Select(s => v.IsReleased || s.IsLeftOver == true || v.IsOrdered(s)))
+            .LastOrDefault();
 
     private IEnumerable<UpgradeFindingStatus> OwnFindings()
     {

@@ -21,10 +21,14 @@ internal static class AbsentReaders
         var recorded = caches.Clusters.All.Where(c => c.Namespace() == ns && ClusterAdoption.IsPending(c))
             .Select(c => ObjectRecord.On(c).Cluster?.Restore).Where(r => r is { Copied: false, Pin: not null });
         var restored = caches.ConfigMaps.All.Where(map => map.Namespace() == ns).Select(DocumentIn).Where(d => d?.Pin is not null);
-        var retained = caches.Claims.All.Where(claim => claim.Namespace() == ns && !HasCopied(caches, claim))
-            .Select(ClaimBuilder.CloneSourceOf).Where(source => source is not null);
+        var retained = UnfinishedClaims(caches, ns).Select(ClaimBuilder.CloneSourceOf).Where(source => source is not null);
         return recorded.Concat(retained).Select(r => (r!.VolumeId, r.Pin!)).Concat(restored.Select(d => (d!.Volume, d.Pin!)));
     }
+
+    /// <summary>A cluster whose claims lack pages of the volume, whether its object exists or not; null: there is none.</summary>
+    public static string? Of(ObjectCaches caches, string ns, string volume) => UnfinishedClaims(caches, ns)
+        .Where(claim => ClaimBuilder.CloneSourceOf(claim)?.VolumeId == volume)
+        .Select(claim => claim.Metadata.Label(Names.ClusterLabel)).Min(StringComparer.Ordinal);
 
     /// <summary>Calls back with each cluster that may hold the snapshot when such a ConfigMap or claim changes or is deleted.</summary>
     public static void OnRelease(ObjectCaches caches, Action<ObjectKey> changed)
@@ -47,6 +51,9 @@ internal static class AbsentReaders
             }
         };
     }
+
+    private static IEnumerable<V1PersistentVolumeClaim> UnfinishedClaims(ObjectCaches caches, string ns) => caches.Claims.All.Where(
+        claim => claim.Namespace() == ns && claim.Metadata.Annotation(Names.RestoreAnnotation) is not null && !HasCopied(caches, claim));
 
     private static bool HasCopied(ObjectCaches caches, V1PersistentVolumeClaim claim) =>
         claim.Metadata.Label(Names.ClusterLabel) is { } cluster

@@ -46,6 +46,7 @@ internal sealed class BranchController
         _caches.Pods.Changed += (old, now) => Enqueue(ObjectCaches.BranchOf((now ?? old)!));
         _caches.Secrets.Changed += OnSecret;
         _caches.Clusters.Changed += OnCluster;
+        AbsentReaders.OnRelease(_caches, EnqueueAll);
         foreach (var branch in _caches.Branches.All)
         {
             Enqueue(ObjectKey.Of(branch));

@@ -6,6 +6,7 @@ using Redoubt.Control.Values;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
 
@@ -53,6 +54,7 @@ internal sealed class BranchObserver(
             ParentSecrets = parent is null ? [] : caches.Secrets.OwnedBy(ObjectCaches.PartsKey(parent.Value)),
             Snapshot = branch.Spec.Snapshot is { } snapshot ? caches.Snapshots.Get(key with { Name = snapshot }) : null,
             Copies = [.. copies.OrderBy(c => c.Name(), StringComparer.Ordinal)],
+            ClaimsOfCopy = branch.Status?.VolumeId is { } own ? AbsentReaders.Of(caches, key.Namespace, own) : null,
             Pods = caches.Pods.OwnedBy(ObjectCaches.PartsKey(key)),
             Secrets = caches.Secrets.OwnedBy(ObjectCaches.PartsKey(key)),
             ClusterSecrets = caches.Secrets.OwnedBy(host),

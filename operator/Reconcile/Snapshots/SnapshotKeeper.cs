@@ -68,13 +68,28 @@ internal sealed class SnapshotKeeper(
             }
 
             var unheld = stored.FindAll(s => !held.Contains(s.Snapshot.Pin));
-            var orphans = unheld.Where(s => !s.Volume.IsOrdered(s.Snapshot) && !s.Volume.IsReleased);
-            caches.Orphans.Set(key, ResourceType.DatabaseSnapshots, [.. orphans.Select(s => Orphan.Of(s.Volume, s.Snapshot))]);
+            var byDeletion = unheld.ToLookup(s => s.Volume.IsOrdered(s.Snapshot) || s.Volume.IsReleased);
+            caches.Orphans.Set(key, ResourceType.DatabaseSnapshots,
+            [
+                .. byDeletion[false].Select(s => Orphan.Of(s.Volume, s.Snapshot)),
+                .. byDeletion[true].Where(s => s.Volume.AwaitsReader(s.Snapshot, cluster))
+                    .Select(s => Orphan.WithoutReader(s.Volume, s.Snapshot)),
+            ]);
 
             foreach (var volume in volumes.Where(v => v.Id == cluster.Status.VolumeId || v.Snapshots is not null))
             {
                 var ordered = unheld.Where(s => s.Volume.Id == volume.Id).Select(s => s.Snapshot).Where(volume.IsOrdered).ToList();
-                string? version = await volume.WriteAsync(api, await SettleAsync(cluster, volume, ordered, copied, cancel), cancel);
+                var annotations = await SettleAsync(cluster, volume, ordered, copied, cancel);
+                foreach (var (_, snapshot) in stored.Where(s => s.Volume.Id == volume.Id))
+                {
+                    bool isCopied = copied.Contains(snapshot.Pin);
+                    if (isCopied || !volume.AwaitsReader(snapshot, cluster))
+                    {
+                        annotations[VolumeLedger.ReaderMark + snapshot.Pin] = isCopied ? cluster.Uid() : null;
+                    }
+                }
+
+                string? version = await volume.WriteAsync(api, annotations, cancel);
                 expectations.Expect(key, () => caches.Claims.HasSeen(version));
             }
 
@@ -155,7 +170,7 @@ internal sealed class SnapshotKeeper(
         annotations[VolumeLedger.SnapshotsAnnotation] = isPresent ? null : KubernetesJson.Serialize(volume.Snapshots);
         foreach (var snapshot in ordered)
         {
-            if (isPresent && !copied.Contains(snapshot.Pin))
+            if (isPresent && !copied.Contains(snapshot.Pin) && !volume.AwaitsReader(snapshot, cluster))
             {
                 await storage.CallAsync(cluster, new StorageCall.DropSnapshot(volume.Id, snapshot.Name), cancel);
             }

@@ -123,9 +123,11 @@ public sealed partial class AdoptionTests
         Assert.True(IsStored());
 
         backup.Lose(_ => true);
-        backup.Restore((type, name) => type != ResourceType.DatabaseClusters || name != "twin");
+        backup.Restore((_, name) => !name.StartsWith("twin", StringComparison.Ordinal));
         _harness.StartOperator();
         await _harness.ReadyAsync();
+        await SkipUntilAsync(() => !IsStored() || Orphans().Contains("deleted snapshot first", StringComparison.Ordinal));
+        backup.Restore((type, name) => type != ResourceType.DatabaseClusters && name.StartsWith("twin", StringComparison.Ordinal));
         await _harness.ObserveAsync(TimeSpan.FromSeconds(12));
         Assert.True(IsStored(), "the pages that twin lacks are deleted");
 

@@ -57,16 +57,19 @@ public sealed class OlderBackupTests
     }
 
     [Fact]
-    public void An_upgrade_can_be_rolled_back_although_its_snapshot_comes_back_after_the_cluster()
+    public void An_upgrade_can_be_rolled_back_although_its_snapshot_and_claims_come_back_after_the_cluster()
     {
         Upgrade();
-        Claims.Single(claim => claim.Name() == "demo-storage-0").SetAnnotation(
+        var kept = Claims.Single(claim => claim.Name() == "demo-storage-0");
+        kept.SetAnnotation(
             VolumeLedger.SnapshotsAnnotation, """[{"pin":"kept","name":"k8s-a","object":"demo-before-18","lsn":1,"created":1}]""");
         var snapshot = _world.All<DatabaseSnapshot>().Single();
-        _world.Remove(o => o is DatabaseSnapshot);
+        _world.Remove(o => o is DatabaseSnapshot || ReferenceEquals(o, kept));
         RecordTests.Save(_world.Cluster);
         ComeBack();
         _world.Settle(10);
+        _world.Add(kept);
+        _world.Settle(3);
         _world.Add(snapshot);
         _world.Settle(3);
         Assert.Equal("demo-before-18", _world.Status.Upgrade?.Rollback?.Snapshot);
@@ -74,6 +77,20 @@ public sealed class OlderBackupTests
         _world.DeleteSnapshots();
         _world.Settle(3);
         Assert.Null(_world.Status.Upgrade?.Rollback);
+    }
+
+    [Fact]
+    public void An_upgrade_passes_on_the_finished_restore_that_only_the_claims_know()
+    {
+        Claims.Single().SetAnnotation("redoubt.dev/restored-to", "once");
+        Upgrade();
+        _world.DeleteSnapshots();
+        _world.Settle(5);
+        string? volume = _world.Status.VolumeId;
+
+        _world.Change(spec => spec.RestoreTo = new RestoreToSpec { Id = "once", Snapshot = "first" });
+        _world.Settle(3);
+        Assert.Equal(("once", volume), (_world.Status.RestoredTo, _world.Status.VolumeId));
     }
 
     private void Upgrade()

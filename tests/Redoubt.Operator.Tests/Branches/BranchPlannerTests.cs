@@ -173,6 +173,19 @@ public sealed class BranchPlannerTests
     }
 
     [Fact]
+    public void The_retained_claims_of_a_copy_hold_the_branch_whose_pages_they_lack()
+    {
+        var view = Idle();
+        view = view with { ClaimsOfCopy = "own", Now = view.Now.AddHours(1) };
+        view.Branch.Spec = view.Branch.Spec with { Reset = "now", ExpiresAfter = "1s" };
+        Assert.True(BranchPlanner.Plan(view) is { Status: { Next: null, VolumeId: Volume }, Call: null });
+        view.Branch.Metadata.DeletionTimestamp = view.Now.AddMinutes(-30);
+        Assert.True(BranchPlanner.Plan(view) is { Steps: [], Call: null });
+        Assert.EndsWith("kubectl delete pvc -l redoubt.dev/cluster=own", BranchPlanner.Plan(view).Status!.Message);
+        Assert.IsType<PlanStep.SetFinalizer>(Assert.Single(BranchPlanner.Plan(view with { ClaimsOfCopy = null }).Steps));
+    }
+
+    [Fact]
     public void A_cluster_with_branches_keeps_its_volume()
     {
         var seen = Host(Idle().Branch) with { Snapshots = [] };
