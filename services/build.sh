@@ -25,7 +25,7 @@ is_current() {
 step() {
   local began=$SECONDS status=0
   printf '%s … ' "$1" >&2
-  dotnet msbuild "$root/services/publish.proj" "-t:$2" -nologo -v:q -clp:NoSummary \
+  "$root/services/msbuild.sh" "$root/services/publish.proj" "-t:$2" \
     -p:Rid="$rid" -p:Compiled="$compiled" -p:Work="$home/build" -p:Out="$out.new" >"$log" 2>&1 9>&- || status=$?
   if [ "$status" = 0 ]; then echo "$((SECONDS - began)) s" >&2; else echo failed >&2; fi
   return "$status"

@@ -28,8 +28,9 @@ internal static class Prerequisites
                 $"The folder {paths.Folder} cannot be created ({e.Message.TrimEnd('.')}); choose another one with --dir.");
         }
 
-        string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation);
-        string shim = await PgShim.EnsureAsync(cancellation);
+        string[] found = await Task.WhenAll(
+            PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation), PgShim.EnsureAsync(cancellation));
+        var (bin, shim) = (found[0], found[1]);
         if (OsAccount.ForPostgres() is { MustChange: true } account)
         {
             foreach (string folder in new[] { paths.Folder, bin, Path.GetDirectoryName(shim)! })

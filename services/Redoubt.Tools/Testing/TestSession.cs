@@ -63,11 +63,8 @@ internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset?
         Console.WriteLine("building the tests");
 
         // .ci/lint runs the analyzers.
-        string[] arguments =
-        [
-            "msbuild", "Cluster.sln", "-restore", "-p:Configuration=Release", "-p:RunAnalyzers=false", "-nologo", "-v:q", "-clp:NoSummary",
-        ];
-        using var build = Process.Start(new ProcessStartInfo(RepositoryLayout.DotnetHost, arguments)
+        string[] arguments = ["Cluster.sln", "-restore", "-p:Configuration=Release", "-p:RunAnalyzers=false"];
+        using var build = Process.Start(new ProcessStartInfo(InCheckout("services/msbuild.sh"), arguments)
         {
             WorkingDirectory = RepositoryLayout.Root,
         })!;
