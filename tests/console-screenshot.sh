@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# console-screenshot.sh [FILE]: makes the README's picture of the web console (default: docs/images/console.png).
+# console-screenshot.sh [FILE]: makes the manual's picture of the web console (default: docs/images/console.png).
 # It runs a temporary cluster for a minute under pgbench, with a migration that holds a lock. It needs chromium, and looks best
 # with the font Inter: apt-get install chromium fonts-inter. pngquant, where it is installed, makes the file smaller.
 set -euo pipefail

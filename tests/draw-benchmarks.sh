@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# draw-benchmarks.sh FOLDER [SVG]: draws the headline ratios in a folder of tests/run-benchmarks.sh, by default as the README's chart.
+# draw-benchmarks.sh FOLDER [SVG]: draws the headline ratios in a folder of tests/run-benchmarks.sh, by default as the manual's chart.
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
 fail() { echo "$1" >&2; exit "${2:-1}"; }

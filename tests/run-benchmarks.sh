@@ -2,7 +2,7 @@
 # run-benchmarks.sh FOLDER [all | NAME...]: runs the benchmarks that docs/reference/benchmarks.md quotes, one after the other, on the
 # release build. Each writes NAME.json and NAME.log. A result that is there is kept, so the same command continues an interrupted run.
 # That takes about 50 minutes on two cores, and needs root and 20 GB of disk. "all" adds the slow parts, which take 20 minutes more.
-# tests/draw-benchmarks.sh draws the README's chart from the folder.
+# tests/draw-benchmarks.sh draws the manual's chart from the folder.
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
 fail() { echo "$1" >&2; exit "${2:-1}"; }

@@ -6,7 +6,12 @@ internal static class MarkdownCode
     /// <summary>The lines of the page's <c>sh</c> blocks, in order. The test fails if there are none.</summary>
     /// <param name="file">The page.</param>
     /// <param name="heading">Only those between this heading and the next; null: all.</param>
-    public static IReadOnlyList<string> ShellLines(string file, string? heading = null)
+    public static IReadOnlyList<string> ShellLines(string file, string? heading = null) => Lines(file, "sh", heading);
+
+    /// <summary>The lines of the page's <c>text</c> blocks, which show what its commands print.</summary>
+    public static IReadOnlyList<string> OutputLines(string file) => Lines(file, "text", null);
+
+    private static List<string> Lines(string file, string wanted, string? heading)
     {
         var lines = new List<string>();
         string? section = null, language = null;
@@ -20,13 +25,13 @@ internal static class MarkdownCode
             {
                 section = line.TrimStart('#', ' ');
             }
-            else if (language == "sh" && (heading is null || heading == section))
+            else if (language == wanted && (heading is null || heading == section))
             {
                 lines.Add(line);
             }
         }
 
-        Assert.True(lines.Count > 0, $"{file} has no sh block{(heading is null ? "" : $" under the heading \"{heading}\"")}.");
+        Assert.True(lines.Count > 0, $"{file} has no {wanted} block{(heading is null ? "" : $" under the heading \"{heading}\"")}.");
         return lines;
     }
 }

@@ -70,13 +70,13 @@ public sealed class PackTests(PackedRelease release) : IClassFixture<PackedRelea
 
     /// <summary>As root, PostgreSQL's user can enter neither the installation nor the XDG folders of this home.</summary>
     [Fact]
-    public async Task The_tool_is_installed_by_the_line_of_the_README_and_commits_a_row()
+    public async Task The_tool_is_installed_by_the_line_of_the_manual_and_commits_a_row()
     {
         var user = await release.NewUserAsync("tool user", null, ".dotnet/tools");
         user = user.With("DOTNET_ROOT", RepositoryLayout.DotnetRoot);
         await user.With("PATH", $"{user.Variables["PATH"]}:{RepositoryLayout.DotnetRoot}")
             .With("DOTNET_CLI_TELEMETRY_OPTOUT", "1").With("DOTNET_GENERATE_ASPNET_CERTIFICATE", "false")
-            .RunAsync(ReadmeLines.Install);
+            .RunAsync(MarkdownCode.ShellLines(Checkout.PathOf("docs/operating/install.md"), "The .NET tool"));
         await user.RunAsync("umask 077", $"redoubt up --copies 1 --port {Commands.FreePort()} --detach", Commit);
         Assert.True(File.Exists(Path.Combine(user.Variables["HOME"], ".local/share/redoubt/demo/cluster.json")));
         Assert.Equal("42\n", await user.RunAsync(Read));

@@ -3,7 +3,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests.Packaging;
 
-/// <summary>The files of a release, packed once by the README's own line.</summary>
+/// <summary>The files of a release, packed once.</summary>
 public sealed class PackedRelease : IAsyncLifetime
 {
     private static readonly string[] BuildTools = ["dotnet", "cc", "gcc", "clang", "npm", "micromamba"];
@@ -27,7 +27,7 @@ public sealed class PackedRelease : IAsyncLifetime
         _checkout = await Checkout.CreateAsync();
 
         // No test depends on the size of the archives, and gzip's default level takes three times as long.
-        Output = await Shell.With("GZIP", "-1").RunAsync(ReadmeLines.Pack);
+        Output = await Shell.With("GZIP", "-1").RunAsync("./redoubt pack");
 
         // The PATH of a machine that has no build tools.
         Directory.CreateDirectory(Programs);
