@@ -38,7 +38,9 @@ public sealed record PodReport(StorageReport? Storage, ComputeReport? Compute, D
 
         foreach (var segment in segments)
         {
-            if (!segment.Connected || (Lsn.TryParse(EarlierVdl, out var vdl) && Lsn.TryParse(segment.Scl, out var scl) && scl < vdl))
+            // A group's log ends with its own last record, which in an idle volume is before the VDL.
+            if (!segment.Connected || (Lsn.TryParse(EarlierVdl, out var vdl) && Lsn.TryParse(segment.Scl, out var scl) && scl < vdl
+                && segments.Any(peer => peer.Group == segment.Group && Lsn.TryParse(peer.Scl, out var end) && scl < end)))
             {
                 yield return (segment.Name, segment.Group);
             }
