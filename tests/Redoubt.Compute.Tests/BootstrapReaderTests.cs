@@ -6,6 +6,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Every start reads the catalog of files from one copy, and that may be any.</summary>
+[Slow]
 public sealed class BootstrapReaderTests
 {
     [Fact]

@@ -10,4 +10,7 @@ internal sealed record TestMethod(TestSuite Suite, string Class, string Method, 
 {
     /// <summary><c>Namespace.Class.Method</c>.</summary>
     public string Name => $"{Class}.{Method}";
+
+    /// <summary>Whether a plain <c>./redoubt test</c> leaves it out.</summary>
+    public bool IsSlow { get; init; }
 }

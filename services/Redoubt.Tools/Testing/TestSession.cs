@@ -93,7 +93,8 @@ internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset?
     {
         var suites = await Task.WhenAll(TestSuite.In(RepositoryLayout.Root).Select(suite => suite.ListAsync(cancellation)));
         var tests = suites.SelectMany(suite => suite)
-            .Where(test => test.Tier <= tier && test.Name.Contains(filter ?? "", StringComparison.OrdinalIgnoreCase)).ToList();
+            .Where(test => test.Tier <= tier && !(test.IsSlow && tier == TestTier.Quick))
+            .Where(test => test.Name.Contains(filter ?? "", StringComparison.OrdinalIgnoreCase)).ToList();
         if (tests.Count == 0)
         {
             Console.WriteLine(TestReport.Counts([]));

@@ -77,6 +77,6 @@ internal sealed record TestSuite(string Name, string Folder)
             : Has("tier", "quick") && StartsClusters ? TestTier.Quick
             : Has("tier", "full") || StartsClusters ? TestTier.Full
             : TestTier.Quick;
-        return new TestMethod(this, (string)test["Class"]!, (string)test["Method"]!, tier, isExclusive);
+        return new TestMethod(this, (string)test["Class"]!, (string)test["Method"]!, tier, isExclusive) { IsSlow = Has("slow", "true") };
     }
 }

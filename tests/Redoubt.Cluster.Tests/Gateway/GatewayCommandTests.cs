@@ -11,6 +11,7 @@ public sealed class GatewayCommandTests
 
     [Quick]
     [Fact]
+    [Slow]
     public async Task A_session_of_the_gateway_outlives_a_sleep()
     {
         await using var clusters = new CommandClusters();

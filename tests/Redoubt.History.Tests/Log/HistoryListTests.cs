@@ -7,6 +7,7 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Tests.Log;
 
+[Slow]
 public sealed class HistoryListTests
 {
     private static readonly HistoryRequest All = new(HistoryVerb.List) { Limit = 0 };
