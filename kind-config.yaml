@@ -1,4 +1,4 @@
-# kind create cluster --config kind-config.yaml
+# The cluster of ./redoubt kind up.
 # Three workers, each a zone of its own, so that six copies spread two per zone.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4

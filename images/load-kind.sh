@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # load-kind.sh [TAG] [CLUSTER]: puts the images into the nodes of a kind cluster.
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-tag=${1:-$(sed -n 's/^appVersion: *"\?\([^"]*\)"\?$/\1/p' charts/redoubt/Chart.yaml)}
+CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")/.."
+version=$(awk '$1 == "appVersion:" { gsub(/"/, ""); print $2 }' charts/redoubt/Chart.yaml)
+tag=${1:-$version}
 docker=${DOCKER:-$(command -v docker || command -v podman || command -v buildah || echo docker)}
 images=("redoubt:$tag")
 for major in ${MAJORS:-17 18}; do images+=("redoubt-compute:$tag-pg$major"); done

@@ -31,6 +31,7 @@ conda kubernetes kubernetes-server=1.34 kubernetes-client=1.34 etcd
 conda helm kubernetes-helm=3
 conda coredns coredns
 conda minio minio-server minio-client
+conda prometheus prometheus=2 # Debian's cannot discover pods
 
 [ ! -e "$runtime.installed" ] || exit 0
 packages=(containerd runc containernetworking-plugins busybox-static libseccomp2

@@ -4,8 +4,7 @@ using k8s.Models;
 namespace Redoubt.EndToEnd.Network;
 
 /// <summary>What the policies keep out. All other tests check what they let in (<see cref="NoFlowIsMissingAttribute"/>).</summary>
-[Collection(Collections.Small)]
-public sealed class NetworkPolicyTests(InstalledFixture installed, SmallFixture small)
+public sealed class NetworkPolicyTests(InstalledFixture installed)
 {
     private LocalCluster Cluster => installed.Target.Local;
 
@@ -14,8 +13,13 @@ public sealed class NetworkPolicyTests(InstalledFixture installed, SmallFixture 
     {
         string elsewhere = $"{installed.Namespace}-strangers";
         await Cluster.MakeNamespaceAsync(elsewhere);
-        var database = await small.DatabaseAsync();
-        V1Pod storage = (await database.PodsAsync("storage")).Single(), compute = (await database.PodsAsync("compute")).Single(Pods.Serves);
+        var database = new Database(Cluster, $"{installed.Namespace}-guarded", "small");
+        await Cluster.MakeNamespaceAsync(database.Namespace);
+        await ApplyAsync(database.Namespace, OrdinaryWeekTests.Small);
+        await database.IsWholeAsync();
+        var status = (await database.ReadAsync())["status"]!;
+        var storage = await Cluster.Client.ReadNamespacedPodAsync((string)status["segments"]![0]!["name"]!, database.Namespace);
+        var compute = await Cluster.Client.ReadNamespacedPodAsync((string)status["primary"]!, database.Namespace);
         string service = $"{database.Name}-rw.{database.Namespace}:5432", log = At(storage, 7000);
         string[] metrics = [At(storage, 7001), At(compute, 7101)];
 
@@ -35,8 +39,7 @@ public sealed class NetworkPolicyTests(InstalledFixture installed, SmallFixture 
         }
         finally
         {
-            await database.PatchAsync("""{"monitoring": {"podMonitor": false}}""");
-            await Cluster.Client.DeleteNamespacedPodAsync("neighbour", database.Namespace, gracePeriodSeconds: 0);
+            await database.DeleteNamespaceAsync();
             await Cluster.Client.DeleteNamespaceAsync(elsewhere);
         }
     }
