@@ -13,7 +13,11 @@ for major in ${MAJORS:-17 18}; do images+=("redoubt-compute:$tag-pg$major"); don
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 for image in "${images[@]/#/docker.io/library/}"; do
-  "$docker" push "$image" "docker-archive:$work/image.tar:$image"
+  # On a Mac, podman is a remote client, which cannot push into a file.
+  case ${docker##*/} in
+    podman*) "$docker" save -o "$work/image.tar" "$image" ;;
+    *) "$docker" push "$image" "docker-archive:$work/image.tar:$image" ;;
+  esac
   kind load image-archive --name "${2:-redoubt}" "$work/image.tar"
   rm "$work/image.tar"
 done

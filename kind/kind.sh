@@ -71,12 +71,14 @@ case $verb in
   *) misuse "kind has no command '$verb': write up, psql or down" ;;
 esac
 
-name=redoubt monitoring='' postgres='' timeout=10m
+name=redoubt monitoring='' postgres='' timeout=10m given=''
 while [ $# -gt 0 ]; do
   case $verb:$1 in
     *:--name=* | up:--postgres=* | up:--timeout=*) option=$1 && shift && set -- "${option%%=*}" "${option#*=}" "$@" ;;
     *:--name | up:--postgres | up:--timeout)
       [ -n "${2:-}" ] || misuse "$1 needs a value"
+      case "$given " in *" $1 "*) misuse "$1 is given twice" ;; esac
+      given="$given $1"
       printf -v "${1#--}" %s "$2"
       shift 2 ;;
     up:--monitoring) monitoring=yes && shift ;;

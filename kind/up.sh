@@ -13,6 +13,8 @@ up() {
   begin "Loading the images into the nodes"
   load_images
   begin "Installing the operator"
+  # Helm refuses every upgrade while it has the record of a revision that was killed halfway.
+  kubectl delete secrets --selector 'owner=helm,name=redoubt,status in (pending-install,pending-upgrade)' >/dev/null
   helm --kube-context "kind-$name" --namespace default upgrade --install redoubt charts/redoubt \
     --reset-then-reuse-values --set-string "image.tag=$tag,computeImage.tag=$tag" >/dev/null
   wait_for "the operator" is_rolled_out default redoubt app.kubernetes.io/name=redoubt-operator

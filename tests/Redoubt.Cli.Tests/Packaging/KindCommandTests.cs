@@ -38,6 +38,7 @@ public sealed partial class KindCommandTests : IDisposable
     [InlineData("kind up --monitor", "does not take '--monitor'")]
     [InlineData("kind down --monitoring", "does not take '--monitoring'")]
     [InlineData("kind down other", "does not take 'other'")]
+    [InlineData("kind down --name a --name=b", "--name is given twice")]
     [InlineData("kind down --name=", "--name needs a value")]
     [InlineData("kind up --name ../config", "--name takes")]
     [InlineData("kind up --name --monitoring", "--name takes")]
