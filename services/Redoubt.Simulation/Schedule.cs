@@ -219,7 +219,8 @@ public sealed partial class Schedule
             return;
         }
 
-        if (writer.Serves)
+        // A real import ends with a checkpoint record, and no copy takes on another shard before that.
+        if (writer.Serves && writer.HasRecord)
         {
             writer.FallSilent();
             _isOver = true;
@@ -577,8 +578,10 @@ public sealed partial class Schedule
     /// has nothing.</summary>
     private bool MayDamage(StorageNode node) =>
         node.IsDamaged || node.BranchDisk.IsDamaged
-        || _nodes.Count(n => n.IsDamaged || n.BranchDisk.IsDamaged || !_issuer.Names(n) || _replacing.Contains(n.Index))
-            < (_processes.AreTight ? 1 : _shape.Copies - _shape.WriteQuorum);
+        || _nodes.Count(IsImpaired) < (_processes.AreTight ? 1 : _shape.Copies - _shape.WriteQuorum);
+
+    private bool IsImpaired(StorageNode node) =>
+        node.IsDamaged || node.BranchDisk.IsDamaged || !_issuer.Names(node) || _replacing.Contains(node.Index);
 
     private StorageNode Make(int index, Action<string>? trace)
     {
@@ -594,7 +597,9 @@ public sealed partial class Schedule
         int copy = old.Index;
         _replacing.Add(copy);
         var next = StartSuccessor(copy);
-        if (_random.Next(2) == 0)
+
+        // This fault lasts until the move ends, and a move needs a write quorum of the other members.
+        if (_random.Next(2) == 0 && _nodes.Count(node => !IsImpaired(node)) >= _shape.WriteQuorum)
         {
             _network.Shun(old.Number);
         }

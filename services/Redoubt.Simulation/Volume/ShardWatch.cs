@@ -5,13 +5,15 @@ using Redoubt.Protocol.Recovery;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// After every event: whichever tolerated set of disks is lost now, a survivor has each shard's flushed pages, and a survivor has all
+/// After every event: whichever tolerated set of disks is lost now, a survivor has each shard's flushed pages, and the survivors have all
 /// acknowledged WAL after them. It reads the disks, and uses none of the production's rules.
 /// </summary>
 internal sealed class ShardWatch(StorageNodes processes, Issuer issuer, Truth truth)
 {
     private const int Copies = 6;
     private readonly Dictionary<int, Partitions> _held = [];
+    private readonly ulong[] _reach = new ulong[Copies];
+    private readonly string?[] _firstDisks = new string?[Copies];
 
     /// <exception cref="SimulationException">Some tolerated loss would lose a commit.</exception>
     public void Look()
@@ -33,8 +35,12 @@ internal sealed class ShardWatch(StorageNodes processes, Issuer issuer, Truth tr
                 continue;
             }
 
+            // Peers may have removed WAL before a replaced disk joined. Its own then counts, if that is of the present history.
+            bool isReplaced = node.DiskIds[0] != (_firstDisks[copy] ??= node.DiskIds[0]);
+            var (scl, truncation) = node.Holding(0);
             disks[copy] = pages;
-            complete |= node.Holding(0) is var (scl, truncation) && scl >= end && truncation >= epoch ? 1 << copy : 0;
+            _reach[copy] = Math.Max(pages.Flushed, isReplaced && truncation >= epoch && pages.LogStart <= pages.Flushed ? scl : 0);
+            complete |= scl >= end && truncation >= epoch ? 1 << copy : 0;
             Note(node, pages.Held);
         }
 
@@ -68,7 +74,7 @@ internal sealed class ShardWatch(StorageNodes processes, Issuer issuer, Truth tr
             for (int copy = 0; copy < Copies; copy++)
             {
                 bool holds = Has(survivors, copy) && disks[copy].Held.Covers(shard);
-                isSafe |= holds && disks[copy].Flushed >= logStart;
+                isSafe |= holds && _reach[copy] >= logStart;
                 processes.Probes.Reach(Goal.HolderLeftBehind, holds && disks[copy].Flushed < logStart && logStart < ulong.MaxValue);
             }
 

@@ -76,6 +76,9 @@ internal sealed class Writer : IVolumeOpenerEvents, IVolumeOwner
     /// <summary>It opened the volume and has not been fenced, as far as it knows.</summary>
     public bool Serves => _volume is not null && !IsDead;
 
+    /// <summary>Its log goes beyond the import of a new volume.</summary>
+    public bool HasRecord => _end >= VdlRecovery.FirstRecord;
+
     /// <summary>Makes no more records.</summary>
     public void FallSilent()
     {
