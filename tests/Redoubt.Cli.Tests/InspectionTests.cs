@@ -48,6 +48,26 @@ public sealed class InspectionTests : IDisposable
         Assert.Equal("shop is deleted.\n", await OutputAsync("down", "--name", "shop", "--destroy"));
     }
 
+    [Theory]
+    [InlineData("snapshot delete first")]
+    [InlineData("drill wipe storage-0")]
+    [InlineData("promote")]
+    public async Task A_step_that_cannot_be_taken_back_refuses_two_names(string command)
+    {
+        var refused = await CommandLine.RunAsync(_home, [.. command.Split(' '), "--name", "trial", "--dir", Make("shop").Folder]);
+        Assert.Contains("is shop, not trial; correct", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Neither_advice_nor_a_name_after_a_flag_leads_to_the_default_cluster()
+    {
+        var demo = Make("demo");
+        await File.WriteAllTextAsync(Make("true").Spec, "[");
+        Assert.Matches("--destroy --force --dir '.*/true'", (await CommandLine.RunAsync(_home, "status", "true")).Error);
+        Assert.Equal(2, (await CommandLine.RunAsync(_home, "down", "--destroy", "true")).ExitCode);
+        Assert.True(File.Exists(demo.Spec));
+    }
+
     [Fact]
     public async Task Logs_of_all_processes_come_in_order_of_time()
     {

@@ -51,7 +51,7 @@ internal static class DrillCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var request = new ControlRequest(kind, parsed.GetValue(target), amount is null ? 0 : parsed.GetValue(amount));
-            Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir), request, cancellation)).Done);
+            Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir, destructive: true), request, cancellation)).Done);
             return 0;
         });
         drill.Add(command);

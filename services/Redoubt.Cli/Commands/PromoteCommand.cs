@@ -15,7 +15,7 @@ internal static class PromoteCommand
         var command = new Command("promote", $"{SharedVerbs.Summary("promote")}\n\nExample: ./redoubt promote --name elsewhere") { name, dir, force };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var paths = ClusterOptions.Paths(parsed, name, dir);
+            var paths = ClusterOptions.Paths(parsed, name, dir, destructive: true);
             await new StandbyPromoter(paths, parsed.GetValue(force)).RunAsync(cancellation);
             ClusterStart.PrintWarnings(await ControlClient.StatusAsync(paths, cancellation), Console.Error);
             return 0;

@@ -99,7 +99,7 @@ internal static class SnapshotCommand
         var command = new Command("delete", $"{SharedVerbs.Summary("snapshot delete")}\n\nExample: ./redoubt snapshot delete before-upgrade") { snapshot, name, dir, force, output };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var paths = ClusterOptions.Paths(parsed, name, dir);
+            var paths = ClusterOptions.Paths(parsed, name, dir, destructive: true);
             if (Kept(paths).FirstOrDefault(s => s.Name == parsed.GetValue(snapshot)) is { } kept)
             {
                 var answer = await ControlClient.AskAsync(paths, new ControlRequest("kept delete", kept.Name) { Force = parsed.GetValue(force) }, cancellation);

@@ -145,7 +145,7 @@ internal static class StatusCommand
             Console.WriteLine(string.Join('\n', [$"The {import.Title()} is in the phase {import.Progress()}", .. import.WarningLines()]));
         }
 
-        foreach (string line in status.Upgrade is { } upgrade ? Lines(upgrade) : [])
+        foreach (string line in status.Upgrade is { } upgrade ? Lines(upgrade, status.Name) : [])
         {
             Console.WriteLine(line);
         }
@@ -168,7 +168,7 @@ internal static class StatusCommand
         }
     }
 
-    private static IEnumerable<string> Lines(UpgradeStatus upgrade)
+    private static IEnumerable<string> Lines(UpgradeStatus upgrade, string name)
     {
         if (upgrade.To is { } major)
         {
@@ -177,13 +177,13 @@ internal static class StatusCommand
 
         if (upgrade.Rollback is { } point)
         {
-            yield return string.Create(CultureInfo.InvariantCulture, $"./redoubt upgrade --rollback returns to PostgreSQL {point.Postgres} ")
+            yield return string.Create(CultureInfo.InvariantCulture, $"./redoubt upgrade --rollback --name {name} returns to PostgreSQL {point.Postgres} ")
                 + string.Create(CultureInfo.InvariantCulture, $"as of {point.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC ({point.Snapshot}).");
         }
 
         if (upgrade.KeptSnapshots.Count > 0)
         {
-            yield return $"Earlier volumes stay on disk until ./redoubt snapshot delete has removed: {string.Join(", ", upgrade.KeptSnapshots)}.";
+            yield return $"Earlier volumes stay on disk until ./redoubt snapshot delete --name {name} has removed: {string.Join(", ", upgrade.KeptSnapshots)}.";
         }
     }
 

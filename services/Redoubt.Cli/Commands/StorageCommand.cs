@@ -20,7 +20,7 @@ internal static class StorageCommand
         replace.SetAction(async (parsed, cancellation) =>
         {
             var request = new ControlRequest("replace", parsed.GetValue(target));
-            Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir), request, cancellation)).Done);
+            Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir, destructive: true), request, cancellation)).Done);
             return 0;
         });
         return new Command("storage", "Manage the storage processes.\n\nExample: ./redoubt storage replace storage-2") { replace };

@@ -32,6 +32,10 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
 
     private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
 
+    /// <summary>The parser gives a flag the next word, if that is <c>true</c> or <c>false</c>.</summary>
+    private static IEnumerable<string> FlagValues(ParseResult parsed) => parsed.CommandResult.Command.Options.OfType<Option<bool>>()
+        .SelectMany(flag => parsed.GetResult(flag)?.Tokens ?? []).Select(token => token.Value);
+
     private static string[] Named(string[] before, string cluster, string[] after)
     {
         string[] words = [.. before.Concat(after).SelectMany(word => word.Split('=', 2))];
@@ -62,6 +66,8 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
         {
             case ["logs", var name, .. var rest] when !ProcessName().IsMatch(name) && IsCluster(name):
                 return Named(["logs"], name, rest);
+            case var _ when TakesClusterName(command) && FlagValues(parsed).FirstOrDefault(IsCluster) is { } word:
+                throw Wrong($"{word} may be a cluster or the value of a flag; name the cluster with --name, and give the flag no value.");
             case var _ when parsed.Errors.Count == 0:
                 return line;
             case ["undo", var name, .. var rest] when ClusterName().IsMatch(name):

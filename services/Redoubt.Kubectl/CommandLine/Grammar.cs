@@ -107,7 +107,7 @@ internal sealed class Grammar
             Words = words,
             Passed = passed,
         };
-        WarnOfUnused(invocation, verb);
+        CheckUnused(invocation, verb);
         return await verb.RunAsync(invocation);
     }
 
@@ -145,7 +145,7 @@ internal sealed class Grammar
             : null;
     }
 
-    private static void WarnOfUnused(Invocation invocation, Verb verb)
+    private static void CheckUnused(Invocation invocation, Verb verb)
     {
         List<string> unused = [.. Options.Tolerated.Except(verb.OwnOptions).Where(invocation.Has).Select(o => o.Name)];
         if (verb.SecondWord is null && invocation.SecondWord is { } word)
@@ -156,6 +156,11 @@ internal sealed class Grammar
         if (!verb.PassesArguments && invocation.Passed.Count > 0)
         {
             unused.Add("What follows --");
+        }
+
+        if (verb.IsStrict(verb.FindAction(invocation.Name)?.Name) && unused.Find(what => what != Options.Force.Name) is { } ignored)
+        {
+            throw PluginException.Usage($"{ignored} would have no effect, so nothing is done; see kubectl redoubt {verb.Name} --help");
         }
 
         unused.ForEach(what => Console.Error.WriteLine($"{what} has no effect on {verb.Name}; see kubectl redoubt {verb.Name} --help"));

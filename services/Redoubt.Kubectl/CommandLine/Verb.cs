@@ -45,6 +45,9 @@ internal abstract class Verb
     /// <summary>What its help says of an option, which other verbs may share.</summary>
     public virtual string Describe(Option option) => option.Description ?? "";
 
+    /// <summary>Whether a word that it would ignore is refused: the user may mean other data than the verb deletes or restores.</summary>
+    public virtual bool IsStrict(string? action) => action is "delete" or "reset" or "restore" or "detach";
+
     public VerbAction? FindAction(string? word) => Actions.FirstOrDefault(action => action.Name == word);
 
     /// <returns>The exit status.</returns>

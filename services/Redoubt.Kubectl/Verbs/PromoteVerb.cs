@@ -24,6 +24,8 @@ internal sealed class PromoteVerb : Verb
 
     public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);
 
+    public override bool IsStrict(string? action) => true;
+
     public override async Task<int> RunAsync(Invocation invocation)
     {
         var cluster = await invocation.ClusterAsync();

@@ -32,6 +32,8 @@ internal sealed class RestoreVerb : Verb
 
     public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);
 
+    public override bool IsStrict(string? action) => true;
+
     public override async Task<int> RunAsync(Invocation invocation)
     {
         string? newName = invocation.Value(As) is { } given ? ObjectName.Checked(given, "cluster") : null;

@@ -34,6 +34,8 @@ internal sealed class UpgradeVerb : Verb
     public override string Describe(Option option) =>
         option == Options.Force ? SharedOptions.ForceUpgrade().Description! : base.Describe(option);
 
+    public override bool IsStrict(string? action) => true;
+
     public override async Task<int> RunAsync(Invocation invocation)
     {
         bool force = invocation.Has(Options.Force);

@@ -244,7 +244,9 @@ public sealed record ClusterSpec
         }
         catch (Exception e) when (e is JsonException or ArgumentException) // the latter: a member is there twice
         {
-            throw new CliException($"{file} is damaged ({e.Message}); fix it, or remove the cluster with ./redoubt down --destroy --force");
+            string folder = Path.GetDirectoryName(file)!.Replace("'", @"'\''", StringComparison.Ordinal);
+            throw new CliException(
+                $"{file} is damaged ({e.Message}); fix it, or remove the cluster with ./redoubt down --destroy --force --dir '{folder}'");
         }
     }
 

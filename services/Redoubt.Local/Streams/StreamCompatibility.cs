@@ -25,7 +25,8 @@ internal static class StreamCompatibility
         {
             throw manifest.Refusal(
                 "spec.postgres.parameters.wal_level",
-                $"stream {first} needs wal_level = logical; remove the parameter, or first run ./redoubt stream delete {first}");
+                $"stream {first} needs wal_level = logical; remove the parameter, "
+                + $"or first run ./redoubt stream delete {first} {paths.Options(spec.Name)}");
         }
     }
 
