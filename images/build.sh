@@ -20,6 +20,9 @@ prefix=${1:-}
 prefix=${prefix:+${prefix%/}/}
 version=$(awk '$1 == "appVersion:" { gsub(/"/, ""); print $2 }' charts/redoubt/Chart.yaml)
 tag=${2:-$version}
+prefixes='^([][[:alnum:].:_-]+/([[:lower:][:digit:]._-]+/)*)?$' tags='^[[:alnum:]_][[:alnum:]_.-]*$'
+[[ $prefix =~ $prefixes ]] || fail "'$1' is no prefix of an image's name; write one such as registry.example.com/redoubt/" 2
+[[ $tag =~ $tags ]] || fail "'$tag' is no tag of an image; use letters, digits, dots, dashes and underscores." 2
 majors=${MAJORS:-17 18}
 docker=${DOCKER:-$(command -v docker || command -v podman || command -v buildah || true)}
 [ -n "$docker" ] || fail "None of docker, podman and buildah is installed; install one, or name it in DOCKER."
@@ -45,9 +48,16 @@ case ${prefix%%/*} in
 esac
 export BUILDAH_LAYERS=${BUILDAH_LAYERS:-true} # the images share their build stage
 
-# The Dockerfiles cannot say this themselves: Docker without buildx knows no BUILDPLATFORM.
-# shellcheck disable=SC2016 # the builder expands it
-cross_compiling() { awk '$1 == "FROM" && ($NF == "sdk" || $NF == "build") { $1 = "FROM --platform=$BUILDPLATFORM" } { print }' "$1"; }
+# Gives each stage of a Dockerfile its platform. The file cannot say it: Docker without buildx knows no BUILDPLATFORM,
+# and Debian 12's Buildah does not expand it.
+cross_compiling() {
+  local own=\$BUILDPLATFORM
+  case ${docker##*/} in podman | buildah) own=linux/$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/') ;; esac
+  awk -v own="$own" -v target="${TARGETARCH:-}" '
+    $1 == "FROM" && ($NF == "sdk" || $NF == "build") { $1 = "FROM --platform=" own }
+    $1 == "FROM" && target != "" { $1 = "FROM --platform=linux/" target }
+    { print }' "$1"
+}
 
 built=
 build() { # build DOCKERFILE NAME [OPTION...]

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # postgres.sh BIN ROOT: copies the PostgreSQL whose programs are in BIN (./redoubt bindir) into the root file system ROOT, to the path
-# that it has in the official image. It is for images that are made without a registry: rootfs.sh and tests/kubernetes/buildah.sh.
+# that it has in the official image. It is for images that are made without a registry: rootfs.sh and tests/images/bases.sh.
 # It takes the server, the usual clients, pg_upgrade, the modules and the libraries that came with them, but no system library and no JIT.
 set -euo pipefail
 [ $# = 2 ] || { echo "Usage: postgres.sh BIN ROOT" >&2; exit 2; }

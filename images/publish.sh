@@ -13,9 +13,15 @@ case $target in
 esac
 cross=()
 [ "$machine" = "$(uname -m)" ] || cross=(-p:CppCompilerAndLinker=clang "-p:ObjCopyName=$machine-linux-gnu-objcopy")
+work=${WORK:-$root/.redoubt/images/build}
 for project in "$@"; do
+  echo "compiling $project for $rid" >&2
   dotnet publish "$root/$project" -c Release -r "$rid" -o "$out" --nologo -v q -clp:NoSummary "${cross[@]}" \
-    -p:Compiled=native -p:DebugType=none -p:RunAnalyzers=false -p:NuGetAudit=false -p:ArtifactsPath="${WORK:-$root/.redoubt/images/build}"
+    -p:Compiled=native -p:DebugType=none -p:RunAnalyzers=false -p:NuGetAudit=false -p:ArtifactsPath="$work"
+  # A scanner cannot see the packages inside a native program; it reads them from this file.
+  name=$(basename "$root/$project"/*.csproj .csproj)
+  [ -e "$out/$name.dll" ] || cp "$work/bin/$name/release_$rid/$name.deps.json" "$out/"
 done
 # What Windows and other processors would need of the native libraries.
 find "$out/runtimes" -mindepth 1 -maxdepth 1 ! -name "$rid" -exec rm -rf {} + 2>/dev/null || true
+rm -f "$out"/librocksdb-*.so "$out"/*.staticwebassets.*

@@ -57,6 +57,8 @@ public sealed partial class ReleaseTests
     [Theory]
     [InlineData("Redoubt.Cli")]
     [InlineData("Redoubt.Compute")]
+    [InlineData("Redoubt.Gateway")]
+    [InlineData("Redoubt.Operator")]
     [InlineData("Redoubt.Storage")]
     [InlineData("Redoubt.Stream")]
     [InlineData("kubectl-redoubt")]
