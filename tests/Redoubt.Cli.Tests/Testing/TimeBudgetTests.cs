@@ -47,6 +47,13 @@ public sealed class TimeBudgetTests
     }
 
     [Fact]
+    public void Fast_rounds_do_not_admit_a_class_that_is_longer_than_the_time_left()
+    {
+        var queue = new TestQueue(Tests, _ => Relevance.Changed, tests => tests[0].Class == "A" ? 30 * Minute : Minute, "A");
+        Assert.Equal("BCDEF", Names(queue.Take(40 * Minute, longest: 10 * Minute).Tests));
+    }
+
+    [Fact]
     public void A_failed_fixture_counts_although_its_suite_was_cut_off()
     {
         var journal = new CostJournal(["started\tA.Own(n: 1)\t1", "ended\tA.Own(n: 1)\tFailed\t0\t0\t1"]);

@@ -31,7 +31,7 @@ internal sealed class BudgetedRun(DateTimeOffset end, Change change)
 
         using var cut = new CancellationTokenSource(Left > TimeSpan.Zero ? Left : TimeSpan.Zero);
         await run.RunAsync([.. tests.Where(test => test.Tier == TestTier.Quick)], cut.Token, cancellation);
-        for (double slowness = 1; Left > ShortestRound && queue.Take(Left / slowness) is ({ Count: > 0 } round, var expected);)
+        for (double slowness = 1; Left > ShortestRound && queue.Take(Left / slowness, Left) is ({ Count: > 0 } round, var expected);)
         {
             var classes = round.DistinctBy(test => test.Class).ToList();
             Console.WriteLine(

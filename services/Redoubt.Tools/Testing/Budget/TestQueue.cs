@@ -36,15 +36,17 @@ internal sealed class TestQueue
     public IReadOnlyList<TestMethod> Tests => [.. _classes.SelectMany(methods => methods)];
 
     /// <summary>Takes the classes that fit into the time, in order. One that does not fit stays, and smaller ones pass it.</summary>
+    /// <param name="time">For all of them.</param>
+    /// <param name="longest">For one class: that earlier rounds were fast says little about a class that is longer than they were.</param>
     /// <returns>Their tests, and how long they are expected to take.</returns>
-    public (IReadOnlyList<TestMethod> Tests, TimeSpan Expected) Take(TimeSpan time)
+    public (IReadOnlyList<TestMethod> Tests, TimeSpan Expected) Take(TimeSpan time, TimeSpan? longest = null)
     {
         var (taken, total) = (new List<TestMethod>(), TimeSpan.Zero);
         foreach (var methods in _classes.ToList())
         {
             bool startsKubernetes = methods[0].Suite.IsEndToEnd && !taken.Exists(test => test.Suite.IsEndToEnd);
             var more = _expected(methods) + (startsKubernetes ? EndToEndStart : TimeSpan.Zero);
-            if (total + more <= time * (1 - Reserve))
+            if (total + more <= time * (1 - Reserve) && more <= (longest ?? time))
             {
                 taken.AddRange(methods);
                 total += more;
