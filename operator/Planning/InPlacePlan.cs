@@ -314,7 +314,7 @@ internal static class InPlacePlan
             decided.Groups is { } groups ? $"Pages are spread over {Plural.Of(groups, "protection group")} instead of {draft.Groups}, on a new volume"
             : $"The cluster is being restored in place to {decided.Lsn}{(decided.Time is null ? "" : $", as of {decided.Time}")}"
             + (decided.PostgresVersion is null ? "" : $", with PostgreSQL {decided.PostgresVersion}")
-            + (decided.Before is null ? "" : $". Its previous state is saved as DatabaseSnapshot {decided.Before}. To undo: kubectl redoubt restore {draft.Name} --snapshot {decided.Before}"));
+            + (decided.Before is null ? "" : $". Its previous state is saved as DatabaseSnapshot {decided.Before}. To undo: kubectl redoubt restore {draft.Name} --snapshot {decided.Before} {draft.Place}"));
         draft.CheckAgain(TimeSpan.Zero);
         return new ClusterPlan(draft.Steps, status, draft.Events, draft.CheckAgainAfter);
     }

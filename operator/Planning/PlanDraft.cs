@@ -244,6 +244,9 @@ public sealed class PlanDraft
 
     public ObjectKey Key(string name) => new(Cluster.Metadata.NamespaceProperty, name);
 
+    /// <summary>What a suggested command needs so that it means no cluster of another namespace.</summary>
+    public string Place => $"-n {Cluster.Metadata.NamespaceProperty}";
+
     public void Apply(IKubernetesObject<V1ObjectMeta> value, bool optional = false) => Steps.Add(new PlanStep.Apply(value, optional)
     {
         Read = value is V1Secret ? Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == value.Metadata.Name)?.Metadata : null,

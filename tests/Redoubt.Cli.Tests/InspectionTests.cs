@@ -66,6 +66,9 @@ public sealed class InspectionTests : IDisposable
         Assert.Matches("--destroy --force --dir '.*/true'", (await CommandLine.RunAsync(_home, "status", "true")).Error);
         Assert.Equal(2, (await CommandLine.RunAsync(_home, "down", "--destroy", "true")).ExitCode);
         Assert.True(File.Exists(demo.Spec));
+        await File.WriteAllTextAsync(demo.Spec, "[");
+        var refused = await CommandLine.RunAsync(_home, "down", "--destroy", "--force", "--name", "trial", "--dir", demo.Folder);
+        Assert.Contains("may not be trial", refused.Error, StringComparison.Ordinal);
     }
 
     [Fact]

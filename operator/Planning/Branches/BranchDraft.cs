@@ -53,7 +53,8 @@ internal sealed class BranchDraft(BranchView view)
         [.. view.Pods.Where(p => Owners.Include(p.Metadata, view.Branch)).OrderBy(BranchBuilder.GenerationOf)];
 
     /// <summary>How a user resets it.</summary>
-    public string ResetAdvice => $"kubectl redoubt branch reset {Name}, or a new value in spec.reset";
+    public string ResetAdvice =>
+        $"kubectl redoubt branch reset {Name} -n {Branch.Metadata.NamespaceProperty}, or a new value in spec.reset";
 
     public static string? Text(V1Secret? secret, string key) =>
         secret?.Data is { } data && data.TryGetValue(key, out byte[]? value) && value.Length > 0 ? Encoding.UTF8.GetString(value) : null;

@@ -127,7 +127,7 @@ internal static class GatewayPlan
         return status.ReadyInstances == 0 ? ("NoneReady", ready)
             : status.OutdatedInstances == 0 ? ("AcceptingConnections", ready)
             : ("Outdated", $"{ready}; {status.OutdatedInstances} outdated, and left running for their sessions: "
-                + $"kubectl redoubt restart-gateways {draft.Name} replaces them");
+                + $"kubectl redoubt restart-gateways {draft.Name} {draft.Place} replaces them");
     }
 
     /// <summary>Deletes a gateway whose sessions cannot go on, without the time that it takes to drain.</summary>

@@ -45,7 +45,7 @@ internal static class GatewayUsePlan
         string? Lacking(Func<GatewayReport, bool> lacks, string what) =>
             reports.Count(report => report.Primary is not null && lacks(report)) is > 0 and var count
                 ? $"{what} is not in force yet at {Plural.Of(count, "gateway")}"
-                    + (status.OutdatedInstances > 0 ? $": run kubectl redoubt restart-gateways {draft.Name}" : "")
+                    + (status.OutdatedInstances > 0 ? $": run kubectl redoubt restart-gateways {draft.Name} {draft.Place}" : "")
                 : null;
     }
 }

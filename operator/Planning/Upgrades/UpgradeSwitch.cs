@@ -51,7 +51,7 @@ internal static class UpgradeSwitch
         draft.Event(
             "UpgradeSwitched",
             $"The cluster has switched to PostgreSQL {upgrade.To}. DatabaseSnapshot {upgrade.Snapshot} keeps the last state of "
-            + $"{upgrade.From}. To roll back: kubectl redoubt upgrade {draft.Name} --rollback");
+            + $"{upgrade.From}. To roll back: kubectl redoubt upgrade {draft.Name} --rollback {draft.Place}");
         draft.CheckAgain(TimeSpan.Zero);
         return new ClusterPlan(draft.Steps, status, draft.Events, draft.CheckAgainAfter);
     }

@@ -40,9 +40,10 @@ internal static class ClusterOptions
     {
         string wanted = parsed.GetValue(name)!;
         var paths = ClusterPaths.Of(wanted, parsed.GetValue(dir));
-        if (parsed.IsGiven(name) && parsed.IsGiven(dir) && paths != ClusterPaths.Of(wanted, null) && paths.TryLoad() is { } there && there.Name != wanted)
+        if (parsed.IsGiven(name) && parsed.IsGiven(dir) && paths != ClusterPaths.Of(wanted, null) && File.Exists(paths.Spec)
+            && paths.TryLoad()?.Name is var there && there != wanted && (there is not null || (destructive && Path.GetFileName(paths.Folder) != wanted)))
         {
-            string contradiction = $"The cluster in {paths.Folder} is {there.Name}, not {wanted}";
+            string contradiction = $"The cluster in {paths.Folder} {(there is null ? "cannot be read, and may not be" : $"is {there}, not")} {wanted}";
             if (destructive)
             {
                 throw new CliException($"{contradiction}; correct --name or --dir, or leave one out.", CliException.WrongUsage);

@@ -173,7 +173,7 @@ internal static class ClusterStart
         string direct = endpoints.Shown(endpoints.Primary)!;
         return endpoints.Shown(endpoints.Gateway) is not { } gateway ? [direct]
             : status.DefaultUri == endpoints.Gateway ? [gateway, $"{direct} (the primary, without the gateway)"]
-            : [direct, $"{gateway} (the gateway, after ./redoubt promote)"];
+            : [direct, $"{gateway} (the gateway, after a promotion)"];
     }
 
     /// <summary>Says so if a gateway that was just started has another port than the one it was given.</summary>
@@ -220,7 +220,7 @@ internal static class ClusterStart
     {
         if (status.Phase == ClusterPhases.Failed && Refused(status) == 0)
         {
-            throw new CliException($"{status.Name} has failed: {status.Message?.TrimEnd('.')}; fix that, then run ./redoubt down and up.");
+            throw new CliException($"{status.Name} has failed: {status.Message?.TrimEnd('.')}; fix that, then run down and up for it.");
         }
 
         bool isReady = status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping;

@@ -36,7 +36,7 @@ internal static class StatusCommand
                 await Console.Error.WriteLineAsync("--watch with -o json prints a new JSON document every second until Ctrl-C.");
             }
 
-            Print(status, json, isWide);
+            Print(status, paths, json, isWide);
             if (Directory.Exists(paths.Volumes) && ClusterSpec.Load(paths.Spec) is { } spec)
             {
                 VolumeFolders.Orphans(paths, spec).ToList().ForEach(Console.Error.WriteLine);
@@ -45,7 +45,7 @@ internal static class StatusCommand
             while (parsed.GetValue(watch))
             {
                 await Task.Delay(1000, cancellation);
-                Print(await ReadAsync(paths, cancellation), json, isWide);
+                Print(await ReadAsync(paths, cancellation), paths, json, isWide);
             }
 
             return 0;
@@ -115,7 +115,7 @@ internal static class StatusCommand
         };
     }
 
-    private static void Print(ClusterStatus status, bool json, bool isWide)
+    private static void Print(ClusterStatus status, ClusterPaths paths, bool json, bool isWide)
     {
         if (json)
         {
@@ -145,7 +145,7 @@ internal static class StatusCommand
             Console.WriteLine(string.Join('\n', [$"The {import.Title()} is in the phase {import.Progress()}", .. import.WarningLines()]));
         }
 
-        foreach (string line in status.Upgrade is { } upgrade ? Lines(upgrade, status.Name) : [])
+        foreach (string line in status.Upgrade is { } upgrade ? Lines(upgrade, paths.Options(status.Name)) : [])
         {
             Console.WriteLine(line);
         }
@@ -168,7 +168,7 @@ internal static class StatusCommand
         }
     }
 
-    private static IEnumerable<string> Lines(UpgradeStatus upgrade, string name)
+    private static IEnumerable<string> Lines(UpgradeStatus upgrade, string options)
     {
         if (upgrade.To is { } major)
         {
@@ -177,13 +177,13 @@ internal static class StatusCommand
 
         if (upgrade.Rollback is { } point)
         {
-            yield return string.Create(CultureInfo.InvariantCulture, $"./redoubt upgrade --rollback --name {name} returns to PostgreSQL {point.Postgres} ")
+            yield return string.Create(CultureInfo.InvariantCulture, $"./redoubt upgrade --rollback {options} returns to PostgreSQL {point.Postgres} ")
                 + string.Create(CultureInfo.InvariantCulture, $"as of {point.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC ({point.Snapshot}).");
         }
 
         if (upgrade.KeptSnapshots.Count > 0)
         {
-            yield return $"Earlier volumes stay on disk until ./redoubt snapshot delete --name {name} has removed: {string.Join(", ", upgrade.KeptSnapshots)}.";
+            yield return $"Earlier volumes stay on disk until ./redoubt snapshot delete {options} has removed: {string.Join(", ", upgrade.KeptSnapshots)}.";
         }
     }
 

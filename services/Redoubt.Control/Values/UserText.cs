@@ -8,6 +8,12 @@ public static class UserText
     /// <summary>In single quotes, on one line, and cut when it is long.</summary>
     public static string Quote(string text) => $"'{Escape(text.Length > Longest ? text[..Longest] + "…" : text)}'";
 
+    /// <summary>As one word of a POSIX shell.</summary>
+    public static string ShellWord(string text) =>
+        text.Length > 0 && text.All(c => char.IsAsciiLetterOrDigit(c) || "-_./:@".Contains(c, StringComparison.Ordinal))
+            ? text
+            : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
     /// <summary>On one line, and without control characters.</summary>
     public static string Escape(string text) =>
         string.Concat(text.Select(c => c == '\n' ? "\\n" : char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString()));

@@ -5,6 +5,7 @@ using k8s;
 using k8s.Autorest;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Api;
 
@@ -36,7 +37,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     public Task<DatabaseSnapshot?> FindSnapshotAsync(string name) => FindAsync<DatabaseSnapshot>(DatabaseSnapshot.Plural, name);
 
     public async Task<DatabaseBranch> BranchAsync(string name) => await FindAsync<DatabaseBranch>(DatabaseBranch.Plural, name)
-        ?? throw new PluginException($"There is no DatabaseBranch {name} in namespace {ns}; kubectl redoubt branch list shows all.");
+        ?? throw new PluginException($"There is no DatabaseBranch {name} in namespace {ns}; {Advice.Of("branch list")} shows all.");
 
     /// <exception cref="PluginException">The cluster has no such branch, or that has no volume.</exception>
     public async Task<string> BranchVolumeAsync(string cluster, string name)

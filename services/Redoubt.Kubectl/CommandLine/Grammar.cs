@@ -107,7 +107,8 @@ internal sealed class Grammar
             Words = words,
             Passed = passed,
         };
-        CheckUnused(invocation, verb);
+        Advice.Selected = invocation.Kubectl;
+        CheckUnused(invocation, verb, hasEmptyWord: own.Any(word => word.Length == 0));
         return await verb.RunAsync(invocation);
     }
 
@@ -145,7 +146,7 @@ internal sealed class Grammar
             : null;
     }
 
-    private static void CheckUnused(Invocation invocation, Verb verb)
+    private static void CheckUnused(Invocation invocation, Verb verb, bool hasEmptyWord)
     {
         List<string> unused = [.. Options.Tolerated.Except(verb.OwnOptions).Where(invocation.Has).Select(o => o.Name)];
         if (verb.SecondWord is null && invocation.SecondWord is { } word)
@@ -158,7 +159,14 @@ internal sealed class Grammar
             unused.Add("What follows --");
         }
 
-        if (verb.IsStrict(verb.FindAction(invocation.Name)?.Name) && unused.Find(what => what != Options.Force.Name) is { } ignored)
+        // A shell variable that is not set would select the default namespace, or its only cluster.
+        bool isStrict = verb.IsStrict(verb.FindAction(invocation.Name)?.Name);
+        if (isStrict && hasEmptyWord)
+        {
+            unused.Add("An empty argument");
+        }
+
+        if (isStrict && unused.Find(what => what != Options.Force.Name) is { } ignored)
         {
             throw PluginException.Usage($"{ignored} would have no effect, so nothing is done; see kubectl redoubt {verb.Name} --help");
         }

@@ -45,8 +45,9 @@ internal abstract class Verb
     /// <summary>What its help says of an option, which other verbs may share.</summary>
     public virtual string Describe(Option option) => option.Description ?? "";
 
-    /// <summary>Whether a word that it would ignore is refused: the user may mean other data than the verb deletes or restores.</summary>
-    public virtual bool IsStrict(string? action) => action is "delete" or "reset" or "restore" or "detach";
+    /// <summary>Whether a word that it would ignore is refused: the user may mean other data than the verb changes.</summary>
+    public virtual bool IsStrict(string? action) =>
+        Name is "undo" or "recover" or "export" || action is not (null or "list" or "status" or "check" or "verify" or "create");
 
     public VerbAction? FindAction(string? word) => Actions.FirstOrDefault(action => action.Name == word);
 

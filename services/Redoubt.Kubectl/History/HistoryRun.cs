@@ -7,6 +7,7 @@ using Redoubt.Control.Values;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.History;
 
@@ -19,7 +20,7 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
     private static readonly TimeSpan SnapshotLimit = TimeSpan.FromMinutes(1);
 
     /// <summary>The options that mean this namespace, for advice.</summary>
-    private string Place => PlaceOf(invocation, api);
+    private string Place => Advice.Place(api.Namespace);
 
     /// <param name="request">As the user has written it.</param>
     /// <param name="sizes">See <see cref="CommandPod.StartAsync"/>.</param>
@@ -32,7 +33,7 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
             await api.BranchVolumeAsync(cluster.Name(), branch);
         }
 
-        request = WithAdvice(request, cluster.Name(), invocation, api) with
+        request = WithAdvice(request, cluster.Name(), api) with
         {
             From = await ResolveAsync(request.From),
             To = await ResolveAsync(request.To),
@@ -68,8 +69,8 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
     }
 
     /// <summary>The request with what its messages need to advise a command.</summary>
-    public static HistoryRequest WithAdvice(HistoryRequest request, string cluster, Invocation invocation, ClusterApi api) =>
-        request with { Command = Command, ClusterArguments = $"--cluster {cluster} {PlaceOf(invocation, api)}" };
+    public static HistoryRequest WithAdvice(HistoryRequest request, string cluster, ClusterApi api) =>
+        request with { Command = Command, ClusterArguments = $"--cluster {cluster} {Advice.Place(api.Namespace)}" };
 
     /// <exception cref="PluginException">The cluster cannot answer the request.</exception>
     public static void CheckCluster(DatabaseCluster cluster, HistoryRequest request)
@@ -82,7 +83,7 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
 
         if (cluster.Status is not { Epoch: > 0, LastGoodComputeImage: not null })
         {
-            throw new PluginException($"{name} has no database yet; see {Command} status {name}");
+            throw new PluginException($"{name} has no database yet; see {Advice.Of($"status {name}")}");
         }
 
         if (request.Verb is HistoryVerb.Undo or HistoryVerb.Recover && cluster.IsStandby())
@@ -95,9 +96,6 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
             cluster.RequireNotPaused();
         }
     }
-
-    private static string PlaceOf(Invocation invocation, ClusterApi api) =>
-        $"-n {api.Namespace}" + (invocation.Kubectl.Context is { } context ? $" --context {context}" : "");
 
     private async Task<HistoryPoint?> ResolveAsync(HistoryPoint? point)
     {
@@ -121,7 +119,7 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
             { Status: not { Phase: "Ready" } } => $"Snapshot {name} is not ready: {snapshot.Status?.Message ?? "it is not taken yet"}",
             _ when snapshot.Status.VolumeId != cluster.Status!.VolumeId =>
                 $"Snapshot {name} is from before an in-place restore or a major upgrade; restore it as a new cluster with {Command} "
-                + $"restore {cluster.Name()} --snapshot {name} --as NEW",
+                + $"restore {cluster.Name()} --snapshot {name} --as NEW {Place}",
             _ => null,
         };
         return problem is null ? new HistoryPoint { Snapshot = snapshot!.StoredName() } : throw new PluginException($"{problem}.");

@@ -39,7 +39,7 @@ internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name
         await _start.WaitAsync(cancellation);
         using var session = await _pod!.OpenAsync(invocation.Kubectl, CommandSession.Run, deadline);
         int? status = await session.RunAsync(
-            HistoryRun.WithAdvice(request, name, invocation, api), output, errors, keepPresent: null, cancellation);
+            HistoryRun.WithAdvice(request, name, api), output, errors, keepPresent: null, cancellation);
         return status is 0 or PluginException.Failed or PluginException.WrongUsage ? status.Value
             : throw new PluginException($"{await _pod.CauseAsync(status)}.");
 

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Operations;
 
@@ -24,10 +25,10 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
         {
-            throw new PluginException($"There is a branch {name} already; choose another name, or: kubectl redoubt branch reset {name}");
+            throw new PluginException($"There is a branch {name} already; choose another name, or: {Advice.Of($"branch reset {name}")}");
         }
 
-        var wait = new Wait(deadline, $"branch {name}", $"The operator continues; to cancel: kubectl redoubt branch delete {name}");
+        var wait = new Wait(deadline, $"branch {name}", $"The operator continues; to cancel: {Advice.Of($"branch delete {name}")}");
         var branch = await ForAsync(
             wait, name, b => IsReady(b) || (IsRefused(b) && b.Status is { VolumeId: null } or { Upgrade.Failure: not null }));
         if (!IsReady(branch))
@@ -42,7 +43,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         }
 
         Console.WriteLine($"{name} is ready, as {spec.Parent ?? spec.Cluster} was at {branch.Status!.Lsn}");
-        Console.WriteLine($"Its credentials are in Secret {branch.Status.SecretName}. Connect: kubectl redoubt psql --branch {name}");
+        Console.WriteLine($"Its credentials are in Secret {branch.Status.SecretName}. Connect: {Advice.Of($"psql --branch {name}")}");
         if (spec.Backup == true)
         {
             await AwaitBackupAsync(name, isOn: true);
@@ -133,7 +134,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 
         Console.WriteLine($"{newName} is ready, with all of {name}'s data");
         await DeleteAsync(branch);
-        Console.WriteLine($"The passwords of {newName} are in its own Secrets. Connect: kubectl redoubt psql {newName}");
+        Console.WriteLine($"The passwords of {newName} are in its own Secrets. Connect: {Advice.Of($"psql {newName}")}");
         cluster.PrintHeld();
     }
 

@@ -112,11 +112,11 @@ internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string serv
 
             await _forward.WaitForExitAsync(deadline.Token);
             var output = new ProcessOutput(_forward.ExitCode, "", await errors.WaitAsync(deadline.Token));
-            throw new PluginException($"The port-forward to {service} failed ({output.LastError}); see kubectl redoubt status.");
+            throw new PluginException($"The port-forward to {service} failed ({output.LastError}); see {Advice.Of("status")}.");
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            throw new PluginException($"{deadline.Missed($"the port-forward to {service}")}; see kubectl redoubt status.");
+            throw new PluginException($"{deadline.Missed($"the port-forward to {service}")}; see {Advice.Of("status")}.");
         }
     }
 }

@@ -7,6 +7,7 @@ using k8s.Models;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Operations;
 
@@ -22,9 +23,9 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
     /// <exception cref="PluginException">There is none.</exception>
     public ImportStatus Status => cluster.Status?.Import ?? throw new PluginException(
-        $"{_name} has no import or export under way; begin one with kubectl redoubt import start {_name} --from URI");
+        $"{_name} has no import or export under way; begin one with {Advice.Of($"import start {_name} --from URI")}");
 
-    private string SeeStatus => $"see kubectl redoubt import status {_name}";
+    private string SeeStatus => $"see {Advice.Of($"import status {_name}")}";
 
     public async Task CheckAsync(ImportSpec spec, string? uri)
     {

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Operations;
 
@@ -37,7 +38,7 @@ internal static class InPlaceRestore
         {
             throw new PluginException(IsAsked(cluster)
                 ? $"{name} is not restored: {cluster.Progress().TrimEnd('.')}. {await wait.Aftermath()}"
-                : $"Somebody else has changed spec.restoreTo of {name}, which cancels this restore; see kubectl redoubt status {name}");
+                : $"Somebody else has changed spec.restoreTo of {name}, which cancels this restore; see {Advice.Of($"status {name}")}");
         }
 
         var restore = cluster.Status!.Restore!;
@@ -50,7 +51,7 @@ internal static class InPlaceRestore
         if (restore.Before is { } before)
         {
             Console.WriteLine(
-                $"Its previous state is saved as DatabaseSnapshot {before}. To undo: kubectl redoubt restore {name} --snapshot {before}");
+                $"Its previous state is saved as DatabaseSnapshot {before}. To undo: {Advice.Of($"restore {name} --snapshot {before}")}");
         }
 
         cluster.PrintHeld();
@@ -74,7 +75,7 @@ internal static class InPlaceRestore
         // The operator marks a request that a new cluster carries as met, without restoring anything.
         if (cluster.Status?.VolumeId is null)
         {
-            throw new PluginException($"{name} has no database yet; see kubectl redoubt status {name}");
+            throw new PluginException($"{name} has no database yet; see {Advice.Of($"status {name}")}");
         }
 
         if (target.Snapshot is null && cluster.Spec.ObjectStore is null)

@@ -4,6 +4,7 @@ using k8s.Models;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Operations;
 
@@ -30,12 +31,12 @@ internal static class NewClusterRestore
         }
 
         await CreateAsync(api, source, name, spec);
-        var wait = new Wait(deadline, $"{name} to be ready", $"The operator continues; see kubectl redoubt status {name}");
+        var wait = new Wait(deadline, $"{name} to be ready", $"The operator continues; see {Advice.Of($"status {name}")}");
         var ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
         var restore = ready.Status!.Restore;
         string origin = branch?.Name() ?? source.Name();
         Console.WriteLine($"{name} is ready, as {origin} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
-        Console.WriteLine($"Its passwords are in its own Secrets. Connect: kubectl redoubt psql {name}");
+        Console.WriteLine($"Its passwords are in its own Secrets. Connect: {Advice.Of($"psql {name}")}");
         ready.PrintHeld();
     }
 
@@ -102,7 +103,7 @@ internal static class NewClusterRestore
         string name = branch.Name();
         if (branch.Status?.Backup is not { Url: { } url } backup || source.Spec.ObjectStore is not { } own)
         {
-            throw new PluginException($"{name} has no backup; turn it on with kubectl redoubt branch backup {name}");
+            throw new PluginException($"{name} has no backup; turn it on with {Advice.Of($"branch backup {name}")}");
         }
 
         if (backup.Lsn is null)

@@ -20,7 +20,7 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl)
     public async Task<LoadReport> ReadAsync(DatabaseCluster cluster, string? branch, LoadQuery query, Deadline deadline)
     {
         var api = clusterApi.Until(deadline);
-        string name = cluster.Name(), advice = $"see kubectl redoubt status {name} -n {api.Namespace}";
+        string name = cluster.Name(), advice = $"see {Advice.Of($"status {name}", api.Namespace)}";
         string volume = branch is not null ? await api.BranchVolumeAsync(name, branch)
             : cluster.Status?.VolumeId ?? throw new PluginException($"{name} has no database yet; {advice}");
         var pods = Candidates(cluster, await api.PodsAsync(name));

@@ -4,6 +4,7 @@ using Redoubt.Control.Replicas;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Operations;
 
@@ -50,7 +51,7 @@ internal static class Switchover
         {
             throw new PluginException($"{name} has no replica that could take over; " + (cluster.Spec.Replicas == 0
                 ? $"add one: kubectl scale dbc {name} --replicas 1"
-                : $"wait until kubectl redoubt status {name} shows one."));
+                : $"wait until {Advice.Of($"status {name}")} shows one."));
         }
 
         string known = string.Join(", ", replicas.Select(r => $"{r.Name} ({r.State})"));

@@ -26,7 +26,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
 
         if (cluster.Status?.Upgrade?.Rollback is { } point)
         {
-            yield return $"Upgraded from PostgreSQL {point.Version}; to roll back: kubectl redoubt upgrade {cluster.Name()} --rollback";
+            yield return $"Upgraded from PostgreSQL {point.Version}; to roll back: {Advice.Of($"upgrade {cluster.Name()} --rollback")}";
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
         if (IsSwitched(seen))
         {
             Print(seen.Status!.Upgrade?.Findings, seen.Status.Upgrade?.Output);
-            Console.WriteLine($"{_name} serves with PostgreSQL {version}. To roll back: kubectl redoubt upgrade {_name} --rollback");
+            Console.WriteLine($"{_name} serves with PostgreSQL {version}. To roll back: {Advice.Of($"upgrade {_name} --rollback")}");
             return;
         }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Operations;
 
@@ -42,7 +43,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
                 var cluster = await api.ClusterAsync(name);
                 if (!isPending(cluster))
                 {
-                    return $"The operator has begun and continues; see kubectl redoubt status {name}";
+                    return $"The operator has begun and continues; see {Advice.Of($"status {name}")}";
                 }
 
                 (removal["metadata"] ??= new JsonObject())["resourceVersion"] = cluster.Metadata.ResourceVersion;
@@ -55,7 +56,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
             }
             catch (PluginException)
             {
-                return $"The request could not be withdrawn and may still take effect; see kubectl redoubt status {name}";
+                return $"The request could not be withdrawn and may still take effect; see {Advice.Of($"status {name}")}";
             }
         }
     }

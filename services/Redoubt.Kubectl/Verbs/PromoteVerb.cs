@@ -5,6 +5,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -34,12 +35,12 @@ internal sealed class PromoteVerb : Verb
         bool force = invocation.Has(Options.Force);
         if (cluster.Status?.Import is { IsExport: false, IsCutOver: false, IsSettled: false })
         {
-            throw new PluginException($"{name} is importing; run kubectl redoubt import cutover {name}, or switchover for a new primary.");
+            throw new PluginException($"{name} is importing; run {Advice.Of($"import cutover {name}")}, or switchover for a new primary.");
         }
 
         if (!cluster.IsStandby())
         {
-            Console.WriteLine($"{name} follows no archive, so this is a switchover: the same as kubectl redoubt switchover {name}");
+            Console.WriteLine($"{name} follows no archive, so this is a switchover: the same as {Advice.Of($"switchover {name}")}");
             if (force)
             {
                 await Console.Error.WriteLineAsync("--force has no effect on a switchover.");
@@ -63,7 +64,7 @@ internal sealed class PromoteVerb : Verb
         Console.WriteLine($"Promoting the standby cluster {name} with {(force ? "what it has replayed" : "all that is archived")}");
         await api.PatchAsync(name, new JsonObject { ["spec"] = new JsonObject { ["promote"] = force ? "Now" : "Complete" } });
         string aftermath = force
-            ? $"The operator continues; see kubectl redoubt status {name}"
+            ? $"The operator continues; see {Advice.Of($"status {name}")}"
             : "The operator continues; if the archive cannot be read, --force promotes without the rest of it.";
         var promoted = await new Wait(invocation.Deadline, $"{name} to be promoted", aftermath).ForClusterAsync(
             api, name, c => !c.IsStandby() && c.Is(ConditionTypes.Ready) && c.Status!.Phase != "Following");

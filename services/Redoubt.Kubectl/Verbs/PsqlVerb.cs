@@ -60,7 +60,7 @@ internal sealed class PsqlVerb : Verb
             { State: ProcessStates.Ready, Service: { } service } => service,
             { } other => throw new PluginException(
                 $"Point-in-time replica {entry} is {other.State}{(other.Message is { } why ? $" ({why})" : "")}; "
-                + $"see kubectl redoubt status {cluster.Name()}"),
+                + $"see {Advice.Of($"status {cluster.Name()}")}"),
             null => throw new PluginException(
                 $"{cluster.Name()} has no point-in-time replica {entry}; add it to spec.pointInTimeReplicas."),
         };

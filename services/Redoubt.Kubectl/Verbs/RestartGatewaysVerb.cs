@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -25,7 +26,7 @@ internal sealed class RestartGatewaysVerb : Verb
         string request = await OneTimeRequest.SendAsync(api, cluster, GatewayStatus.RestartAnnotation);
         int wanted = cluster.Spec.GatewayInForce()!.Instances;
         var wait = new Wait(
-            invocation.Deadline, $"the gateways of {name} to be replaced", $"The operator continues; see kubectl redoubt status {name}");
+            invocation.Deadline, $"the gateways of {name} to be replaced", $"The operator continues; see {Advice.Of($"status {name}")}");
         await wait.ForAsync(CountAsync, ready => ready >= wanted, ready => $"{ready} of {wanted} replaced");
         Console.WriteLine($"The gateways of {name} are replaced");
         return 0;

@@ -6,6 +6,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -97,7 +98,7 @@ internal sealed class SnapshotVerb : Verb
     {
         var api = await invocation.ApiAsync();
         var snapshot = await api.FindSnapshotAsync(name) ?? throw new PluginException(
-            $"There is no DatabaseSnapshot {name} in namespace {api.Namespace}; kubectl redoubt snapshot list shows all.");
+            $"There is no DatabaseSnapshot {name} in namespace {api.Namespace}; {Advice.Of("snapshot list")} shows all.");
         invocation.RequireCluster(name, snapshot.Spec.Cluster);
         return snapshot;
     }

@@ -7,6 +7,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -66,7 +67,7 @@ internal sealed class StatusVerb : Verb
             Console.WriteLine(mismatch.Message);
         }
 
-        Section($"Connect: kubectl redoubt psql {name} -n {api.Namespace}\n"
+        Section($"Connect: {Advice.Of($"psql {name}", api.Namespace)}\n"
             + $"Applications use the Service {cluster.WriteService()} and the Secret {name}-app.");
         Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
         Section(Copies(status) + (status.PageLayout is { } pages ? $"\nPages: {pages.Message}" : ""));
@@ -96,7 +97,7 @@ internal sealed class StatusVerb : Verb
 
         if (await api.VisibleBranchesAsync(name) is [_, ..] branches)
         {
-            string more = branches.Count > BranchCount ? $"\nand {branches.Count - BranchCount} more: kubectl redoubt branch list" : "";
+            string more = branches.Count > BranchCount ? $"\nand {branches.Count - BranchCount} more: {Advice.Of("branch list")}" : "";
             Section(BranchVerb.Format(branches.Take(BranchCount)) + more);
         }
 
@@ -127,7 +128,7 @@ internal sealed class StatusVerb : Verb
 
         if (status.Restore is { Before: { } before, Groups: null, RootVolumeId: null } restore)
         {
-            Section($"Restored in place to {restore.Lsn}; to undo: kubectl redoubt restore {name} --snapshot {before}");
+            Section($"Restored in place to {restore.Lsn}; to undo: {Advice.Of($"restore {name} --snapshot {before}")}");
         }
 
         Section(Events(await UnlessForbiddenAsync(api.EventsAsync(name))));

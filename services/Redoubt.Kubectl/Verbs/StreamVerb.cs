@@ -8,6 +8,7 @@ using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -70,7 +71,7 @@ internal sealed class StreamVerb : Verb
 
     private static async Task<ChangeStream> FindAsync(ClusterApi api, string name) =>
         await api.FindAsync<ChangeStream>(ChangeStream.Plural, name) ?? throw new PluginException(
-            $"There is no ChangeStream {UserText.Quote(name)} in namespace {api.Namespace}; kubectl redoubt stream list shows all.");
+            $"There is no ChangeStream {UserText.Quote(name)} in namespace {api.Namespace}; {Advice.Of("stream list")} shows all.");
 
     private static async Task RequestSnapshotAsync(Invocation invocation, string name)
     {
@@ -90,7 +91,7 @@ internal sealed class StreamVerb : Verb
         if (tables.Find(table => !MayHave(stream, table)) is { } other)
         {
             throw new PluginException(
-                $"Stream {name} has no table {UserText.Quote(other.ToString())}; kubectl redoubt stream status {name} lists its tables.");
+                $"Stream {name} has no table {UserText.Quote(other.ToString())}; {Advice.Of($"stream status {name} list")}s its tables.");
         }
 
         var requests = new JsonObject();
@@ -105,7 +106,7 @@ internal sealed class StreamVerb : Verb
             throw new PluginException("The CRD of ChangeStream has no spec.snapshotRequests; upgrade the operator first.");
         }
 
-        Console.WriteLine($"Requested a new snapshot; see kubectl redoubt stream status {name}");
+        Console.WriteLine($"Requested a new snapshot; see {Advice.Of($"stream status {name}")}");
     }
 
     /// <summary>A status lists only so many tables. The stream itself reports a request for a table that it lacks.</summary>

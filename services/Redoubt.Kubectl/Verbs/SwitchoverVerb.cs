@@ -4,6 +4,7 @@ using Redoubt.CommandLine;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -31,7 +32,7 @@ internal sealed class SwitchoverVerb : Verb
         if (cluster.IsStandby())
         {
             throw new PluginException(
-                $"{cluster.Name()} is a standby cluster and has no primary; to give it one: kubectl redoubt promote {cluster.Name()}");
+                $"{cluster.Name()} is a standby cluster and has no primary; to give it one: {Advice.Of($"promote {cluster.Name()}")}");
         }
 
         await Switchover.RunAsync(await invocation.ApiAsync(), cluster, invocation.Value(To), invocation.Deadline);

@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -21,7 +22,7 @@ internal sealed class WakeVerb : Verb
         var (cluster, api) = (await invocation.ClusterAsync(), await invocation.ApiAsync());
         string name = cluster.Name();
         string request = await OneTimeRequest.SendAsync(api, cluster, SleepStatus.WakeAnnotation);
-        var wait = new Wait(invocation.Deadline, $"{name} to wake", $"The operator continues; see kubectl redoubt status {name}");
+        var wait = new Wait(invocation.Deadline, $"{name} to wake", $"The operator continues; see {Advice.Of($"status {name}")}");
         await wait.ForClusterAsync(api, name, c => c.Status?.Sleep?.WakeRequest == request);
         Console.WriteLine($"{name} is awake");
         return 0;

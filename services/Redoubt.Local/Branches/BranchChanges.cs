@@ -116,7 +116,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
 
         return catalog.DetachedInto(branch.Volume) is not { } cluster ? branch : throw new CliException(
             $"Branch {branch.Name} is being detached into {cluster}; finish that by repeating ./redoubt branch detach {branch.Name} "
-            + $"--as {cluster}, or undo it by destroying {cluster}.");
+            + $"--as {cluster} {host.Options}, or undo it by destroying {cluster}.");
     }
 
     private static long? Expiry(BranchRequest request) =>

@@ -151,7 +151,7 @@ public sealed partial record ClusterPaths(string Folder)
     public string LogOf(string name) => Path.Combine(Logs, name + ".log");
 
     /// <summary>What names this cluster on the command line, for hints: the folder too, where the name alone would mean another one.</summary>
-    public string Options(string name) => Folder == Of(name, null).Folder ? $"--name {name}" : $"--name {name} --dir {Folder}";
+    public string Options(string name) => Folder == Of(name, null).Folder ? $"--name {name}" : $"--name {name} --dir {UserText.ShellWord(Folder)}";
 
     /// <summary>The cluster of that name, or in that folder.</summary>
     /// <exception cref="CliException">The name cannot be a folder's.</exception>

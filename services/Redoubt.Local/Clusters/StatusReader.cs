@@ -334,7 +334,7 @@ internal sealed class StatusReader : IDisposable
 
     /// <summary>What a cluster without a primary follows; null: it has one.</summary>
     private static string? Following(ClusterSpec spec, ClusterStatus.Member compute) => compute.Follows is not { } follows ? null : string.Create(
-        CultureInfo.InvariantCulture, $"follows {follows.Place}, {follows.LagMs / 1000.0:0.0} s behind it; read-only until ./redoubt promote --name {spec.Name}");
+        CultureInfo.InvariantCulture, $"follows {follows.Place}, {follows.LagMs / 1000.0:0.0} s behind it; read-only until it is promoted");
 
     /// <summary>How far a cluster that is made from a snapshot is; null: it is whole.</summary>
     private static string? Copying(List<ClusterStatus.Member> storage)

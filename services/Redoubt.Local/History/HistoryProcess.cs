@@ -103,7 +103,7 @@ internal static class HistoryProcess
         catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
         {
             // An earlier supervisor takes the word for a drill.
-            throw new CliException("The cluster runs a release without history commands; restart it with ./redoubt down and ./redoubt up.");
+            throw new CliException("The cluster runs a release without history commands; restart it with down and up.");
         }
     }
 

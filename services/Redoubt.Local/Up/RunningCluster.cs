@@ -45,7 +45,8 @@ internal static class RunningCluster
             if ((await WaitUntilJudgedAsync(paths, hash, cancellation)).Processes.All(p => p.ParametersRejected is null or []))
             {
                 Console.WriteLine("Its parameters are reloaded; those that need a restart take effect with "
-                    + (spec.Gateway is null ? "./redoubt drill kill compute" : "./redoubt sleep") + ", or down and up.");
+                    + (spec.Gateway is null ? "./redoubt drill kill compute" : "./redoubt sleep")
+                    + $" {paths.Options(spec.Name)}, or down and up.");
             }
         }
 

@@ -41,6 +41,8 @@ public sealed class PluginUsageTests
     [InlineData("restore demo trial --snapshot a", 2, "'trial' would have no effect")]
     [InlineData("snapshot delete a -- --cluster other", 2, "What follows -- would have no effect")]
     [InlineData("branch reset a --to-lsn 0/1", 2, "--to-lsn would have no effect")]
+    [InlineData("branch backup a --to-lsn 0/1", 2, "--to-lsn would have no effect")]
+    [InlineData("import cancel demo -- other", 2, "What follows -- would have no effect")]
     [InlineData("restore demo", 2, "Write --snapshot SNAPSHOT")]
     [InlineData("restore demo --snapshot a\"b", 2, "is not a valid name")]
     [InlineData("restore demo --snapshot a --snapshot b", 2, "--snapshot")]
@@ -125,6 +127,10 @@ public sealed class PluginUsageTests
         string[] options = ["--kubeconfig", plugin.Kubeconfig, "--context=test", "--cache-dir", Path.Combine(plugin.Folder, "cache")];
         string list = await plugin.RunAsync(0, ["status", "-n", "default", "-n", "kube-public", .. options]);
         Assert.Matches(@"^NAME .*\nelsewhere\b.*\n$", list);
+        Assert.Contains(
+            $"kubectl redoubt branch list -n kube-public --context test --kubeconfig {plugin.Kubeconfig} shows",
+            await plugin.ErrorAsync(1, ["branch", "reset", "none", "-n", "kube-public", .. options]));
+        Assert.StartsWith("An empty argument", await plugin.ErrorAsync(2, "branch", "delete", "a", "-n", ""));
         Assert.StartsWith("--force has no effect on status", await plugin.ErrorAsync(0, "status", "demo", "--force"));
     }
 
