@@ -2286,7 +2286,8 @@ spec:
                         mode: {description: ReadOnly or Auto., type: string}
                         replicas: {description: Replicas that take reads., type: array, items: {description: Name of the pod., type: string}}
                         onReplicas: {description: Reads that replicas have answered since the gateways started., type: integer, format: int64}
-                        onPrimary: {description: "Requests that looked like reads and were left to the primary, in the same time.", type: integer, format: int64}
+                        onPrimary: {description: Reads that the primary has answered in the same time., type: integer, format: int64}
+                        reasons: {description: Those by the reason why they stayed there., type: object, additionalProperties: {description: Number of reads., type: integer, format: int64}}
                         message: {description: "Where reads go, with the remedy if the cluster has no replica.", type: string}
                 sleep:
                   description: Whether the primary sleeps. Absent if the cluster has no gateway.

@@ -2,15 +2,18 @@
 # tests/regress.sh SOURCE [17|18]: runs PostgreSQL's own regression files (SOURCE/src/test/regress) on Redoubt and, beside it, on a stock server of the same
 # binaries, and compares what psql prints. Between files the compute is wiped now and then: WIPES=6 after one of six, WIPES=0 never. CACHE=64m: its disk is a tmpfs of that size, for root only.
 # The isolation files follow where SOURCE/src/test/isolation/isolationtester has been made (./configure && make -C src/test/isolation).
+# GATEWAY=1: through --pool and --reads auto, while other clients take every backend between transactions. KEEP=FOLDER keeps the outputs.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 source=${1:?usage: tests/regress.sh SOURCE [17|18]} major=${2:-17} wipes=${WIPES:-6}
+[ -z "${GATEWAY:-}" ] || wipes=0
 regress=$(readlink -f "$source")/src/test/regress isolation=$(readlink -f "$source")/src/test/isolation
 [ -f "$regress/parallel_schedule" ] || { echo "$regress/parallel_schedule is not there: SOURCE is an unpacked PostgreSQL source" >&2; exit 2; }
 cd "$root"
 scratch=$(mktemp -d) name=regress-$major
 cleanup() {
   [ -z "${stock_pid:-}" ] || { kill -INT "$stock_pid" && wait "$stock_pid"; } 2>/dev/null || true
+  [ -z "${KEEP:-}" ] || cp -r "$scratch/stock" "$scratch/redoubt" "$KEEP" || true
   ./redoubt down --name "$name" --destroy >/dev/null 2>&1 || true
   ! mountpoint -q "$scratch/disk" || umount -l "$scratch/disk"
   rm -rf "$scratch"
@@ -24,7 +27,7 @@ if [ -n "${CACHE:-}" ]; then
   mount -t tmpfs -o "size=$CACHE,huge=never" redoubt-regress "$scratch/disk"
   ln -s "$scratch/disk" "$home/$name/compute"
 fi
-./redoubt up --name "$name" --postgres "$major" --port 5470 --copies "${COPIES:-6}" --detach >"$scratch/up"
+./redoubt up --name "$name" --postgres "$major" --port 5470 --copies "${COPIES:-6}" --detach ${GATEWAY:+--pool 1 --replicas 1 --reads auto} >"$scratch/up"
 redoubt=$(grep -o 'postgresql://[^ /]*' "$scratch/up" | head -1)
 bin=$(./redoubt bindir --postgres "$major")
 PATH=$PATH:$bin
@@ -45,6 +48,16 @@ await() {
   return 1
 }
 
+# compete DATABASE BACKENDS MS: one more client than the pool has backends holds one each for so long, without a snapshot.
+compete() {
+  [ -z "${competitors:-}" ] || kill "$competitors" || echo "the competing clients have ended early" >&2
+  [ -n "${GATEWAY:-}" ] && [ "$side" = redoubt ] && [ $# != 0 ] || return 0
+  ./redoubt up --name "$name" --pool "$2" >/dev/null
+  printf 'BEGIN;\n\\sleep %s ms\nCOMMIT;\n' "$3" >"$scratch/compete.sql"
+  PGOPTIONS='-c search_path=nowhere' pgbench -n -c $(($2 + 1)) -T 86400 -f "$scratch/compete.sql" "$server/$1" >/dev/null &
+  competitors=$!
+}
+
 run() {
   local side=$1 server=$2 file setting
   mkdir -p "$scratch/$side/results" && chmod -R 777 "$scratch/$side"
@@ -54,6 +67,7 @@ run() {
     "compute_query_id TO regress"; do
     psql -Xq "$server/postgres" -c "ALTER DATABASE regression SET $setting"
   done
+  compete regression 1 1
   for file in $(sed -n 's/^test: *//p' "$regress/parallel_schedule"); do
     PGTZ=America/Los_Angeles PGDATESTYLE='Postgres, MDY' PGOPTIONS='-c intervalstyle=postgres_verbose' LANG=C PG_ABS_SRCDIR=$regress PG_ABS_BUILDDIR=$scratch/$side \
       PG_LIBDIR=/nowhere PG_DLSUFFIX=.so timeout 300 psql -Xaq "$server/regression" <"$regress/sql/$file.sql" 2>&1 | sed "s|$scratch/$side|BUILDDIR|g" >"$scratch/$side/$file.out" || true
@@ -64,12 +78,14 @@ run() {
       await "$server/regression"
     fi
   done
-  [ -x "$isolation/isolationtester" ] || return 0
+  [ -x "$isolation/isolationtester" ] || { compete && return; }
   psql -Xq "$server/postgres" -c 'CREATE DATABASE isolation TEMPLATE template0'
+  compete isolation 10 10
   for file in $(sed -n 's/^test: *//p' "$isolation/isolation_schedule"); do
     timeout 300 "$isolation/isolationtester" "$server/isolation" <"$isolation/specs/$file.spec" >"$scratch/$side/isolation-$file.out" 2>&1 || true
     await "$server/isolation"
   done
+  compete
 }
 
 run redoubt "$redoubt" &
@@ -86,4 +102,5 @@ for out in "$scratch"/stock/*.out; do
   fi
 done
 echo "$files files, $different differ; the compute was wiped $(cat "$scratch/wipes" 2>/dev/null | wc -l) times"
+[ -z "${GATEWAY:-}" ] || ./redoubt status --name "$name" | grep 'replicas have answered'
 ./redoubt verify cluster --name "$name" | tail -1

@@ -119,7 +119,7 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
             copy["import"]?.AsObject().Remove(moving);
         }
 
-        foreach (string moving in (string[])["waiting", "pinned", "pools", "pinnedSessions", "onReplicas", "onPrimary"])
+        foreach (string moving in (string[])["waiting", "pinned", "pools", "pinnedSessions", "onReplicas", "onPrimary", "reasons"])
         {
             copy["gateway"]?["pooling"]?.AsObject().Remove(moving);
             copy["gateway"]?["reads"]?.AsObject().Remove(moving);

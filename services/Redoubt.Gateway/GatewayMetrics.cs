@@ -47,11 +47,12 @@ public sealed class GatewayMetrics
         FailedHandovers = factory.CreateCounter(
             "redoubt_gateway_pool_failed_handovers_total", "Handovers that the backend ended instead of confirming.");
         var reads = factory.CreateCounter(
-            "redoubt_gateway_reads_total", "Requests that were meant for a replica, by who served them: replica or primary.", "server");
+            "redoubt_gateway_reads_total", "Queries while reads are routed, by who answered them: replica or primary.", "server");
         (ReadsOnReplicas, ReadsOnPrimary) = (reads.WithLabels("replica"), reads.WithLabels("primary"));
         ReadFallbacks = factory.CreateCounter(
             "redoubt_gateway_read_fallbacks_total",
-            "Reads that were left to the primary by reason: unsuitable, large, error, behind, floor, busy, unavailable or lost.",
+            "Queries that the primary answered by reason: transaction, mode, mixed, pinned, unflushed, unsuitable, large, error, behind, "
+            + "floor, busy, unavailable or lost.",
             "reason");
         ReadMoves = factory.CreateCounter(
             "redoubt_gateway_read_moves_total", "Open transactions that left a replica by result: moved or failed.", "result");

@@ -162,6 +162,8 @@ struct log_page
     uint32_t not_kept;                                      /* by readers: pages that were fetched and could not be put into their file */
     uint32_t earlier_comes;                                 /* by the agent: it is still putting log from before the first page there */
     uint64_t commit_end __attribute__((aligned(64)));       /* by backends: end of the newest commit, set before its client hears of it */
+    uint64_t of_agent[255];
+    uint64_t commit_marks[224];                             /* by backends: session_commits.c */
 };
 #define LOG_MAGIC 0x474C4452u
 
@@ -769,6 +771,13 @@ __attribute__((visibility("hidden"))) void note_commit_end(uint64_t end)
 {
     for (uint64_t seen = newest_commit_end(); log_page && seen < end;)
         if (__atomic_compare_exchange_n(&log_page->commit_end, &seen, end, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)) return;
+}
+
+__attribute__((visibility("hidden"))) uint64_t *commit_marks(int *count)
+{
+    _Static_assert(sizeof *log_page == 4096, "LogPage.Length");
+    *count = sizeof log_page->commit_marks / sizeof *log_page->commit_marks;
+    return log_page ? log_page->commit_marks : NULL;
 }
 
 /* True while clients may be answered. */

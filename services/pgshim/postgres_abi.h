@@ -211,6 +211,7 @@ struct abi_value
 #define ABI_GUC_DISALLOW_IN_FILE 0x100
 #define ABI_GUC_CUSTOM_PLACEHOLDER 0x200
 #define ABI_GUC_SUPERUSER_ONLY 0x400
+#define ABI_GUC_IS_NAME 0x800
 #define ABI_GUC_ACTION_SET 0
 #define ABI_GUC_ACTION_SAVE 2
 
@@ -314,17 +315,40 @@ struct abi_table_options { uint64_t opaque[16]; };
 #define ABI_HASH_ENTER 1
 #define ABI_HASH_REMOVE 2
 
+/* utils/hash/dynahash.c: the beginning of HTAB, which no header has. parser/parse_node.h: the beginning of ParseState. */
+struct abi_table { void *before[2]; uint32_t (*hash)(const void *key, size_t size); };
+struct abi_parse_state { void *before; const char *p_sourcetext; };
+
+/* plpgsql.h, and since 18 utils/funccache.h: an entry of the table of compiled functions is a key and a pointer to the function. */
+#define ABI_COMPILED_AT(major) ((major) == 17 ? 416 : 440)
+#define ABI_FN_HASHKEY_AT(major) ((major) == 17 ? 32 : 0)
+#define ABI_FN_XMIN_AT(major) ((major) == 17 ? 12 : 8)
+
+/* catalog/syscache_ids.h of 17 and 18: the catalogs that decide what a text means, or how it runs. */
+#define ABI_CACHES(F) \
+    F(AMPROCNUM, 5, 5) F(ATTNUM, 7, 7) F(AUTHMEMMEMROLE, 8, 8) F(AUTHOID, 11, 11) F(CASTSOURCETARGET, 12, 12) F(CLAOID, 14, 14) \
+    F(COLLOID, 16, 16) F(CONSTROID, 19, 19) F(DATABASEOID, 21, 21) F(ENUMOID, 23, 23) F(NAMESPACEOID, 36, 38) F(OPEROID, 38, 40) \
+    F(PROCOID, 45, 47) F(RELOID, 55, 57) F(TSCONFIGMAP, 70, 72) F(TSCONFIGOID, 72, 74) F(TSDICTOID, 74, 76) F(TYPEOID, 80, 82) \
+    F(USERMAPPINGOID, 81, 83)
+#define ABI_NEWEST_WITH_CACHES 18
+
+/* access/sysattr.h. */
+#define ABI_MinCommandIdAttributeNumber (-3)
+#define ABI_MaxCommandIdAttributeNumber (-5)
+#define ABI_FirstLowInvalidHeapAttributeNumber (-7)
+
 /* commands/sequence.c: SeqTableData, which no header has. nodes/plannodes.h, nodes/parsenodes.h: NotifyStmt. */
 struct abi_sequence { uint32_t relid, filenumber, lxid; _Bool last_valid; int64_t last, cached, increment; };
 struct abi_notify { int type; char *conditionname, *payload; };
 
 /* utils/guc.h. nodes/parsenodes.h: the beginning of RTEPermissionInfo and DeclareCursorStmt. executor/execdesc.h, tcop/dest.h. */
 struct abi_enum_entry { const char *name; int val; _Bool hidden; };
-struct abi_permission { int type; uint32_t relid; };
+struct abi_permission { int type; uint32_t relid; uint64_t between[3]; void *selectedCols; };
 struct abi_declare { uint64_t before[2]; int options; };
 struct abi_receiver { void *before[4]; int mydest; };
 struct abi_running_query { uint64_t before[5]; struct abi_receiver *dest; };
 #define ABI_CURSOR_OPT_HOLD 0x0020
+#define ABI_NoMovementScanDirection 0
 #define ABI_DestRemote 2
 #define ABI_DestRemoteExecute 3
 
@@ -361,6 +385,7 @@ struct abi_control_file { uint32_t before[3], catalog_version_no; int state; };
 #define ABI_DB_IN_PRODUCTION 6
 
 /* utils/elog.h, access/xact.h, access/xlog.h, storage/lockdefs.h. */
+#define ABI_WARNING 19
 #define ABI_ERROR 21
 #define ABI_FATAL 22
 #define ABI_XACT_EVENT_COMMIT 0
@@ -374,5 +399,8 @@ struct abi_control_file { uint32_t before[3], catalog_version_no; int state; };
 #define ABI_XACT_READ_COMMITTED 1
 #define ABI_BOOTSTRAP_SUPERUSERID 10
 #define ABI_ROLE_PG_SIGNAL_BACKEND 4200
+#define ABI_ROLE_PG_READ_ALL_STATS 3375
+#define ABI_XACT_FLAGS_ACQUIREDACCESSEXCLUSIVELOCK 2
+#define ABI_RESOURCE_RELEASE_LOCKS 2
 
 #endif

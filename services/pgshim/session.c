@@ -160,10 +160,13 @@ static const char *show_state(void)
     struct abi_text out;
     int count;
     uint32_t schema, toast_schema;
-    struct abi_setting **settings = pg.get_guc_variables(&count);
 
     /* A saved session outlives a crash, so its asynchronous commits must too. */
     if (last_commit_end) pg.XLogFlush(last_commit_end);
+
+    /* The gateway asks a pooled backend only for that flush, which must not cost a parse of every statement. */
+    if (is_pooled && !*pg.debug_query_string) return "2\nx unreadable";
+    struct abi_setting **settings = pg.get_guc_variables(&count);
     pg.initStringInfo(&out);
     pg.appendStringInfo(&out, "%d\ni %u %u %u %u", session_id ? 2 : 1, *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
                         pg.GetOuterUserId());
@@ -240,7 +243,8 @@ static void define_parameters(void)
     find_essential_api();
     pg.DefineCustomStringVariable("redoubt.branch", "Selects a branch at the gateway.", NULL, &branch_value, "", ABI_PGC_USERSET,
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_branch, NULL, show_branch);
-    if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_statements())) return;
+    if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_statements()
+          && start_activity())) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;
     *pg.post_parse_analyze_hook = after_analysis;
     pg.RegisterXactCallback(after_transaction, NULL);

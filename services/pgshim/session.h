@@ -107,7 +107,7 @@ extern struct session_api
 
     /* Memory, text and errors */
     void (*RequestAddinShmemSpace)(size_t), *(*ShmemInitStruct)(const char *name, size_t size, _Bool *found);
-    void *(*palloc)(size_t), (*pfree)(void *);
+    void *(*palloc)(size_t), (*pfree)(void *), *(*pg_detoast_datum_copy)(void *);
     _Bool (*pg_strong_random)(void *bytes, size_t count);
     void (*initStringInfo)(struct abi_text *), (*appendStringInfoChar)(struct abi_text *, char);
     void (*appendStringInfoString)(struct abi_text *, const char *), (*appendStringInfo)(struct abi_text *, const char *format, ...);
@@ -144,9 +144,26 @@ extern _Bool is_pooled;
 void start_pooling(void);
 void end_analysis(void *parse_state);
 
+/* session_pool_modules.c. A function of 0 stands for PL/pgSQL. */
+void note_module(uint32_t function, const char *path);
+
 /* pgshim.c: the end of the newest commit of any process, which the agent reads too */
 void note_commit_end(uint64_t end);
 uint64_t newest_commit_end(void);
+/* NULL without an agent. */
+uint64_t *commit_marks(int *count);
+
+/* session_commits.c */
+int start_commits(void);
+
+/* session_activity.c */
+int start_activity(void);
+/* Around the rows of pg_stat_get_activity, for one process ID or 0 for all. The first returns whether the gateways have sessions. */
+int begin_activity(int id, void *description);
+void amend_activity(uintptr_t *values, _Bool *nulls);
+void add_missing_activity(void *rows);
+/* Whether the session's last request has gone to a replica. */
+int is_elsewhere(int id);
 
 /* session_checks.c */
 int check_session_layouts(void);
@@ -173,7 +190,9 @@ int was_signalled(void);
 void note_sender(const char *channel, const char *payload);
 
 /* session_signals.c. The numbers are those of SessionSignal.cs. */
-enum { NO_SIGNAL, CANCEL_SIGNAL, TERMINATE_SIGNAL };
+enum { NO_SIGNAL, CANCEL_SIGNAL, TERMINATE_SIGNAL, LIST_SESSIONS };
+/* Returns the connection to the agent, or -1. */
+int send_request(int id, int signal);
 /* Returns whether a gateway has that session, or raises an error if the caller may not signal it. */
 int signal_at_gateway(int id, int signal);
 /* Tells the gateways without waiting: the session may have given up the backend that has got the signal. */
@@ -193,6 +212,7 @@ void restore_statement(char *line, _Bool from_sql);
 
 /* session_unlogged.c */
 void start_unlogged(void);
+uint64_t unlogged_generation(void);
 void add_unlogged(struct abi_text *out);
 void restore_unlogged(char *line);
 

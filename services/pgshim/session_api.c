@@ -8,7 +8,7 @@
 
 #include "session.h"
 
-#define MAX_REPLACED 48
+#define MAX_REPLACED 64
 
 struct session_api pg;
 
@@ -44,7 +44,7 @@ int find_session_api(void)
         && FIND(tuplestore_end) && FIND(SearchSysCache1) && FIND(ReleaseSysCache) && FIND(SysCacheGetAttrNotNull) && FIND(get_language_name)
         && FIND(get_rel_name) && FIND(text_to_cstring) && FIND(get_typisdefined) && FIND(RequestAddinShmemSpace) && FIND(ShmemInitStruct)
         && FIND(palloc) && FIND(pfree) && FIND(pg_strong_random) && FIND(initStringInfo) && FIND(appendStringInfoChar)
-        && FIND(appendStringInfoString) && FIND(appendStringInfo)
+        && FIND(appendStringInfoString) && FIND(appendStringInfo) && FIND(pg_detoast_datum_copy)
         && FIND(ActiveSnapshotSet) && FIND(GetTransactionSnapshot) && FIND(PushActiveSnapshot) && FIND(PopActiveSnapshot)
         && FIND(GetUserId) && FIND(get_role_oid) && FIND(superuser_arg) && FIND(has_privs_of_role)
         && FIND(fmgr_hook) && FIND(XactLastCommitEnd) && FIND(GetTopTransactionIdIfAny) && FIND(XLogFlush)

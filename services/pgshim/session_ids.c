@@ -151,7 +151,9 @@ static uintptr_t takes_pid_second(abi_function original, struct abi_call *call) 
 
 static uintptr_t cancels(abi_function original, struct abi_call *call)
 {
-    int id = (int) call->args[0].value, pid = pid_of(id, 1);
+    int id = (int) call->args[0].value;
+    if (id >= FIRST_ID && id != session_id && is_elsewhere(id) && signal_at_gateway(id, CANCEL_SIGNAL)) return 1;
+    int pid = pid_of(id, 1);
     return (pid >= FIRST_ID && signal_at_gateway(id, CANCEL_SIGNAL)) || call_with(original, call, 0, pid);
 }
 
@@ -176,8 +178,19 @@ static uintptr_t takes_pid_returns_array(abi_function original, struct abi_call 
     return (uintptr_t) pids;
 }
 
+static uintptr_t takes_pid_and_array(abi_function original, struct abi_call *call)
+{
+    uintptr_t given = call->args[1].value, result;
+    struct abi_int_array *pids = pg.pg_detoast_datum_copy((void *) given);
+    for (int i = 0; pids->ndim == 1 && !pids->dataoffset && i < pids->length; i++) pids->values[i] = pid_of(pids->values[i], 0);
+    call->args[1].value = (uintptr_t) pids;
+    result = takes_pid(original, call);
+    call->args[1].value = given;
+    return result;
+}
+
 /* Copies the rows that a function has stored. "other" is the number of a further column with PIDs, or 0. */
-static uintptr_t with_ids(struct abi_call *call, uintptr_t result, int other)
+static uintptr_t with_ids(struct abi_call *call, uintptr_t result, int other, void (*amend)(uintptr_t *values, _Bool *nulls))
 {
     struct abi_set_result *set = call->resultinfo;
     void *rows = set->setResult, *description = set->setDesc;
@@ -195,6 +208,7 @@ static uintptr_t with_ids(struct abi_call *call, uintptr_t result, int other)
             int at = columns[i] - 1;
             if (at >= 0 && !row->tts_isnull[at]) row->tts_values[at] = id_datum(row->tts_values[at]);
         }
+        if (amend) amend(row->tts_values, row->tts_isnull);
         pg.tuplestore_putvalues(set->setResult, set->setDesc, row->tts_values, row->tts_isnull);
     }
     pg.ExecDropSingleTupleTableSlot(row);
@@ -202,18 +216,24 @@ static uintptr_t with_ids(struct abi_call *call, uintptr_t result, int other)
     return result;
 }
 
-static uintptr_t stores_rows(abi_function original, struct abi_call *call) { return with_ids(call, original(call), 0); }
+static uintptr_t stores_rows(abi_function original, struct abi_call *call) { return with_ids(call, original(call), 0, NULL); }
 
-static uintptr_t takes_pid_stores_rows(abi_function original, struct abi_call *call)
+/* PostgreSQL takes -1 for all. */
+static uintptr_t stores_activity(abi_function original, struct abi_call *call)
 {
-    return with_ids(call, takes_pid(original, call), 0);
+    uintptr_t result = takes_pid(original, call);
+    int id = call->args[0].isnull ? -1 : (int) call->args[0].value;
+    int has_sessions = !shows_os_pids && (id == -1 || id >= FIRST_ID) && begin_activity(id == -1 ? 0 : id, call->resultinfo->setDesc);
+    with_ids(call, result, 0, has_sessions ? amend_activity : NULL);
+    if (has_sessions) add_missing_activity(call->resultinfo->setResult);
+    return result;
 }
 
 /* The parameters follow pid, datid and relid. One of CREATE INDEX is current_locker_pid. */
 static uintptr_t stores_progress(abi_function original, struct abi_call *call)
 {
     int is_of_index = !strcasecmp(pg.text_to_cstring((void *) call->args[0].value), "CREATE INDEX");
-    return with_ids(call, original(call), is_of_index ? 4 + ABI_PROGRESS_WAITFOR_CURRENT_PID : 0);
+    return with_ids(call, original(call), is_of_index ? 4 + ABI_PROGRESS_WAITFOR_CURRENT_PID : 0, NULL);
 }
 
 /* One row at each call, and null at the end. A row begins with its length, times four (varatt.h, little-endian). */
@@ -234,8 +254,9 @@ static uintptr_t returns_row(abi_function original, struct abi_call *call)
     F(17, pg_backend_pid, returns_pid) F(17, pg_stat_get_backend_pid, returns_pid) \
     F(17, pg_cancel_backend, cancels) F(17, pg_terminate_backend, terminates) F(17, pg_log_backend_memory_contexts, takes_pid) \
     F(17, pg_blocking_pids, takes_pid_returns_array) F(17, pg_safe_snapshot_blocking_pids, takes_pid_returns_array) \
-    F(17, pg_stat_get_activity, takes_pid_stores_rows) F(17, pg_stat_get_progress_info, stores_progress) \
+    F(17, pg_stat_get_activity, stores_activity) F(17, pg_stat_get_progress_info, stores_progress) \
     F(17, pg_get_replication_slots, stores_rows) F(17, pg_lock_status, returns_row) \
+    F(17, pg_isolation_test_session_is_blocked, takes_pid_and_array) \
     F(18, pg_stat_get_backend_io, takes_pid) F(18, pg_stat_get_backend_wal, takes_pid) F(18, pg_stat_reset_backend_stats, takes_pid) \
     F(18, pg_get_aios, stores_rows) \
     F(19, pg_replication_origin_session_setup, takes_pid_second)

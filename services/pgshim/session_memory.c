@@ -17,7 +17,7 @@
 static const char known_stateless[] =
     "plpgsql,amcheck,autoinc,file_fdw,insert_username,lo,moddatetime,pageinspect,pg_buffercache,pg_freespacemap,pg_logicalinspect,"
     "pg_prewarm,pg_stash_advice,pg_stat_statements,pg_surgery,pg_trgm,pg_visibility,pg_walinspect,pgcrypto,pgrowlocks,pgstattuple,pgxml,"
-    "postgres_fdw,refint,sslinfo,tablefunc,tcn,unaccent,uuid-ossp,"
+    "postgres_fdw,sslinfo,tablefunc,tcn,unaccent,uuid-ossp,"
     "pg_cron,pg_uuidv7,pgaudit,postgis,postgis_raster,postgis_topology,timescaledb,vector";
 
 /* The languages and libraries that the session has used, other than those. */
@@ -52,7 +52,7 @@ static int is_listed(const char *list, const char *name)
     return 0;
 }
 
-static void note_use(char *path)
+static void note_use(const char *path)
 {
     const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
     int is_known = is_listed(known_stateless, name);
@@ -60,7 +60,6 @@ static void note_use(char *path)
     for (int i = 0; i < used_count && !is_known; i++) is_known = !strncmp(used[i], name, sizeof *used - 1);
     if (!is_known && used_count == MAX_USED) has_too_many = 1;
     else if (!is_known) snprintf(used[used_count++], sizeof *used, "%s", name);
-    pg.pfree(path);
 }
 
 /* Other C functions have promised to keep nothing in their backend. */
@@ -77,13 +76,15 @@ static void note_function(uint32_t function)
     if (!row) return;
     uint32_t language = (uint32_t) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_prolang);
     uint32_t result = (uint32_t) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_prorettype);
-    if (language != ABI_ClanguageId)
-    {
-        if (language != ABI_INTERNALlanguageId && language != ABI_SQLlanguageId) note_use(pg.get_language_name(language, 0));
-    }
-    else if (may_keep_state(row) && result != ABI_INTERNALOID
-             && result != ABI_INDEX_AM_HANDLEROID && result != ABI_TABLE_AM_HANDLEROID && result != ABI_TSM_HANDLEROID)
-        note_use(pg.text_to_cstring((void *) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_probin)));
+    char *name = language == ABI_INTERNALlanguageId || language == ABI_SQLlanguageId ? NULL
+        : language != ABI_ClanguageId ? pg.get_language_name(language, 0)
+        : pg.text_to_cstring((void *) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_probin));
+    int is_support = result == ABI_INTERNALOID || result == ABI_INDEX_AM_HANDLEROID || result == ABI_TABLE_AM_HANDLEROID
+        || result == ABI_TSM_HANDLEROID;
+    if (is_pooled && language == ABI_ClanguageId) note_module(function, name);
+    else if (is_pooled && name && !strcmp(name, "plpgsql")) note_module(0, "$libdir/plpgsql");
+    if (name && (language != ABI_ClanguageId || (may_keep_state(row) && !is_support))) note_use(name);
+    if (name) pg.pfree(name);
     pg.ReleaseSysCache(row);
 }
 

@@ -27,14 +27,11 @@ static _Bool is_usable, is_asked, has_greeted, is_idle, skips_flush, flushes_err
 /* What the gateway has been told. */
 static struct abi_text obstacles, generation;
 static uint64_t told_digest, told_commit;
-static int told_timeout;
+static struct { int idle_timeout, has_replica_transactions; } told_options;
 static _Bool has_told_private, has_told_unflushed;
 
 /* What only a query can find out, and whether it may have changed. */
 static _Bool listens, has_temporary, has_slot, may_listen, may_have_temporary, may_have_slot, is_unreadable;
-
-/* Whether cached plans may be of other settings than the session's, and whether other sessions have made some. */
-static _Bool has_set, has_foreign_plans;
 
 /* The body of the last ParameterStatus for each parameter. */
 static struct abi_text parameters[MAX_PARAMETERS];
@@ -42,18 +39,12 @@ static uint64_t digest;
 
 static enum { NONE, AWAITS_CLOSE, AWAITS_PARSE, AWAITS_SYNC } stage;
 static struct span unnamed;
+static int owner; /* the ID of the session, which a replica's backend does not take */
 
 /* PostgreSQL's main loop, during a handover. An error without a handler is FATAL, whatever a session makes of exit_on_error. */
 static void *main_handler;
 
 /* ---- what statements do ---- */
-
-/* A function that is wrongly IMMUTABLE leaves a setting in a plan, also one of SET LOCAL. */
-static void before_setting(void)
-{
-    if (has_foreign_plans) drop_plans();
-    has_set = 1, has_foreign_plans = 0;
-}
 
 static int is_one_of(const char *tag, const char *const *tags)
 {
@@ -67,9 +58,11 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
                         void *destination, void *completion)
 {
     const char *tag = pg.GetCommandTagName(pg.CreateCommandTag(statement));
-    if (IS("SET", "RESET")) before_setting();
+    if (IS("SET", "RESET")) outdate_code();
     else if (!IS("BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SHOW", "FETCH", "EXECUTE"))
     {
+        /* Other commands may change settings, or run functions under their own. */
+        if (!IS("PREPARE", "DEALLOCATE", "DECLARE CURSOR", "CLOSE CURSOR", "CALL", "DO", "COPY", "LOCK TABLE", "NOTIFY")) outdate_code();
         may_have_temporary = 1;
         may_listen |= IS("LISTEN") || (listens && IS("UNLISTEN", "DISCARD ALL"));
         if (IS("NOTIFY"))
@@ -81,12 +74,19 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
     next_utility(statement, text, read_only, context, values, environment, destination, completion);
     if (IS("PREPARE")) note_last_statement();
     else if (IS("DISCARD ALL", "DISCARD SEQUENCES")) forget_sequences();
+    if (IS("DISCARD ALL", "DEALLOCATE ALL")) deallocate_unbound();
 }
 
 static void on_set_config(struct abi_call *call)
 {
     (void)call;
-    before_setting();
+    outdate_code();
+}
+
+static void on_statement_list(struct abi_call *call)
+{
+    (void)call;
+    bind_all_statements();
 }
 
 static void on_slot(struct abi_call *call)
@@ -104,7 +104,7 @@ static void on_notify(struct abi_call *call) { note_sender(text_at(call, 0), tex
 
 /* By their names in C. */
 #define FUNCTIONS(F) \
-    F(set_config_by_name, on_set_config) F(pg_notify, on_notify) \
+    F(set_config_by_name, on_set_config) F(pg_notify, on_notify) F(pg_prepared_statement, on_statement_list) \
     F(pg_create_physical_replication_slot, on_slot) F(pg_create_logical_replication_slot, on_slot) \
     F(pg_copy_physical_replication_slot_a, on_slot) F(pg_copy_physical_replication_slot_b, on_slot) \
     F(pg_copy_logical_replication_slot_a, on_slot) F(pg_copy_logical_replication_slot_b, on_slot) \
@@ -178,17 +178,19 @@ static void report_generation(void)
 static void report_numbers(void)
 {
     if (told_digest != digest) add_section(&out, 'P', &digest, sizeof digest);
-    if (told_timeout != *px.IdleSessionTimeout) add_section(&out, 'T', px.IdleSessionTimeout, sizeof told_timeout);
-    told_digest = digest, told_timeout = *px.IdleSessionTimeout;
+    __typeof__(told_options) options = { *px.IdleSessionTimeout, has_replica_transactions };
+    if (memcmp(&options, &told_options, sizeof options)) add_section(&out, 'T', &options, sizeof options);
+    told_digest = digest, told_options = options;
 }
 
 static void make_report(void)
 {
     int holds_lock = px.hash_get_num_entries(locks) > 0;
-    if (!has_greeted) report_login(&out), report_generation();
+    if (!has_greeted) add_section(&out, 'V', NULL, 0), report_login(&out), report_generation(), owner = session_id;
     const char *of_settings = report_settings(&out);
     int is_too_large = report_statements(&out);
     is_too_large |= report_sequences(&out);
+    is_too_large |= report_modules(&out);
     clear_text(&scratch);
     add_obstacles(&scratch, holds_lock);
     end_transaction();
@@ -198,7 +200,7 @@ static void make_report(void)
         set_text(&obstacles, scratch.data, scratch.len), add_section(&out, 'X', scratch.data, scratch.len);
 
     /* These leave traces that another session could see. */
-    if (!has_told_private && (temporary_schema() || *px.NLocBuffer || has_used_dblink() || was_signalled()))
+    if (!has_told_private && (temporary_schema() || *px.NLocBuffer || has_used_dblink() || was_signalled() || is_worn_out()))
         has_told_private = 1, add_section(&out, 'R', NULL, 0);
     report_commit();
     report_numbers();
@@ -260,33 +262,31 @@ static void take_generation(struct span line)
     report_generation();
 }
 
-/* The gateway sends N, D and S first, and Z before any L and B. */
+/* The gateway sends D before S. */
 static void take_over(void)
 {
-    struct span section, defaults = { 0 }, sequences = { 0 };
+    struct span section, defaults = { 0 }, sequences = { 0 }, reservations = { 0 }, modules = { 0 };
     char tag;
-    int id;
+    int id = 0, has_other_settings = 0, is_newer = 0;
     uint64_t commit;
     unnamed = defaults;
     unbind_statements();
     forget_used_libraries();
-    has_foreign_plans = 1;
     for (struct span rest = span_of(&handover); next_section(&rest, &tag, &section);)
     {
         switch (tag)
         {
         case 'N': take_number(section, &id, sizeof id), is_reader ? (void) 0 : exchange_id(id); break;
         case 'D': defaults = section; break;
-        case 'S':
-            if (take_settings(defaults, section) || has_set) drop_plans(), has_set = has_foreign_plans = 0;
-            break;
+        case 'S': has_other_settings |= take_settings(defaults, section); break;
         case 'G': take_generation(section); break;
         case 'P': take_number(section, &told_digest, sizeof told_digest); break;
         case 'Q': sequences = section; break;
         case 'U': unnamed = section; break;
-        case 'Z': clear_library(); break;
-        case 'L': add_to_library(section); break;
-        case 'B': bind_statement(section); break;
+        case 'W': is_newer = 1; break;
+        case 'H': reservations = section; break;
+        case 'M': modules = section; break;
+        case 'Z': case 'L': case 'B': case 'l': case 'x': case 'm': take_library(tag, section); break;
         case 'C':
             take_number(section, &commit, sizeof commit);
             if (commit > last_commit_end) told_commit = last_commit_end = commit;
@@ -295,8 +295,10 @@ static void take_over(void)
         default: refuse_malformed();
         }
     }
-    take_sequences(sequences);
+    take_sequences(sequences, reservations);
     end_transaction();
+    take_modules(modules);
+    take_code(id != owner, has_other_settings, is_newer), owner = id;
     px.ReportChangedGUCOptions();
 }
 
@@ -320,7 +322,7 @@ static int confirm(void)
 {
     for (struct abi_text *kept = parameters; told_digest != digest && kept < parameters + MAX_PARAMETERS && kept->len; kept++)
         plain->putmessage('S', kept->data, (size_t) kept->len);
-    told_timeout = -1;
+    told_options.idle_timeout = -1;
     report_numbers();
     add_section(&out, 'A', NULL, 0);
     send_report();
@@ -360,6 +362,7 @@ static int put_message(char type, const char *body, size_t length)
 {
     if (type == 'S') note_parameter(body, length);
     flushes_error = type == 'E' || type == 'N';
+    if (type == 'N' && is_binding) return 0;
     if (stage) return put_during_handover(type, body, length);
     if (type != 'S' && type != 'N' && type != 'A') is_idle = type == 'Z' && *body == 'I';
     if (type == '1') note_last_statement();
@@ -390,10 +393,11 @@ static _Bool check_pooled(_Bool *value, void **extra, int source)
     if (*value) begin_reads();
     if (!*value || !is_usable || is_pooled || !*pg.MyProcPort) return 1;
     locks = find_table(*px.TopMemoryContext, "LOCALLOCK hash"), portals = find_table(*px.TopMemoryContext, "Portal hash");
-    if (!check_that(POOLING, locks && portals && begin_statement_notes(), "set of hash tables")) return 1;
+    if (!check_that(POOLING, locks && portals && begin_statement_notes() && begin_library(), "set of hash tables")) return 1;
     is_pooled = 1;
     clear_text(&out);
     begin_settings();
+    begin_code();
     forget_sequences();
     next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
     *pg.ProcessUtility_hook = run_utility;
@@ -407,7 +411,7 @@ void start_pooling(void)
 {
 #define EXISTS(name, before) && has_builtin(#name)
 #define REPLACE(name, before) original_##name = replace_builtin(#name, replaced_##name);
-    is_usable = find_pool_api() && check_settings() FUNCTIONS(EXISTS) && start_sequences();
+    is_usable = find_pool_api() && check_settings() FUNCTIONS(EXISTS) && start_sequences() && start_commits();
     if (is_usable) { FUNCTIONS(REPLACE) }
     start_reads(is_usable);
     pg.DefineCustomBoolVariable("redoubt.pooled", "Lets the gateway hand this backend from session to session.", NULL, &is_asked, 0,

@@ -18,7 +18,7 @@ extern struct pool_api
 
     /* Transactions */
     void (*StartTransactionCommand)(void), (*CommitTransactionCommand)(void), (*AbortCurrentTransaction)(void), (*FlushErrorState)(void);
-    _Bool (*IsTransactionOrTransactionBlock)(void), (*RecoveryInProgress)(void);
+    _Bool (*IsTransactionOrTransactionBlock)(void), (*IsAbortedTransactionBlockState)(void), (*RecoveryInProgress)(void);
     uint64_t (*GetFlushRecPtr)(uint32_t *timeline);
     int64_t (*GetCurrentTransactionStartTimestamp)(void);
     uint32_t (*GetCurrentSubTransactionId)(void);
@@ -44,8 +44,15 @@ extern struct pool_api
     void (*setup_parse_fixed_parameters)(void *parse_state, const uint32_t *types, int count);
     void *(*copyObjectImpl)(const void *node);
     uintptr_t (*DirectFunctionCall1Coll)(abi_function, uint32_t collation, uintptr_t argument);
+    void (*CacheRegisterSyscacheCallback)(int cache, void (*callback)(uintptr_t argument, int cache, uint32_t hash), uintptr_t argument);
+    void (*CallSyscacheCallbacks)(int cache, uint32_t hash), (*InvalidateSystemCaches)(void);
+    void *(*load_external_function)(const char *path, const char *name, _Bool must_exist, void **handle);
+    abi_function pg_sequence_last_value;
+    char (*get_rel_relkind)(uint32_t relation), *(*GetMockAuthenticationNonce)(void);
 
     /* Memory and hash tables */
+    size_t (*MemoryContextMemAllocated)(void *context, _Bool with_children);
+    uint32_t (*string_hash)(const void *key, size_t size);
     void *(*MemoryContextAllocZero)(void *context, size_t), (*MemoryContextRegisterResetCallback)(void *context, struct abi_callback *);
     char *(*MemoryContextStrdup)(void *context, const char *);
     struct abi_context *(*GetMemoryChunkContext)(void *chunk);
@@ -70,6 +77,8 @@ void end_transaction(void);
 int attempt(void (*work)(void));
 /* SipHash under a key that lasts as long as the postmaster. */
 uint64_t sign(const void *bytes, size_t length);
+/* The same under a secret of pg_control, which the primary shares with its replicas. */
+uint64_t sign_for_cluster(const void *bytes, size_t length);
 
 /* A text that outlives messages. It begins as zeros, and is cleared before its first use. */
 void clear_text(struct abi_text *);
@@ -100,23 +109,48 @@ void note_last_statement(void);
 /* Returns whether some are too large to report. */
 int report_statements(struct abi_text *out);
 void drop_plans(void);
-void unbind_statements(void);
-void clear_library(void);
-void add_to_library(struct span definition);
-void bind_statement(struct span binding);
 void fill_unnamed(struct span definition);
+
+/* session_pool_library.c */
+extern _Bool is_binding; /* the client has had the notices of that parse */
+int begin_library(void);
+void unbind_statements(void);
+/* Applies one of the handover's sections Z, L, B, l, x and m. */
+void take_library(char tag, struct span section);
+/* Before PostgreSQL lists its table of statements, and after it has emptied it. */
+void bind_all_statements(void);
+void deallocate_unbound(void);
+
+/* session_pool_code.c */
+void begin_code(void);
+/* What a text means may change now. */
+void outdate_code(void);
+/* What is being compiled is right only for this session. */
+void keep_code_private(void);
+/* "Newer": the session has logged in after the backend began, and after the last handover that said so. */
+void take_code(int is_other_session, int has_other_settings, int is_newer);
+int is_worn_out(void);
+
+/* session_pool_modules.c */
+/* Returns whether they are too many to report. */
+int report_modules(struct abi_text *out);
+void take_modules(struct span brought);
 
 /* session_pool_sequences.c */
 int start_sequences(void);
 /* Returns whether they are too many to report. */
 int report_sequences(struct abi_text *out);
 void forget_sequences(void);
-void take_sequences(struct span values);
+void take_sequences(struct span values, struct span reservations);
 
 /* session_reads.c */
 extern _Bool is_reader; /* a pooled backend of a replica, or its parallel worker */
+extern _Bool has_replica_transactions;
 void start_reads(int can_pool);
 void begin_reads(void);
+
+/* session_clock.c */
+void advance_clock(int64_t microseconds);
 
 #pragma GCC visibility pop
 #endif

@@ -54,6 +54,9 @@ int find_pool_api(void)
         && FIND(MemoryContextAllocZero) && FIND(MemoryContextRegisterResetCallback) && FIND(MemoryContextStrdup)
         && FIND(GetMemoryChunkContext) && FIND(appendBinaryStringInfo) && FIND(hash_create) && FIND(hash_destroy) && FIND(hash_search)
         && FIND(hash_seq_search) && FIND(hash_seq_init) && FIND(hash_get_num_entries)
+        && FIND(IsAbortedTransactionBlockState) && FIND(CacheRegisterSyscacheCallback) && FIND(load_external_function) && FIND(string_hash)
+        && FIND(pg_sequence_last_value) && FIND(get_rel_relkind) && FIND(GetMockAuthenticationNonce) && FIND(MemoryContextMemAllocated)
+        && FIND(CallSyscacheCallbacks) && FIND(InvalidateSystemCaches)
         && FIND(GetCurrentSubTransactionId) && check_that(POOLING, knows_tables(), "layout of MemoryContextData or HTAB")
         && pg.pg_strong_random(secret, sizeof secret);
 }
@@ -119,11 +122,9 @@ static void mix(uint64_t v[4], int rounds)
     }
 }
 
-uint64_t sign(const void *bytes, size_t length)
+static uint64_t sign_with(const uint64_t key[2], const void *bytes, size_t length)
 {
-    uint64_t v[] = {
-        secret[0] ^ 0x736F6D6570736575, secret[1] ^ 0x646F72616E646F6D, secret[0] ^ 0x6C7967656E657261, secret[1] ^ 0x7465646279746573,
-    };
+    uint64_t v[] = { key[0] ^ 0x736F6D6570736575, key[1] ^ 0x646F72616E646F6D, key[0] ^ 0x6C7967656E657261, key[1] ^ 0x7465646279746573 };
     for (size_t at = 0; at <= length; at += 8)
     {
         uint64_t word = length - at < 8 ? (uint64_t) length << 56 : 0;
@@ -132,6 +133,14 @@ uint64_t sign(const void *bytes, size_t length)
     }
     v[2] ^= 0xFF, mix(v, 4);
     return v[0] ^ v[1] ^ v[2] ^ v[3];
+}
+
+uint64_t sign(const void *bytes, size_t length) { return sign_with(secret, bytes, length); }
+
+uint64_t sign_for_cluster(const void *bytes, size_t length)
+{
+    uint64_t key[2];
+    return sign_with(memcpy(key, px.GetMockAuthenticationNonce(), sizeof key), bytes, length);
 }
 
 /* ---- texts and sections ---- */

@@ -1,6 +1,7 @@
 /*
  * currval and lastval of a pooled session. A handover empties PostgreSQL's own table, and both functions then fall back on the values that
  * the session has brought. A SECURITY DEFINER function may trust them, so each is signed, and counts only on the server that signed it.
+ * The numbers that a sequence's CACHE has reserved for the session follow it in the same way, and go back into that table.
  */
 #include <string.h>
 
@@ -11,7 +12,10 @@
 
 struct value { uint32_t sequence, is_last; int64_t number; uint64_t signature; };
 
-static struct abi_text values;
+struct reservation { uint32_t sequence, file; int64_t last, cached, increment; uint64_t signature; };
+
+/* The reservations are as the gateway has them. Of those that the last handover restored, a sequence of 0 has been used since. */
+static struct abi_text values, reservations, restored, scratch;
 static _Bool has_too_many, was_discarded;
 static abi_function original_currval, original_lastval, original_setval, original_setval3;
 
@@ -39,8 +43,23 @@ static struct abi_sequence *find_entry(uint32_t sequence)
     return table ? px.hash_search(table, &sequence, ABI_HASH_FIND, NULL) : NULL;
 }
 
+static struct reservation *find_restored(uint32_t sequence)
+{
+    for (struct reservation *each = (void *) restored.data; (char *) each < restored.data + restored.len; each++)
+        if (each->sequence == sequence) return each;
+    return NULL;
+}
+
+/* Any use of a sequence that has been altered gives up the reservation. Only nextval makes a new one. */
+static int is_as_restored(const struct abi_sequence *entry)
+{
+    struct reservation *was = find_restored(entry->relid);
+    if (was && (entry->last != was->last || (entry->filenumber != was->file && entry->cached != entry->last))) was->sequence = 0;
+    return was && was->sequence;
+}
+
 /* A new entry's increment is uninitialized. Only nextval and setval make the entry valid: one sets the increment, and one clears it. */
-static int is_advanced(const struct abi_sequence *entry) { return entry->last_valid && entry->increment; }
+static int is_advanced(const struct abi_sequence *entry) { return entry->last_valid && entry->increment && !is_as_restored(entry); }
 
 /* Returns how many sequences nextval was called for, and one of them. */
 static int count_advanced(void *table, uint32_t *sequence)
@@ -84,6 +103,7 @@ static uintptr_t set_value(abi_function original, struct abi_call *call)
     int was_advanced = entry && is_advanced(entry);
     uintptr_t result = original(call);
     if (is_pooled && !was_advanced && (entry = find_entry(sequence))) entry->increment = 0;
+    if (is_pooled && find_restored(sequence)) find_restored(sequence)->sequence = 0;
     return result;
 }
 
@@ -103,14 +123,60 @@ int start_sequences(void)
 
 /* ---- reports and handovers ---- */
 
-static void call_lastval(void)
+static void call_as_superuser(abi_function function, uintptr_t argument)
 {
+    struct abi_call *call = px.MemoryContextAllocZero(*pg.CurrentMemoryContext, sizeof *call + sizeof *call->args);
     uint32_t role;
     int context;
     px.GetUserIdAndSecContext(&role, &context);
     px.SetUserIdAndSecContext(ABI_BOOTSTRAP_SUPERUSERID, context);
-    px.DirectFunctionCall1Coll(original_lastval, 0, 0);
+    call->nargs = 1, call->args[0].value = argument;
+    function(call);
     px.SetUserIdAndSecContext(role, context);
+}
+
+static void call_lastval(void) { call_as_superuser(original_lastval, 0); }
+
+/* A crash may take a sequence back, so the signature must not outlast one. */
+static uint64_t signature_of_reservation(struct reservation reservation)
+{
+    uint64_t facts[] = { *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), (uint64_t) session_id, unlogged_generation() };
+    reservation.signature = sign(facts, sizeof facts);
+    return sign(&reservation, sizeof reservation);
+}
+
+static void report_reservations(struct abi_text *out, void *table)
+{
+    struct abi_scan scan;
+    clear_text(&scratch);
+    if (table) px.hash_seq_init(&scan, table);
+    for (struct abi_sequence *entry; table && (entry = px.hash_seq_search(&scan));)
+    {
+        if (!entry->last_valid || entry->last == entry->cached) continue;
+        struct reservation reservation = { entry->relid, entry->filenumber, entry->last, entry->cached, entry->increment, 0 };
+        reservation.signature = signature_of_reservation(reservation);
+        px.appendBinaryStringInfo(&scratch, &reservation, sizeof reservation);
+    }
+    if (scratch.len || reservations.len) add_section(out, 'H', scratch.data, scratch.len);
+    set_text(&reservations, scratch.data, scratch.len);
+}
+
+/* Only a use of a sequence makes PostgreSQL's table. Whoever holds a conflicting lock is altering it, which ends reservations. */
+static void restore(const struct reservation *reservation)
+{
+    void *table = find_table(*px.TopMemoryContext, TABLE);
+    if (!table)
+    {
+        need_transaction();
+        if (!px.ConditionalLockRelationOid(reservation->sequence, ABI_RowExclusiveLock) || px.get_rel_relkind(reservation->sequence) != 'S')
+            return;
+        call_as_superuser(px.pg_sequence_last_value, reservation->sequence);
+        if (!(table = find_table(*px.TopMemoryContext, TABLE))) return;
+    }
+    *(struct abi_sequence *) px.hash_search(table, &reservation->sequence, ABI_HASH_ENTER, NULL) = (struct abi_sequence) {
+        reservation->sequence, reservation->file, 0, 1, reservation->last, reservation->cached, reservation->increment,
+    };
+    px.appendBinaryStringInfo(&restored, reservation, sizeof *reservation);
 }
 
 /* PostgreSQL's pointer is private, but lastval marks the entry that it reads. Rather than wait for a lock, lastval is undefined. */
@@ -155,7 +221,7 @@ int report_sequences(struct abi_text *out)
         for (struct value *value = first_value(); value < end_of_values(); value++) value->is_last = value->sequence == last;
     }
     for (is_used ? px.hash_seq_init(&scan, table) : (void) 0; is_used && (entry = px.hash_seq_search(&scan));) entry->lxid = 0;
-    if (is_used || was_discarded) add_section(out, 'Q', values.data, values.len);
+    if (is_used || was_discarded) add_section(out, 'Q', values.data, values.len), report_reservations(out, table);
     was_discarded = 0;
     return has_too_many;
 }
@@ -163,13 +229,17 @@ int report_sequences(struct abi_text *out)
 void forget_sequences(void)
 {
     was_discarded |= values.len > 0, has_too_many = 0;
-    clear_text(&values);
+    clear_text(&values), clear_text(&restored);
 }
 
-/* Values that a sequence's CACHE has reserved are lost. With the next session's, its numbers could go down. */
-void take_sequences(struct span brought)
+void take_sequences(struct span brought, struct span reserved)
 {
     if (brought.len % (int) sizeof(struct value)) refuse_malformed();
     pg.ResetSequenceCaches();
-    set_text(&values, brought.data, brought.len);
+    set_text(&values, brought.data, brought.len), set_text(&reservations, reserved.data, reserved.len), clear_text(&restored);
+    for (struct reservation each; reserved.len;)
+    {
+        memcpy(&each, take_bytes(&reserved, sizeof each), sizeof each);
+        if (each.signature == signature_of_reservation(each)) restore(&each);
+    }
 }

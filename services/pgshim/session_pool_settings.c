@@ -148,7 +148,8 @@ void report_login(struct abi_text *out)
     {
         struct abi_setting *s = setting_at(link);
         int is_own = s->context == ABI_PGC_BACKEND && !strncmp(s->name, "redoubt.", strlen("redoubt."));
-        if (is_of_login(s->reset_source) && !is_own) px.appendBinaryStringInfo(&sorted, &s, sizeof s);
+        int is_preload = s->context >= ABI_PGC_SUSET && strstr(s->name, "_preload_libraries");
+        if ((is_of_login(s->reset_source) && !is_own) || is_preload) px.appendBinaryStringInfo(&sorted, &s, sizeof s);
     }
     for (struct abi_setting **all = sort(&count), *s; count-- && (s = *all++);)
     {
@@ -157,10 +158,11 @@ void report_login(struct abi_text *out)
         char signature[20];
         if (!value) value = "";
         if (is_visible && can_follow(s)) add_record(&defaults, '0' + s->reset_source, s->name, value);
-        if (!is_visible) snprintf(signature, sizeof signature, "%llx", (unsigned long long) sign(value, strlen(value)));
+        if (!is_visible) snprintf(signature, sizeof signature, "%llx", (unsigned long long) sign_for_cluster(value, strlen(value)));
         if (!is_visible || !can_follow(s) || s->context != ABI_PGC_USERSET || (is_placeholder(s) && s->reset_source != ABI_PGC_S_CLIENT))
             add_record(&scratch, '0' + s->reset_source, s->name, is_visible ? value : signature);
     }
+    if (pg.superuser_arg(pg.GetAuthenticatedUserId())) add_record(&scratch, '0', "is_superuser", "on");
     add_section(out, 'I', identity, sizeof identity);
     add_section(out, 'K', scratch.data, scratch.len);
     add_section(out, 'D', defaults.data, defaults.len);
@@ -207,6 +209,7 @@ const char *report_settings(struct abi_text *out)
     if (has_text(&settings, scratch.data, scratch.len)) return obstacle;
 
     set_text(&settings, scratch.data, scratch.len);
+    outdate_code();
     obstacle = count + placeholder_count > MAX_RECORDS || settings.len > MAX_BYTES ? "size" : NULL;
     for (int i = 0; i < count && !obstacle; i++)
     {
@@ -228,7 +231,12 @@ static void set(const char *name, const char *value, int source, int level)
     if (s->context < ABI_PGC_SUSET) refuse_malformed();
     if (source == ABI_PGC_S_SESSION && s->context == ABI_PGC_SUSET && pg.pg_parameter_aclcheck(name, role, ABI_ACL_SET) != ABI_ACLCHECK_OK)
         role = pg.GetOuterUserId();
+
+    /* PostgreSQL cuts that name first and escapes it then, so its value may be four times as long as it accepts. */
+    int cuts = value && strlen(value) < 4 * ABI_NAMEDATALEN && !strcmp(s->name, "application_name") ? s->flags & ABI_GUC_IS_NAME : 0;
+    s->flags &= ~cuts;
     pg.set_config_option_ext(name, value, ABI_PGC_USERSET, source, role, ABI_GUC_ACTION_SET, 1, level, 0);
+    s->flags |= cuts;
 }
 
 /* As RESET ALL, it needs no privilege. */

@@ -1,6 +1,6 @@
 /*
- * A pooled session's prepared statements. Each is reported once, as a definition. The backend keeps a library of plan sources for
- * definitions, and a handover enters them in PostgreSQL's table of prepared statements under the session's own names.
+ * A pooled session's prepared statements. Each is reported once, as a definition, from which any backend can make it again
+ * (session_pool_library.c).
  *
  * A definition is these strings: the text; "p", or "q LOCATION LENGTH" for a PREPARE in that text; the parameters' types; the columns;
  * the start of its transaction, if a literal may depend on that; and the values of the LITERAL_SETTINGS.
@@ -9,41 +9,38 @@
  */
 #define _GNU_SOURCE
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "session_pool.h"
+#include "session_pool_notes.h"
 
-#define NO_SLOT (-1)
+struct notes notes;
 
-/* Lives in its source's memory context, whose end tells of DEALLOCATE, Close and DISCARD alike. */
-struct note
-{
-    struct abi_callback callback;
-    struct note *older, *newer;
-    struct abi_plan_source *source;
-    enum { FRESH, NAMED, UNNAMED, UNBOUND } use;
-    int slot, size;    /* the size is 0 for one that is too large to report */
-    _Bool is_deferred; /* whether its next analysis stands in for the original one */
-    int64_t began;
-    char name[ABI_NAMEDATALEN], settings[];
-};
-
-static void *table;
 static struct abi_node *ring; /* saved_plan_list; a new source goes to its end */
-static struct note *newest, *unnamed;
-static long named_count, unreported_count, reported_bytes;
+static long unreported_count;
 static _Bool has_fresh, is_unnamed_gone;
 static struct abi_text removals, scratch;
-
-static struct slot { struct span definition; struct note *note; } *library;
-static int library_size;
 
 /* The analysis that runs under a note's time and settings. */
 static struct { void *parse_state; struct note *note; int level; uint32_t subtransaction; int64_t began; } analysis;
 
 /* ---- analysis as of the preparation ---- */
+
+/* Whether a literal may be 'now', 'today', 'tomorrow' or 'yesterday'. A wrong yes only keeps sessions from sharing the plan. */
+static int may_depend_on_time(const char *text)
+{
+    static const char *const words[] = { "now", "today", "tomorrow", "yesterday" };
+    for (const char *at = strpbrk(text, "'$"); at && (at = strpbrk(at + 1, "nNtTyY\\"));)
+    {
+        if (*at == '\\') return 1;
+        for (size_t i = 0; i < sizeof words / sizeof *words && !isalpha((unsigned char) at[-1]); i++)
+        {
+            size_t length = strlen(words[i]);
+            if (!strncasecmp(at, words[i], length) && at[length] != '(' && !isalpha((unsigned char) at[length])) return 1;
+        }
+    }
+    return 0;
+}
 
 /* As the SET clauses of a function: AtEOXact_GUC takes them back, and so does an error. */
 static int adopt_settings(const char *values)
@@ -78,6 +75,10 @@ static void leave_analysis(void)
 
 void end_analysis(void *parse_state)
 {
+    const char *text = ((struct abi_parse_state *) parse_state)->p_sourcetext;
+
+    /* A function's plan has no definition that would tell its time. */
+    if (text && text != *pg.debug_query_string && may_depend_on_time(text)) keep_code_private();
     if (parse_state != analysis.parse_state) return;
     if (analysis.note) analysis.note->is_deferred = 0;
     leave_analysis();
@@ -100,32 +101,35 @@ static void after_subtransaction(int event, uint32_t own, uint32_t parent, void 
 /* The session has not asked for this, so what its statements mean stays as it is. */
 void drop_plans(void)
 {
-    for (struct note *note = newest; note; note = note->older) note->is_deferred |= MEMBER(_Bool, note->source, IS_VALID);
+    for (struct note *note = notes.newest; note; note = note->older) note->is_deferred |= MEMBER(_Bool, note->source, IS_VALID);
     px.ResetPlanCache();
 }
 
 /* ---- notes ---- */
 
-static void unbind(struct note *note)
+void unbind_note(struct note *note)
 {
-    if (note->use == NAMED) named_count--, unreported_count -= !note->size, reported_bytes -= note->size;
-    if (note->use == UNNAMED) unnamed = NULL;
+    if (note->use == NAMED) notes.named_count--, unreported_count -= !note->size, notes.reported_bytes -= note->size;
+    if (note->use == UNNAMED) notes.unnamed = NULL;
     note->use = UNBOUND;
 }
+
+void report_removal(const char *name) { add_section(&removals, '-', name, (int) strlen(name) + 1); }
 
 static void forget(void *argument)
 {
     struct note *note = argument;
-    *(note->newer ? &note->newer->older : &newest) = note->older;
+    *(note->newer ? &note->newer->older : &notes.newest) = note->older;
     if (note->older) note->older->newer = note->newer;
-    if (note->slot != NO_SLOT) library[note->slot].note = NULL;
+    if (note->place) *note->place = NULL;
+    notes.count--;
     if (note == analysis.note) analysis.note = NULL;
-    if (note->use == NAMED && note->size) add_section(&removals, '-', note->name, (int) strlen(note->name) + 1);
+    if (note->use == NAMED && note->size) report_removal(note->name);
     is_unnamed_gone |= note->use == UNNAMED;
-    unbind(note);
+    unbind_note(note);
 }
 
-static struct note *note_of(struct abi_plan_source *source)
+struct note *note_of(struct abi_plan_source *source)
 {
     struct abi_callback *callback = MEMBER(struct abi_context *, source, CONTEXT)->reset_cbs;
     while (callback && callback->func != forget) callback = callback->next;
@@ -136,28 +140,13 @@ static struct note *attach(struct abi_plan_source *source, struct span settings,
 {
     void *context = MEMBER(void *, source, CONTEXT);
     struct note *note = px.MemoryContextAllocZero(context, sizeof *note + (size_t) settings.len);
-    *note = (struct note) { .callback = { forget, note }, .older = newest, .source = source, .slot = NO_SLOT, .began = began };
+    *note = (struct note) { .callback = { forget, note }, .older = notes.newest, .source = source, .began = began };
     memcpy(note->settings, settings.data, (size_t) settings.len);
-    if (newest) newest->newer = note;
+    if (notes.newest) notes.newest->newer = note;
     px.MemoryContextRegisterResetCallback(context, &note->callback);
     MEMBER(void *, source, PARSER_SETUP) = begin_analysis, MEMBER(void *, source, PARSER_SETUP_ARG) = note;
-    return newest = note;
-}
-
-/* Whether a literal may be 'now', 'today', 'tomorrow' or 'yesterday'. A wrong yes only keeps sessions from sharing the plan. */
-static int may_depend_on_time(const char *text)
-{
-    static const char *const words[] = { "now", "today", "tomorrow", "yesterday" };
-    for (const char *at = strpbrk(text, "'$"); at && (at = strpbrk(at + 1, "nNtTyY\\"));)
-    {
-        if (*at == '\\') return 1;
-        for (size_t i = 0; i < sizeof words / sizeof *words && !isalpha((unsigned char) at[-1]); i++)
-        {
-            size_t length = strlen(words[i]);
-            if (!strncasecmp(at, words[i], length) && at[length] != '(' && !isalpha((unsigned char) at[length])) return 1;
-        }
-    }
-    return 0;
+    notes.count++;
+    return notes.newest = note;
 }
 
 static struct note *note_now(struct abi_plan_source *source)
@@ -191,8 +180,8 @@ int begin_statement_notes(void)
     struct abi_plan_source *source = make_empty_source();
     pg.StorePreparedStatement(name, source, 0);
     ring = MEMBER(struct abi_node, source, NODE).next;
-    table = find_table(*px.TopMemoryContext, "Prepared Queries");
-    int known = table && px.hash_search(table, name, ABI_HASH_FIND, NULL) == pg.FetchPreparedStatement(name, 1);
+    notes.table = find_table(*px.TopMemoryContext, "Prepared Queries");
+    int known = notes.table && px.hash_search(notes.table, name, ABI_HASH_FIND, NULL) == pg.FetchPreparedStatement(name, 1);
     px.DropPreparedStatement(name, 1);
     clear_text(&removals);
     pg.RegisterXactCallback(after_transaction, NULL);
@@ -221,31 +210,31 @@ static void add_definition(struct abi_text *out, struct note *note, _Bool from_s
 
 static int fits(struct note *note, long room) { return (long) strlen(MEMBER(char *, note->source, QUERY_STRING)) < room; }
 
-static void enter(struct note *note, const char *name, int size)
+void enter_note(struct note *note, const char *name, int size)
 {
     note->use = NAMED, note->size = size;
     strcpy(note->name, name);
-    named_count++, unreported_count += !size, reported_bytes += size;
+    notes.named_count++, unreported_count += !size, notes.reported_bytes += size;
 }
 
 static void report_named(struct abi_text *out)
 {
     struct abi_scan scan;
-    px.hash_seq_init(&scan, table);
+    px.hash_seq_init(&scan, notes.table);
     for (struct abi_prepared *entry; (entry = px.hash_seq_search(&scan));)
     {
         struct note *note = note_of(entry->plansource);
         if (!note) note = note_now(entry->plansource);
         if (note->use != FRESH) continue;
         clear_text(&scratch);
-        if (fits(note, MAX_STATE_BYTES - reported_bytes))
+        if (fits(note, MAX_STATE_BYTES - notes.reported_bytes))
         {
             add_string(&scratch, entry->stmt_name);
             px.appendBinaryStringInfo(&scratch, &entry->prepare_time, sizeof entry->prepare_time);
             add_definition(&scratch, note, entry->from_sql);
             add_section(out, '+', scratch.data, scratch.len);
         }
-        enter(note, entry->stmt_name, scratch.len);
+        enter_note(note, entry->stmt_name, scratch.len);
     }
 }
 
@@ -254,17 +243,17 @@ int report_statements(struct abi_text *out)
 {
     struct note *fresh = NULL;
     if (removals.len) px.appendBinaryStringInfo(out, removals.data, removals.len), clear_text(&removals);
-    if (px.hash_get_num_entries(table) != named_count) report_named(out);
-    for (struct note *note = newest; has_fresh && note && !fresh; note = note->older) fresh = note->use == FRESH ? note : NULL;
+    if (px.hash_get_num_entries(notes.table) != notes.named_count) report_named(out);
+    for (struct note *note = notes.newest; has_fresh && note && !fresh; note = note->older) fresh = note->use == FRESH ? note : NULL;
     if (fresh || is_unnamed_gone)
     {
         clear_text(&scratch);
         if (fresh && fits(fresh, MAX_STATE_BYTES)) add_definition(&scratch, fresh, 0);
-        if (fresh) unnamed = fresh, fresh->use = UNNAMED, fresh->size = scratch.len;
+        if (fresh) notes.unnamed = fresh, fresh->use = UNNAMED, fresh->size = scratch.len;
         add_section(out, 'U', scratch.data, scratch.len);
     }
     has_fresh = is_unnamed_gone = 0;
-    return unreported_count || (unnamed && !unnamed->size);
+    return unreported_count || (notes.unnamed && !notes.unnamed->size);
 }
 
 /* ---- handovers ---- */
@@ -294,7 +283,8 @@ static struct abi_raw_statement *parse(const char *text, char *place, const char
 
 /*
  * Turns the source of an empty query into a statement as an invalidation leaves it, with its old parameters and columns. PostgreSQL never
- * analyzes a utility command again, and analyzing one here looks nothing up.
+ * analyzes a utility command again, and analyzing one here looks nothing up. A failed transaction cannot look up the columns' types,
+ * and only asks whether there are columns.
  */
 static struct note *fill(struct abi_plan_source *source, struct span definition)
 {
@@ -302,7 +292,7 @@ static struct note *fill(struct abi_plan_source *source, struct span definition)
     char *columns = take_string(&definition), *time = take_string(&definition);
     struct span settings = definition;
     int64_t began = 0;
-    int count = 0;
+    int count = 0, lacks_columns = *columns && px.IsAbortedTransactionBlockState();
     for (int i = 0; i < LITERAL_SETTINGS; i++) take_string(&definition);
     next_number(&time, &began);
     struct abi_raw_statement *raw = parse(text, place, settings.data);
@@ -315,81 +305,40 @@ static struct note *fill(struct abi_plan_source *source, struct span definition)
     {
         source->raw_parse_tree = px.copyObjectImpl(raw);
         MEMBER(int, source, COMMAND_TAG) = pg.CreateCommandTag(raw->stmt);
-        MEMBER(void *, source, RESULT_DESC) = read_columns(columns);
+        MEMBER(void *, source, RESULT_DESC) = lacks_columns ? pg.CreateTemplateTupleDesc(0) : read_columns(columns);
         if (pg.stmt_requires_parse_analysis(raw)) MEMBER(_Bool, source, IS_VALID) = 0;
         else MEMBER(void *, source, QUERY_LIST) = pg.pg_analyze_and_rewrite_fixedparams(px.copyObjectImpl(raw), text, types, count, NULL);
     }
     *pg.CurrentMemoryContext = caller;
     struct note *note = attach(source, settings, began);
     note->use = UNBOUND, note->is_deferred = 1;
+    if (lacks_columns) note->columns = px.MemoryContextStrdup(context, columns), notes.may_lack_columns = 1;
     return note;
 }
 
-/* The gateway closes or replaces the unnamed statement next. */
-void unbind_statements(void)
+struct note *make_note(struct span definition)
 {
-    struct abi_scan scan;
-    if (unnamed) unbind(unnamed);
-    if (!named_count) return;
-    px.hash_seq_init(&scan, table);
-    for (struct abi_prepared *entry; (entry = px.hash_seq_search(&scan));)
-    {
-        struct note *note = note_of(entry->plansource);
-        unbind(note);
-        if (note->slot == NO_SLOT) px.DropCachedPlan(note->source);
-        px.hash_search(table, entry->stmt_name, ABI_HASH_REMOVE, NULL);
-    }
+    struct note *note = fill(make_empty_source(), definition);
+    px.SaveCachedPlan(note->source);
+    return note;
 }
 
-void clear_library(void)
+void complete_columns(void)
 {
-    if (named_count) refuse_malformed();
-    for (; library_size; library_size--)
+    void *caller = *pg.CurrentMemoryContext;
+    for (struct note *note = notes.newest; note; note = note->older)
     {
-        struct slot *slot = &library[library_size - 1];
-        if (slot->note) px.DropCachedPlan(slot->note->source);
-        pg.pfree(slot->definition.data);
+        *pg.CurrentMemoryContext = MEMBER(void *, note->source, CONTEXT);
+        if (note->columns) MEMBER(void *, note->source, RESULT_DESC) = read_columns(note->columns), note->columns = NULL;
     }
-}
-
-void add_to_library(struct span definition)
-{
-    struct slot *larger = realloc(library, ((size_t) library_size + 1) * sizeof *library);
-    if (!larger) raise_error(ABI_ERROR, "53200", "out of memory", NULL);
-    char *copy = memcpy(px.MemoryContextAllocZero(*px.TopMemoryContext, (size_t) definition.len), definition.data, (size_t) definition.len);
-    (library = larger)[library_size++] = (struct slot) { { copy, definition.len }, NULL };
-}
-
-/* A slot, a name and the time of the preparation. A second name for one slot gets a source of its own. */
-void bind_statement(struct span binding)
-{
-    int number;
-    _Bool found;
-    memcpy(&number, take_bytes(&binding, sizeof number), sizeof number);
-    char *name = take_string(&binding), *time = take_bytes(&binding, sizeof(int64_t));
-    if (number < 0 || number >= library_size || !*name || strlen(name) >= ABI_NAMEDATALEN) refuse_malformed();
-    struct slot *slot = &library[number];
-    struct note *note = slot->note;
-    if (!note || note->use != UNBOUND)
-    {
-        need_transaction();
-        note = fill(make_empty_source(), slot->definition);
-        px.SaveCachedPlan(note->source);
-        if (!slot->note) slot->note = note, note->slot = number;
-    }
-    note->is_deferred = !MEMBER(_Bool, note->source, IS_VALID);
-    struct abi_prepared *entry = px.hash_search(table, name, ABI_HASH_ENTER, &found);
-    if (found) refuse_malformed();
-    entry->plansource = note->source, entry->from_sql = slot->definition.data[strlen(slot->definition.data) + 1] == 'q';
-    memcpy(&entry->prepare_time, time, sizeof entry->prepare_time);
-    enter(note, name, slot->definition.len);
+    *pg.CurrentMemoryContext = caller, notes.may_lack_columns = 0;
 }
 
 /* PostgreSQL's pointer to the unnamed statement is private, so the gateway has just parsed an empty one. */
 void fill_unnamed(struct span definition)
 {
     struct abi_plan_source *source = last_source();
-    if (source->raw_parse_tree || note_of(source) || px.hash_get_num_entries(table) != named_count) refuse_malformed();
-    unnamed = fill(source, definition);
-    unnamed->use = UNNAMED, unnamed->size = definition.len;
+    if (source->raw_parse_tree || note_of(source) || px.hash_get_num_entries(notes.table) != notes.named_count) refuse_malformed();
+    notes.unnamed = fill(source, definition);
+    notes.unnamed->use = UNNAMED, notes.unnamed->size = definition.len;
 }

@@ -17,16 +17,24 @@
 #define MAX_WAIT_NS 20000000
 #define PAUSE_US 200
 #define LOCK_LOOK_MS 20
+#define MAX_SKEW_US 10000000
+#define SHORT_BYTES 10 /* of the orders and verdicts of a gateway of release 0.3.0 */
 #define WAIT_CLASS 0xFF000000U
 
 /* What a floor is good for; the first three are the values of redoubt.read_consistency. */
 enum { GLOBAL, SESSION, EVENTUAL, NO_FLOOR };
-enum { READ = 'r', SKIP = 's' };
+enum { READ = 'r', SKIP = 's', PLAIN = 'p' };
 enum { ACCEPTED = 'A', BEHIND = 'B', UNSUITABLE = 'U', TOO_RELAXED = 'C' };
+enum { NO_STOP, BY_USER, BY_TIMEOUT };
 
-/* The number is a floor for READ, and otherwise the start of the transaction. */
-static struct { uint64_t number; uint8_t kind, level; } __attribute__((packed)) order = { .level = NO_FLOOR };
-static struct { int64_t began; uint8_t outcome, level; } __attribute__((packed)) verdict = { .outcome = ACCEPTED };
+/*
+ * For READ, the numbers are a floor and the primary's time. For SKIP, they are the start of the transaction and the replica's proof of it.
+ * With a stop, the first query after so many completed commands is cancelled.
+ */
+static struct { uint64_t number; uint8_t kind, level, stop; uint32_t stop_after; uint64_t second; } __attribute__((packed))
+    order = { .level = NO_FLOOR };
+static struct { int64_t began; uint8_t outcome, level; uint64_t proof, replayed; } __attribute__((packed))
+    verdict = { .outcome = ACCEPTED };
 
 /* PostgreSQL's variables and functions that only this file uses, by their own names. */
 static struct
@@ -37,15 +45,16 @@ static struct
                                      const struct abi_enum_entry *, int context, int flags, void *check, void *assign, void *show);
     _Bool *XactReadOnly;
     int64_t *MyStartTimestamp;
-    uint64_t (*GetXLogReplayRecPtr)(uint32_t *timeline);
-    char (*get_rel_relkind)(uint32_t relation), *(*get_func_name)(uint32_t function);
+    uint64_t (*GetXLogReplayRecPtr)(uint32_t *timeline), (*GetCurrentReplayRecPtr)(uint32_t *timeline);
+    _Bool (*bms_is_member)(int member, const void *set);
+    char *(*get_func_name)(uint32_t function);
     uint32_t (*get_func_rettype)(uint32_t function), **my_wait_event_info;
     int (*RegisterTimeout)(int id, void (*handler)(void));
     void (*enable_timeout_every)(int id, int64_t first, int period_ms), (*disable_timeout)(int id, _Bool keep_indicator);
     int64_t (*GetCurrentTimestamp)(void);
 } pr;
 
-_Bool is_reader;
+_Bool is_reader, has_replica_transactions;
 
 static int consistency, lock_timer;
 static char *unused_value;
@@ -132,8 +141,12 @@ static _Bool on_permissions(void *range_table, struct abi_list *permissions, _Bo
     if (is_guarded && !*pr.XactReadOnly) refuse(UNSUITABLE);
     for (int i = 0; is_guarded && permissions && i < permissions->length; i++)
     {
-        uint32_t relation = ((struct abi_permission *) permissions->elements[i])->relid;
-        if (relation < ABI_FirstNormalObjectId || pr.get_rel_relkind(relation) == 'S') refuse(UNSUITABLE);
+        const struct abi_permission *use = permissions->elements[i];
+        if (use->relid < ABI_FirstNormalObjectId || px.get_rel_relkind(use->relid) == 'S') refuse(UNSUITABLE);
+
+        /* cmin, xmax and cmax: the WAL has no command IDs, and a floor covers no row locks. */
+        for (int column = ABI_MaxCommandIdAttributeNumber; column <= ABI_MinCommandIdAttributeNumber; column++)
+            if (pr.bms_is_member(column - ABI_FirstLowInvalidHeapAttributeNumber, use->selectedCols)) refuse(UNSUITABLE);
     }
     return !next_permissions || next_permissions(range_table, permissions, raises);
 }
@@ -143,8 +156,8 @@ static void check_setting(struct abi_call *call)
 {
     const char *name = is_guarded ? pg.text_to_cstring((void *) call->args[0].value) : NULL;
     struct abi_setting *s = name ? pg.find_option(name, 0, 1, ABI_ERROR) : NULL;
-    if (s && (s->context < ABI_PGC_SUSET ? strcmp(s->name, "in_hot_standby") : !strcmp(s->name, "transaction_read_only")))
-        refuse(UNSUITABLE);
+    if (s && (s->context < ABI_PGC_SUSET ? strcmp(s->name, "in_hot_standby")
+                                         : IS(s->name, "transaction_read_only", "allow_in_place_tablespaces"))) refuse(UNSUITABLE);
 }
 
 static uintptr_t replaced_setting(struct abi_call *call) { return check_setting(call), original_setting(call); }
@@ -194,12 +207,20 @@ static void watch_locks(void)
 
 /* ---- a transaction that the primary takes over ---- */
 
-/* A direct client can send an order too. It gets no earlier time than it could have had by beginning earlier. */
-static void take_time(void)
+static uint64_t proof_of(int64_t began)
 {
-    int64_t began = (int64_t) order.number > *pr.MyStartTimestamp ? (int64_t) order.number : *pr.MyStartTimestamp;
-    if (*pr.XactReadOnly && began < px.GetCurrentTransactionStartTimestamp())
-        px.SetParallelStartTimestamps(began, pg.GetCurrentStatementStartTimestamp());
+    int64_t facts[] = { *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), began };
+    return sign_for_cluster(facts, sizeof facts);
+}
+
+/* A direct client can send an order too. It gets only a time at which it has begun a transaction, or could have on this backend. */
+static int take_time(void)
+{
+    int64_t began = (int64_t) order.number;
+    int is_possible = began >= *pr.MyStartTimestamp && began <= px.GetCurrentTransactionStartTimestamp();
+    if (!is_possible && order.second != proof_of(began)) return 0;
+    if (*pr.XactReadOnly) px.SetParallelStartTimestamps(began, pg.GetCurrentStatementStartTimestamp());
+    return 1;
 }
 
 static void run_utility(void *statement, const char *text, _Bool read_only, int context, void *values, void *environment,
@@ -210,12 +231,20 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
     next_utility(statement, text, read_only, context, values, environment, destination, completion);
     if (!IS(tag, "BEGIN", "START TRANSACTION")) return;
     if (is_reader) is_after_begin = 1;
-    else take_time();
+    else if (order.kind == SKIP && !take_time())
+        raise_error(ABI_ERROR, "40001", "the transaction cannot move from its replica to the primary; repeat it", NULL);
 }
 
-/* The client has the rows already. The query has taken its locks, and leaves nothing else. */
+/* With SKIP the client has the rows already. The query has taken its locks, and leaves nothing else. pgshim's own have no text. */
 static void run(void *query, int direction, uint64_t count, _Bool once)
 {
+    if (order.stop && !order.stop_after && *pg.debug_query_string)
+    {
+        const char *cause = order.stop == BY_USER ? "user request" : "statement timeout";
+        order.stop = NO_STOP;
+        next_run(query, ABI_NoMovementScanDirection, count, once); /* describes the rows */
+        raise_error(ABI_ERROR, "57014", "canceling statement due to %s", cause);
+    }
     int receiver = order.kind == SKIP ? ((struct abi_running_query *) query)->dest->mydest : 0;
     if (receiver != ABI_DestRemote && receiver != ABI_DestRemoteExecute) next_run(query, direction, count, once);
 }
@@ -237,14 +266,26 @@ static int reaches(uint64_t floor)
     return 1;
 }
 
+/* A direct client can send an order too, so the clock moves only as far as clocks may differ. */
+static int takes_clock(int64_t time)
+{
+    static int64_t offset;
+    int64_t own = pr.GetCurrentTimestamp() - offset;
+    if (time < own - MAX_SKEW_US || time > own + MAX_SKEW_US) return 0;
+    advance_clock(time - own - offset), offset = time - own;
+    return 1;
+}
+
 static void read_order(void)
 {
     ++*px.InterruptHoldoffCount;
     clear_text(&message);
     px.pq_getbyte();
-    if (px.pq_getmessage(&message, 64) || message.len != sizeof order || (message.data[sizeof order.number] == READ) != is_reader)
+    if (px.pq_getmessage(&message, 64) || (message.len != sizeof order && message.len != SHORT_BYTES)
+        || (message.data[sizeof order.number] == READ) != is_reader)
         raise_error(ABI_FATAL, "08P01", "the gateway's order is malformed, or is meant for another server", NULL);
-    memcpy(&order, message.data, sizeof order);
+    memcpy(memset(&order, 0, sizeof order), message.data, (size_t) message.len);
+    if (is_reader && order.second && !takes_clock((int64_t) order.second)) note_outcome(BEHIND);
 
     /* A login trigger has run unguarded, and may have left plans with folded calls. */
     if (is_reader && !is_guarded) is_guarded = 1, drop_plans();
@@ -264,17 +305,20 @@ static int flush(void)
 
 static int put_message(char type, const char *body, size_t length)
 {
+    if ((type == 'C' || type == 's') && order.stop_after) order.stop_after--;
     if (type != 'Z') return plain->putmessage(type, body, length);
+    if (order.kind == SKIP && *body == 'T') take_time(); /* after COMMIT AND CHAIN */
     if (is_guarded)
     {
         pr.disable_timeout(lock_timer, 0);
 
-        /* No other server has its snapshot, so it could not go on without this one. */
-        if (*body == 'T' && *px.XactIsoLevel > ABI_XACT_READ_COMMITTED) note_outcome(UNSUITABLE);
+        /* The primary does not have an open transaction's locks, and could not go on under its snapshot. */
+        if (*body == 'T' && (!has_replica_transactions || *px.XactIsoLevel > ABI_XACT_READ_COMMITTED)) note_outcome(UNSUITABLE);
         verdict.began = px.GetCurrentTransactionStartTimestamp(), verdict.level = (uint8_t) consistency;
-        plain->putmessage(TYPE, (const char *) &verdict, sizeof verdict);
+        verdict.proof = proof_of(verdict.began), verdict.replayed = pr.GetCurrentReplayRecPtr(NULL);
+        plain->putmessage(TYPE, (const char *) &verdict, message.len == SHORT_BYTES ? SHORT_BYTES : sizeof verdict);
     }
-    has_greeted = 1, verdict.outcome = ACCEPTED, order.kind = 0, order.level = NO_FLOOR;
+    has_greeted = 1, verdict.outcome = ACCEPTED, order.kind = 0, order.stop = NO_STOP, order.level = NO_FLOOR;
     return plain->putmessage(type, body, length);
 }
 
@@ -295,12 +339,9 @@ void begin_reads(void)
     methods = *(plain = *pg.PqCommMethods);
     methods.putmessage = put_message, methods.flush = flush;
     if (*pg.MyProcPort) *pg.PqCommMethods = &methods;
-    if (!is_reader)
-    {
-        next_run = *pg.ExecutorRun_hook ? *pg.ExecutorRun_hook : pg.standard_ExecutorRun;
-        *pg.ExecutorRun_hook = run;
-        return;
-    }
+    next_run = *pg.ExecutorRun_hook ? *pg.ExecutorRun_hook : pg.standard_ExecutorRun;
+    *pg.ExecutorRun_hook = run;
+    if (!is_reader) return;
     if (is_guarded) watch_locks();
     next_access = *pr.object_access_hook, *pr.object_access_hook = on_access;
     next_permissions = *pr.ExecutorCheckPerms_hook, *pr.ExecutorCheckPerms_hook = on_permissions;
@@ -327,10 +368,13 @@ void start_reads(int can_pool)
     if (!FIND(DefineCustomEnumVariable)) return;
     pr.DefineCustomEnumVariable("redoubt.read_consistency", "Sets which commits a read must see if the gateway sends it to a replica.",
                                 NULL, &consistency, GLOBAL, levels, ABI_PGC_USERSET, hidden, NULL, NULL, NULL);
+    pg.DefineCustomBoolVariable("redoubt.replica_transactions", "Lets a read-only transaction stay open on a replica.",
+                                "Its table locks do not hold up the primary.", &has_replica_transactions, 0, ABI_PGC_USERSET, hidden, NULL,
+                                NULL, NULL);
     pg.DefineCustomStringVariable("redoubt.flush_commits", "Flushes all asynchronous commits when it is shown.", NULL, &unused_value, "",
                                   ABI_PGC_INTERNAL, hidden | ABI_GUC_DISALLOW_IN_FILE, NULL, NULL, flush_commits);
     is_usable = can_pool && FIND(object_access_hook) && FIND(ExecutorCheckPerms_hook) && FIND(XactReadOnly)
-        && FIND(MyStartTimestamp) && FIND(GetXLogReplayRecPtr) && FIND(get_rel_relkind) && FIND(get_func_name)
+        && FIND(MyStartTimestamp) && FIND(GetXLogReplayRecPtr) && FIND(GetCurrentReplayRecPtr) && FIND(bms_is_member) && FIND(get_func_name)
         && FIND(my_wait_event_info) && FIND(RegisterTimeout) && FIND(enable_timeout_every) && FIND(disable_timeout)
         && FIND(GetCurrentTimestamp) && FIND(get_func_rettype)
         && has_builtin("show_config_by_name") && has_builtin("show_config_by_name_missing_ok");

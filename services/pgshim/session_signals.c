@@ -16,8 +16,7 @@
 /* The agent gives up before that. */
 #define TIMEOUT_S 5
 
-/* Returns the connection, or -1. */
-static int send_request(int id, int signal)
+int send_request(int id, int signal)
 {
     const char *pages = getenv("REDOUBT_SHIM_SOCKET"), *slash = pages ? strrchr(pages, '/') : NULL;
     struct { int32_t id; uint8_t signal; } __attribute__((packed)) request = { id, (uint8_t) signal };

@@ -48,6 +48,8 @@ void start_unlogged(void)
     *pg.shmem_startup_hook = find_generation;
 }
 
+uint64_t unlogged_generation(void) { return generation; }
+
 void add_unlogged(struct abi_text *out)
 {
     add_line(out, 'g', NULL);

@@ -36,6 +36,7 @@
 #include "parser/analyze.h"
 #include "parser/parse_param.h"
 #include "parser/parser.h"
+#include "plpgsql.h"
 #include "postmaster/postmaster.h"
 #include "replication/origin.h"
 #include "replication/slot.h"
@@ -56,6 +57,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgrtab.h"
 #include "utils/guc_tables.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -371,11 +373,31 @@ IS(DirectFunctionCall1Coll, Datum (PGFunction, uint32, Datum)); IS(appendBinaryS
 IS(hash_search, void *(HTAB *, const void *, HASHACTION, bool *)); IS(hash_seq_init, void (HASH_SEQ_STATUS *, HTAB *));
 CHECK(sizeof hash_get_num_entries(NULL) == sizeof (long));
 
+VALUE(GUC_IS_NAME); FIELD(abi_parse_state, ParseState, p_sourcetext); IS(MemoryContextMemAllocated, size_t (MemoryContext, bool));
+IS(IsAbortedTransactionBlockState, bool (void)); IS(load_external_function, void *(const char *, const char *, bool, void **));
+IS(GetMockAuthenticationNonce, char *(void)); CHECK(MOCK_AUTH_NONCE_LEN >= 16);
+#if PG_MAJORVERSION_NUM == 17
+CHECK(ABI_COMPILED_AT(17) == sizeof (PLpgSQL_func_hashkey)); AT(FN_HASHKEY, PLpgSQL_function, fn_hashkey);
+AT(FN_XMIN, PLpgSQL_function, fn_xmin);
+#else
+CHECK(ABI_COMPILED_AT(EXPECTED_MAJOR) == sizeof (CachedFunctionHashKey)); AT(FN_HASHKEY, CachedFunction, fn_hashkey);
+AT(FN_XMIN, CachedFunction, fn_xmin);
+#endif
+#define CACHE(name, in_17, in_18) CHECK(EXPECTED_MAJOR > ABI_NEWEST_WITH_CACHES || name == (EXPECTED_MAJOR == 17 ? in_17 : in_18));
+ABI_CACHES(CACHE)
+
+/* session_commits.c, session_activity.c */
+CHECK(ABI_WARNING == WARNING); IS(pg_detoast_datum_copy, struct varlena *(struct varlena *));
+VALUE(XACT_FLAGS_ACQUIREDACCESSEXCLUSIVELOCK); VALUE(RESOURCE_RELEASE_LOCKS); VALUE(ROLE_PG_READ_ALL_STATS); IS(MyXactFlags, int);
+IS(XactLastRecEnd, uint64); IS(RegisterResourceReleaseCallback, void (void (*)(ResourceReleasePhase, bool, bool, void *), void *));
+
 /* session_signals.c */
 VALUE(ROLE_PG_SIGNAL_BACKEND); IS(GetUserId, uint32 (void)); IS(get_role_oid, uint32 (const char *, bool));
 IS(superuser_arg, bool (uint32)); IS(has_privs_of_role, bool (uint32, uint32));
 
-/* session_reads.c */
+/* session_reads*.c */
+FIELD(abi_permission, RTEPermissionInfo, selectedCols); VALUE(MinCommandIdAttributeNumber); VALUE(MaxCommandIdAttributeNumber);
+VALUE(FirstLowInvalidHeapAttributeNumber); VALUE(NoMovementScanDirection); IS(GetCurrentReplayRecPtr, uint64 (uint32 *));
 SIZE(abi_enum_entry, struct config_enum_entry); FIELD(abi_enum_entry, struct config_enum_entry, val);
 FIELD(abi_permission, RTEPermissionInfo, relid); FIELD(abi_declare, DeclareCursorStmt, options); FIELD(abi_receiver, DestReceiver, mydest);
 FIELD(abi_running_query, QueryDesc, dest); VALUE(CURSOR_OPT_HOLD); VALUE(DestRemote); VALUE(DestRemoteExecute); VALUE(OAT_FUNCTION_EXECUTE);

@@ -221,6 +221,7 @@ internal static class BenchCommand
         {
             Description = "Run one part. wake: the time to the first answer; idle: memory and CPU time while the database sleeps; "
                 + "throughput: pgbench -S; connections: memory per idle connection; pool: many clients on 20 backends; "
+                + "state: pooled clients with 1,000 prepared statements, or with a schema each; "
                 + "reads: reads on a replica at 500 writes a second; switchover: a client's longest pause.",
         };
         part.AcceptOnlyFromAmong(GatewayBench.Parts);
@@ -228,7 +229,7 @@ internal static class BenchCommand
         return Make("gateway", does, "gateway --part wake", [seconds, wakes, connections, part], (options, parsed, cancellation) =>
         {
             string? only = parsed.GetValue(part);
-            Option[] used = only switch { null => [seconds, wakes, connections], "idle" or "throughput" or "reads" => [seconds], "connections" => [connections], "pool" => [seconds, connections], _ => [wakes] };
+            Option[] used = only switch { null => [seconds, wakes, connections], "idle" or "throughput" or "state" or "reads" => [seconds], "connections" => [connections], "pool" => [seconds, connections], _ => [wakes] };
             parsed.WarnNoEffect($"with --part {only}", [.. new Option[] { seconds, wakes, connections }.Except(used)]);
             return GatewayBench.RunAsync(
                 options with { Seconds = parsed.GetValue(seconds) }, new GatewayBenchOptions(only, parsed.GetValue(wakes), parsed.GetValue(connections)), cancellation);

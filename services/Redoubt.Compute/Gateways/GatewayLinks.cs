@@ -128,6 +128,27 @@ internal sealed class GatewayLinks : IAsyncDisposable
         return null;
     }
 
+    /// <summary>The <see cref="SessionList"/> for one process ID, or with 0 for all.</summary>
+    public async Task<byte[]> ListAsync(int processId)
+    {
+        using var timeout = new CancellationTokenSource(SignalTimeout);
+        List<ListedSession> sessions = [];
+        bool isComplete = true;
+        var asked = AskEach<ActivityAnswer>(id => new ActivityQuery(id) { Lists = processId }, timeout.Token);
+        await foreach (var answer in Task.WhenEach(asked).ConfigureAwait(false))
+        {
+            var listed = (await answer.ConfigureAwait(false))?.Sessions;
+            isComplete &= listed is not null;
+            sessions.AddRange(listed ?? []);
+            if (processId != 0 && sessions.Count > 0)
+            {
+                await timeout.CancelAsync().ConfigureAwait(false);
+            }
+        }
+
+        return SessionList.Write(sessions, isComplete);
+    }
+
     /// <summary>Drains all linked gateways, until <see cref="Release"/>. The answer is null for one that gives none in time.</summary>
     /// <param name="deadlineMs">For open transactions.</param>
     /// <param name="force">See <see cref="DrainRequest"/>.</param>
@@ -294,7 +315,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
     }
 
     private async Task AnswerAsync(GatewayConnection connection, FloorQuery query) =>
-        connection.Post(new FloorAnswer(query.Id, Floor is { } floor ? await floor.FindAsync().ConfigureAwait(false) : 0));
+        connection.Post(Floor is { } floor ? await floor.AnswerAsync(query).ConfigureAwait(false) : new FloorAnswer(query.Id, 0));
 
     private async Task AnswerAsync(GatewayConnection connection, LoginQuery query, CancellationToken cancellation)
     {

@@ -1,4 +1,6 @@
 using Redoubt.Compute.Shipping;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Compute.Gateways;
 
@@ -11,8 +13,15 @@ internal sealed class ReadFloor(VolumeWriter writer, LogPage page, KeptSession s
     /// <summary>The gateway has given up by then.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
+    public async Task<FloorAnswer> AnswerAsync(FloorQuery query) =>
+        new(query.Id, query.IsForVisible ? 0 : await FindAsync().ConfigureAwait(false))
+        {
+            Visible = page.VisibleUpTo(writer.Vdl),
+            Time = PostgresClock.Now,
+        };
+
     /// <summary>A durable LSN after every commit that any primary has acknowledged before the call; 0 if that cannot be proved.</summary>
-    public async Task<ulong> FindAsync()
+    private async Task<ulong> FindAsync()
     {
         using var timeout = new CancellationTokenSource(Timeout);
         try

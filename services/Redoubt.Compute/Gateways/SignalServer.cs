@@ -8,7 +8,8 @@ namespace Redoubt.Compute.Gateways;
 
 /// <summary>
 /// Passes <c>pg_cancel_backend</c> and <c>pg_terminate_backend</c> on to the gateways (pgshim's session_signals.c). A connection brings a
-/// little-endian 32-bit process ID and a <see cref="SessionSignal"/> in one byte, and gets the session's role, or nothing.
+/// little-endian 32-bit process ID and a <see cref="SessionSignal"/> in one byte, and gets the session's role, or nothing. It may
+/// ask for a <see cref="SessionList"/> instead.
 /// </summary>
 internal sealed class SignalServer : IDisposable
 {
@@ -58,9 +59,11 @@ internal sealed class SignalServer : IDisposable
         try
         {
             await stream.ReadExactlyAsync(request).ConfigureAwait(false);
-            string? role = await _links.SignalAsync(BinaryPrimitives.ReadInt32LittleEndian(request), (SessionSignal)request[^1])
-                .ConfigureAwait(false);
-            await stream.WriteAsync(Encoding.UTF8.GetBytes(role ?? "")).ConfigureAwait(false);
+            int id = BinaryPrimitives.ReadInt32LittleEndian(request);
+            byte[] answer = request[^1] == SessionList.Request
+                ? await _links.ListAsync(id).ConfigureAwait(false)
+                : Encoding.UTF8.GetBytes(await _links.SignalAsync(id, (SessionSignal)request[^1]).ConfigureAwait(false) ?? "");
+            await stream.WriteAsync(answer).ConfigureAwait(false);
         }
         catch (IOException)
         {

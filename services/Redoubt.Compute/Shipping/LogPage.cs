@@ -28,8 +28,9 @@ public sealed unsafe class LogPage : IDisposable
     private const int NotKeptAt = 212;
     private const int EarlierComes = 216;
     private const int CommitEndAt = 256;
+    private const int CommitMarksAt = 2304;
 
-    /// <summary>Beyond what pgshim knows.</summary>
+    /// <summary>In the part that pgshim leaves alone.</summary>
     private const int VdlAt = 2048;
 
     private readonly MappedFile _file;
@@ -65,7 +66,7 @@ public sealed unsafe class LogPage : IDisposable
         }
     }
 
-    /// <summary>End of the newest commit, durable or not, of which a client may have heard.</summary>
+    /// <summary>End of the newest commit or exclusive lock, durable or not, of which a client may have heard.</summary>
     /// <exception cref="ObjectDisposedException">PostgreSQL has ended.</exception>
     internal ulong CommitEnd
     {
@@ -76,6 +77,21 @@ public sealed unsafe class LogPage : IDisposable
                 ObjectDisposedException.ThrowIf(_isClosed, this);
                 return Volatile.Read(ref *(ulong*)(_memory + CommitEndAt));
             }
+        }
+    }
+
+    /// <summary>An LSN, at most the given durable one, up to which PostgreSQL shows every commit; 0: unknown (session_commits.c).</summary>
+    internal ulong VisibleUpTo(ulong durable)
+    {
+        lock (_closing)
+        {
+            ulong visible = _isClosed || Volatile.Read(ref *(ulong*)(_memory + CommitMarksAt)) != 0 ? 0 : durable;
+            for (int at = CommitMarksAt + sizeof(ulong); at < Length && visible != 0; at += sizeof(ulong))
+            {
+                visible = Volatile.Read(ref *(ulong*)(_memory + at)) is > 0 and var mark ? Math.Min(visible, mark) : visible;
+            }
+
+            return visible;
         }
     }
 

@@ -33,13 +33,17 @@ public static class GatewayTotals
     {
         var reports = gateways.Select(gateway => gateway.Reads).OfType<ReadsReport>().ToList();
         List<string> replicas = [.. reports.SelectMany(report => report.Replicas ?? []).Distinct().Order(StringComparer.Ordinal)];
-        string what = mode == GatewayReads.Auto ? "Read-only transactions and statements" : "Read-only transactions";
+        var reasons = reports.SelectMany(report => report.Reasons?.AsEnumerable() ?? []).GroupBy(reason => reason.Key)
+            .ToDictionary(same => same.Key, same => same.Sum(reason => reason.Value));
+        string what = mode == GatewayReads.Auto ? "Single read-only statements"
+            : "Read-only transactions of one request, or with redoubt.replica_transactions,";
         return mode == GatewayReads.Primary ? null : new ReadsStatus
         {
             Mode = mode.ToString(),
             Replicas = replicas,
             OnReplicas = reports.Sum(report => report.OnReplicas),
             OnPrimary = reports.Sum(report => report.OnPrimary),
+            Reasons = reasons.Count > 0 ? reasons : null,
             Message = remedy is not null ? $"All reads go to the primary, because the cluster has no replica; {remedy}"
                 : replicas.Count > 0 ? $"{what} go to {string.Join(", ", replicas)}"
                 : "All reads go to the primary until a replica is ready for them",

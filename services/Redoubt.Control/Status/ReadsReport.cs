@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Status;
 
-/// <summary>Where one gateway sends the cluster's reads. The counts are of requests since the gateway started.</summary>
+/// <summary>Where one gateway sends the cluster's reads. The counts are of statements since the gateway started.</summary>
 public sealed record ReadsReport
 {
     /// <summary>The name of the <see cref="Gateway.GatewayReads"/> in force.</summary>
@@ -12,6 +12,9 @@ public sealed record ReadsReport
     /// <summary>Reads that a replica has answered.</summary>
     public long OnReplicas { get; init; }
 
-    /// <summary>Requests that looked like reads, and were left to the primary.</summary>
+    /// <summary>Reads that the primary has answered.</summary>
     public long OnPrimary { get; init; }
+
+    /// <summary>Those by their reason.</summary>
+    public IReadOnlyDictionary<string, long>? Reasons { get; init; }
 }

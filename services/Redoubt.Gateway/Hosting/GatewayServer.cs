@@ -136,6 +136,8 @@ internal sealed class GatewayServer : IAsyncDisposable
             Replicas = ServingReplicas(),
             OnReplicas = (long)_metrics.ReadsOnReplicas.Value,
             OnPrimary = (long)_metrics.ReadsOnPrimary.Value,
+            Reasons = _metrics.ReadFallbacks.GetAllLabelValues()
+                .ToDictionary(labels => labels[0], labels => (long)_metrics.ReadFallbacks.WithLabels(labels).Value),
         },
     };
 

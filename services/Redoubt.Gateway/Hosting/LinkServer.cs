@@ -220,7 +220,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
     {
         if (route.Primary?.Link != agent)
         {
-            return new ActivityAnswer(query.Id, [], Busy: 0, IdleMs: 0);
+            return new ActivityAnswer(query.Id, [], Busy: 0, IdleMs: 0) { Sessions = [] };
         }
 
         int arriving = route.LoggingIn + route.Waiting;

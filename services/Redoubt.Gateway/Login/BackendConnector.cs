@@ -10,6 +10,10 @@ namespace Redoubt.Gateway.Login;
 /// <summary>Opens the backends of one session: the first at its login, and another after each move. One call at a time.</summary>
 internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRequest request, ISessions sessions, GatewayOptions options)
 {
+    // The functions of PostgreSQL that raise 53300 for them.
+    private const string RoleLimit = "InitializeSessionUserId";
+    private const string DatabaseLimit = "CheckMyDatabase";
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
 
     /// <summary>How long a new client waits for a session to become idle when PostgreSQL has no connection left.</summary>
@@ -21,8 +25,12 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
 
     public StartupPacket Startup => startup;
 
+    public HbaRequest Request => request;
+
     /// <summary>False when the client's password was relayed, so that no other backend can be opened.</summary>
     public bool CanReconnect => !_credentials.WasRelayed;
+
+    private bool MayQueue => CanReconnect && startup.Replication == ReplicationMode.None && route.Primary?.State.Pool is not null;
 
     /// <summary>
     /// Opens another backend. It waits for a ready primary, wakes a sleeping one, checks the client's rule and verifier again, makes room
@@ -87,7 +95,52 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
             authenticated();
         }
 
-        return await OpenAsync(prompt, source is null ? null : (login, source), cancellation);
+        if (decision.Method == LoginMethod.Relayed || !MayQueue || !route.LoginQueues.Has(startup.User))
+        {
+            try
+            {
+                return await OpenAsync(prompt, source is null ? null : (login, source), cancellation);
+            }
+            catch (RefusedException e) when (e.SqlState == SqlStates.TooManyConnections && MayQueue)
+            {
+                // The session needs no backend of its own for long.
+            }
+        }
+
+        return await QueueAsync(prompt, cancellation);
+    }
+
+    /// <summary>It is refused only when the connections stay with others than this gateway's pools, or after the wait timeout.</summary>
+    private async Task<Backend> QueueAsync(ClientPrompt prompt, CancellationToken cancellation)
+    {
+        var waited = Stopwatch.StartNew();
+        using var turn = route.LoginQueues.Join(startup.User);
+        await turn.WaitAsync(cancellation);
+        while (true)
+        {
+            try
+            {
+                var backend = await OpenAsync(prompt, known: null, cancellation);
+                turn.NoteProgress();
+                return backend;
+            }
+            catch (RefusedException e) when (e.SqlState == SqlStates.TooManyConnections && MayQueue && waited.Elapsed < options.WaitTimeout)
+            {
+                string? role = e.Routine == RoleLimit ? startup.User : null;
+                if (await sessions.ShedAsync(route, role, e.Routine == DatabaseLimit ? startup.Database : null, cancellation))
+                {
+                    turn.NoteProgress();
+                }
+                else if (turn.Stalled > RoomTimeout)
+                {
+                    throw;
+                }
+                else
+                {
+                    await Task.Delay(RetryDelay, cancellation);
+                }
+            }
+        }
     }
 
     private async Task<(RoleLogin Login, Primary? Source)> AskAsync(CancellationToken cancellation)
@@ -137,8 +190,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
                 failure = e;
 
                 // The limits of a role, of a database and of WAL senders are not lifted by closing somebody else's backend.
-                bool serverIsFull = e.Routine is not ("InitializeSessionUserId" or "CheckMyDatabase")
-                    && startup.Replication == ReplicationMode.None;
+                bool serverIsFull = e.Routine is not (RoleLimit or DatabaseLimit) && startup.Replication == ReplicationMode.None;
                 if (serverIsFull && waited.Elapsed < options.WaitTimeout && await sessions.MakeRoomAsync(route, cancellation))
                 {
                     fullSince = null;
@@ -146,7 +198,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
                 }
 
                 fullSince ??= waited.Elapsed;
-                if (prompt is not null && (!serverIsFull || waited.Elapsed - fullSince > RoomTimeout))
+                if (prompt is not null && (!serverIsFull || MayQueue || waited.Elapsed - fullSince > RoomTimeout))
                 {
                     throw;
                 }

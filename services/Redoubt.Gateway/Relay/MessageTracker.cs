@@ -20,11 +20,13 @@ internal sealed class MessageTracker(int maxMessageBytes)
 
     private const int SmallMessageLimit = 10000; // PQ_SMALL_MESSAGE_LIMIT
     private const int MaxParameterBytes = 4096;
+    private const int TagBytes = 3;
 
     private Direction _client;
     private Direction _server;
     private bool _keepsParse;
     private byte[]? _parameter;
+    private int _reads;
 
     public RequestLedger Ledger { get; private set; } = new();
 
@@ -39,6 +41,12 @@ internal sealed class MessageTracker(int maxMessageBytes)
 
     /// <summary>Whether a message of the gateway's own can be sent to the client now.</summary>
     public bool IsServerBetweenMessages => _server.IsBetweenMessages;
+
+    /// <summary>Whether the client's next byte begins a message.</summary>
+    public bool IsClientBetweenMessages => _client.IsBetweenMessages;
+
+    /// <summary>Whether the server will answer what it has got without a further byte from the client.</summary>
+    public bool HasWholeRequest => _client.IsBetweenMessages && Ledger.CanHold && !Ledger.IsIdle;
 
     public bool HasTerminated { get; private set; }
 
@@ -57,6 +65,13 @@ internal sealed class MessageTracker(int maxMessageBytes)
     /// <exception cref="ProtocolViolationException">One is invalid.</exception>
     public void Check(ReadOnlySpan<byte> header) =>
         CheckLength(BinaryPrimitives.ReadInt32BigEndian(header[1..]), Math.Min(LimitOf(header[0]), maxMessageBytes));
+
+    /// <summary>How many queries the server has answered since the last call.</summary>
+    public int TakeReads()
+    {
+        (int reads, _reads) = (_reads, 0);
+        return reads;
+    }
 
     /// <summary>Forgets the unnamed statement, and what the client has sent since it was idle. None of that was answered.</summary>
     public void Rewind() => (Ledger, _client, _keepsParse, HasTerminated) = (new RequestLedger(), default, false, false);
@@ -157,8 +172,14 @@ internal sealed class MessageTracker(int maxMessageBytes)
                 throw new ProtocolViolationException("the server sent an invalid message length");
             }
 
+            if (type == 'C' && !_server.Fill(ref data, 1 + Math.Min(length, sizeof(int) + TagBytes)))
+            {
+                return;
+            }
+
             if (type != 'Z')
             {
+                _reads += Frames.EndsRead(type, _server.Start[HeaderBytes.._server.Filled]) ? 1 : 0;
                 Ledger.Answer(type);
                 _parameter = type == 'S' && length is > sizeof(int) and <= MaxParameterBytes ? new byte[length - sizeof(int)] : null;
             }

@@ -25,6 +25,8 @@ internal sealed class ReportedParameters
         return null;
     }
 
+    public bool IsNew(byte[] body) => !_bodies.Exists(known => known.AsSpan().SequenceEqual(body));
+
     /// <returns>Whether the value is new.</returns>
     public bool Set(byte[] body)
     {

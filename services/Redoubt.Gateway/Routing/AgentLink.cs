@@ -10,7 +10,7 @@ namespace Redoubt.Gateway.Routing;
 internal sealed class AgentLink(GatewayLink link, IPAddress address)
 {
     private readonly ConcurrentDictionary<long, TaskCompletionSource<RoleLogin?>> _queries = new();
-    private readonly ConcurrentDictionary<long, TaskCompletionSource<ulong>> _floors = new();
+    private readonly ConcurrentDictionary<long, TaskCompletionSource<FloorAnswer>> _floors = new();
     private long _lastId;
 
     public IPAddress Address => address;
@@ -47,18 +47,18 @@ internal sealed class AgentLink(GatewayLink link, IPAddress address)
 
     public void Receive(LoginAnswer answer) => _queries.GetValueOrDefault(answer.Id)?.TrySetResult(answer.Login);
 
-    /// <summary>Asks for a <see cref="FloorAnswer.Lsn"/>; 0 when none comes in time.</summary>
-    public async Task<ulong> AskFloorAsync(TimeSpan timeout)
+    /// <summary>Sends a <see cref="FloorQuery"/>; null when no answer comes in time.</summary>
+    public async Task<FloorAnswer?> AskFloorAsync(bool isForVisible, TimeSpan timeout)
     {
         long id = Interlocked.Increment(ref _lastId);
-        var answer = _floors[id] = new TaskCompletionSource<ulong>();
-        Post(new FloorQuery(id));
+        var answer = _floors[id] = new TaskCompletionSource<FloorAnswer>();
+        Post(new FloorQuery(id) { IsForVisible = isForVisible });
         await ((Task)answer.Task).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _floors.TryRemove(id, out _);
-        return answer.Task.IsCompleted ? await answer.Task.ConfigureAwait(false) : 0;
+        return answer.Task.IsCompleted ? await answer.Task.ConfigureAwait(false) : null;
     }
 
-    public void Receive(FloorAnswer answer) => _floors.GetValueOrDefault(answer.Id)?.TrySetResult(answer.Lsn);
+    public void Receive(FloorAnswer answer) => _floors.GetValueOrDefault(answer.Id)?.TrySetResult(answer);
 
     /// <summary>Not cancellable: half a message would break the link for everybody.</summary>
     private async Task<bool> TrySendAsync(LinkMessage message)

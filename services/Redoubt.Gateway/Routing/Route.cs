@@ -66,6 +66,8 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     /// <summary>Limits concurrent logins to PostgreSQL, which starts a process for each, even to refuse it.</summary>
     public SemaphoreSlim Opens { get; } = new(ConcurrentOpens);
 
+    public LoginQueues LoginQueues { get; } = new();
+
     /// <summary>Limits the connections of PostgreSQL that failed logins take.</summary>
     public SemaphoreSlim FailureReports { get; } = new(ConcurrentFailureReports);
 

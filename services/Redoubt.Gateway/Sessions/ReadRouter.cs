@@ -50,7 +50,7 @@ internal sealed class ReadRouter : IReadingSession
             return;
         }
 
-        if (log.Next() is var (order, request))
+        if (log.Next(_member.Backend!.Library.IsCurrent) is var (order, request))
         {
             _session.Repeat(order, request);
             return;
@@ -71,6 +71,7 @@ internal sealed class ReadRouter : IReadingSession
         else
         {
             _tracker.FromServer(message.Bytes);
+            _tracker.TakeReads();
             log.Receive(message);
         }
     }
@@ -79,9 +80,13 @@ internal sealed class ReadRouter : IReadingSession
     {
         _session.NoteActive();
         _member.Backend?.IsOutdated = true;
+
+        // As from PostgreSQL, a new client_encoding follows the rows that have the old one.
+        int parametersAt = answer.Parameters.Exists(_tracker.Parameters.IsNew) ? answer.Bytes.Length - Frames.ReadyIdle.Length : 0;
+        _client.Send(answer.Bytes.Span[..parametersAt]);
         answer.Parameters.ForEach(_session.Report);
-        _client.Send(answer.Bytes.Span);
-        if (_member.Image.IdleTimeoutMs > 0 || answer.Changes.Exists(change => change.Tag == Sections.IdleTimeout))
+        _client.Send(answer.Bytes.Span[parametersAt..]);
+        if (_member.Image.IdleTimeoutMs > 0 || answer.Changes.Exists(change => change.Tag == Sections.Options))
         {
             // Later, when the image has the changes.
             _member.Pool.Shared.Loop.Post(_session.WatchIdleTime);

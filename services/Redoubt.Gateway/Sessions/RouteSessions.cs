@@ -11,6 +11,7 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     private const int SweepMs = 50;
     private const int SavesPerSweep = 32;
     private const int DrainPollMs = 2;
+    private const int ShedWaitMs = 250;
 
     // After a drain's deadline, for the saves that are under way.
     private const int GraceMs = 500;
@@ -96,12 +97,19 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         }
 
         Pools.PrimaryChanged();
+        Reads.PrimaryChanged();
     }
 
     public void DescribePools(PoolStatus status) => PoolCensus.Add(status, route.IsBranch ? route.Name : null, _sessions);
 
     public ActivityAnswer GetActivity(ActivityQuery query)
     {
+        if (query.Lists is { } id)
+        {
+            var listed = _sessions.Where(session => session.Connector.Startup.Id is not null && (id == 0 || session.Key.ProcessId == id));
+            return new(query.Id, [], Busy: 0, IdleMs: 0) { Sessions = [.. listed.Select(session => session.Describe())] };
+        }
+
         int busy = _sessions.Count(session => session.IsBusy);
 
         // No drain comes while a session is busy, so one failed read would keep the database awake for good.
@@ -168,6 +176,30 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         }
 
         return false;
+    }
+
+    /// <inheritdoc cref="ISessions.ShedAsync"/>
+    public async Task<bool> ShedAsync(string? role, string? database, CancellationToken cancellation)
+    {
+        var holders = _withBackend.Where(session => session.Member is { IsCounted: true, Pool.Key: var key }
+            && key.Role == (role ?? key.Role) && key.Database == (database ?? key.Database));
+        if (holders.MaxBy(session => session.LastActive)?.Member is not { Backend: { } backend } member)
+        {
+            return false;
+        }
+
+        for (long end = host.Loop.Now + ShedWaitMs; member.Backend == backend && host.Loop.Now < end;)
+        {
+            if (holders.Where(session => session.MayRelease).MinBy(session => session.LastActive) is { } idle && await ReleaseAsync(idle))
+            {
+                break;
+            }
+
+            member.Pool.Shed(backend);
+            await Task.Delay(DrainPollMs, cancellation);
+        }
+
+        return true;
     }
 
     /// <summary>Makes sure that idle sessions are looked at soon. No timer runs while there is nothing to do.</summary>

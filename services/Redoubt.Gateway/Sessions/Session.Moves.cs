@@ -450,7 +450,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         if (!backend.NeedsHandover)
         {
             _tracker.Rewind();
-            if (member.NoteRefusal(refusal, canRepeat: !backend.Unconfirmed.IsEmpty) is { } reason)
+            if (member.NoteRefusal(refusal) is { } reason)
             {
                 Refuse(reason);
                 return;
@@ -460,9 +460,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
             Reads?.Move?.IsRepeating = false;
             _held.Clear();
             _held.Append(requests);
-
-            // Only a cancel request makes a backend private before it is confirmed.
-            _cancelled ??= backend.IsPrivate ? new CancelledRequests() : null;
+            _cancelled ??= backend.IsCancelled ? new CancelledRequests() : null;
         }
 
         _ = Disconnect(politely: false);

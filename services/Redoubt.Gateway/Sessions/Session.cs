@@ -44,6 +44,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     {
         (_group, _connector, Key) = (group, client.Connector, client.Key);
         _tracker = new MessageTracker(group.Host.Options.MaxMessageBytes);
+        _clientPort = (client.Connection.Transport.Socket.RemoteEndPoint as IPEndPoint)?.Port ?? 0;
         _client = new RelaySocket(Loop, client.Connection, this);
         _birthObstacle = _connector.Startup.Replication != ReplicationMode.None ? Obstacle.Replication
             : _connector.CanReconnect ? null : Obstacle.RelayedLogin;
@@ -125,12 +126,11 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         if (!_tracker.IsIdle)
         {
             // The signal may arrive late, so no other session gets that backend.
-            Member?.Backend?.IsPrivate = true;
+            Member?.Backend?.IsCancelled = true;
             return _backend?.CancelAsync() ?? Task.CompletedTask;
         }
 
-        Reads?.Cancel();
-        if (!_held.IsEmpty && _cancelled is null)
+        if (Reads?.Cancel() != true && !_held.IsEmpty && _cancelled is null)
         {
             _cancelled = new CancelledRequests();
             Advance();
@@ -154,8 +154,11 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         if (source != _client)
         {
             FromServer(data);
+            return;
         }
-        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null
+
+        NoteStatement(data);
+        if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null
             && !MayRoute)
         {
             ToServer(data, holding: false);
@@ -346,6 +349,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
         else if (!_held.IsEmpty)
         {
+            _server.Send(Member is { Backend.Library.IsCurrent: true } ? Reads?.OrderForPrimary : null);
             _held.Consume(ToServer(_held.Span, holding: HoldsRequests && !isIdle));
         }
         else if (isIdle && (!IsSaved || (Member is not null && _group.IsAboveShare)))
@@ -423,15 +427,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             _server!.Send(data[..count]);
         }
-        else if (Member.Send(data[..count], wasIdle) is { } reason)
+        else if (Member.Send(data[..count], wasIdle, _tracker.HasWholeRequest) is { } reason)
         {
             _tracker.Rewind();
             Refuse(reason);
-        }
-        else if (_tracker.IsIdle && Member.Backend!.AwaitsConfirmation)
-        {
-            // No answer will carry the confirmation: the client has sent only a Flush, or the rest of a COPY that has failed.
-            Member.Backend.Send(Frames.Flush);
         }
 
         return count;
@@ -479,6 +478,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     {
         _tracker.FromServer(data);
         _client.Send(data);
+        CountReads();
     }
 
     // Each direction waits for its own receiver only, so a client that writes while the server does cannot deadlock here.
@@ -487,7 +487,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         if (!_isEnded)
         {
             bool isFull = _held.Length >= MaxHeldBytes;
-            _client.Pause(isFull || _server is { IsCongested: true }, untilPeerCloses: isFull);
+            _client.Pause(isFull || _server is { IsCongested: true } || Member is { Backend.IsSaturated: true }, untilPeerCloses: isFull);
             _server?.Pause(_client.IsCongested && _exchange is null);
         }
     }

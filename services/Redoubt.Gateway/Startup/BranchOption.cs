@@ -18,7 +18,10 @@ internal static class BranchOption
 
     /// <summary>pgshim's parameters that a client may set.</summary>
     private static readonly string[] OtherNames =
-        ["redoubt.session_moves", "redoubt.stateless_libraries", "redoubt.show_os_pids", "redoubt.outbound", "redoubt.read_consistency"];
+    [
+        "redoubt.session_moves", "redoubt.stateless_libraries", "redoubt.show_os_pids", "redoubt.outbound", "redoubt.read_consistency",
+        "redoubt.replica_transactions",
+    ];
 
     /// <summary>The name of the route that a client selects; empty for the cluster.</summary>
     /// <exception cref="RefusedException">The server name and the parameter disagree.</exception>

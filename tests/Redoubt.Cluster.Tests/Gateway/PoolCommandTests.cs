@@ -39,12 +39,13 @@ public sealed class PoolCommandTests
         await clusters.OnAsync(Name, "up", "--replicas", "1");
         await Wait.UntilAsync("a read on the replica", async () =>
         {
+            await first.ScalarAsync("SELECT 1");
             await first.ScalarAsync("BEGIN READ ONLY");
             Assert.Equal("a", await first.ScalarAsync("SELECT current_setting('app.tenant')"));
             await first.ScalarAsync("COMMIT");
             return (await clusters.StatusAsync(Name)).Reads is { Mode: "Auto", Replicas: [_], OnReplicas: > 0 };
         });
-        Assert.Contains("statements go to replica-", await clusters.OnAsync(Name, "status"), StringComparison.Ordinal);
+        Assert.Matches("statements go to replica-.*on the primary:.* transaction [1-9]", await clusters.OnAsync(Name, "status"));
 
         await clusters.OnAsync(Name, "up", "--pool", "off", "--reads", "primary");
         Assert.True(await clusters.StatusAsync(Name) is { Phase: ClusterPhases.Ready, Pooling: null, Reads: null });

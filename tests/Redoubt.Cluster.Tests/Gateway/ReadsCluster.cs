@@ -100,6 +100,7 @@ internal sealed class ReadsCluster : IAsyncDisposable
     /// <summary>Opens a transaction on a replica, and returns the rest of the answer to a statement in it.</summary>
     public static async Task<string> BeginAsync(WireClient client, string sql = "")
     {
+        await client.AskAsync("set redoubt.replica_transactions = on");
         string answer = await Wait.ForAsync("a transaction on a replica", async () =>
         {
             string seen = await client.AskAsync($"begin read only; select {Where}; {sql}");

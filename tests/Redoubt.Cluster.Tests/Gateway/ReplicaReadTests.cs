@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Local.Toolchain;
 using Redoubt.Migration.Servers;
 using static Redoubt.Cluster.Tests.Gateway.ReadsCluster;
 using static Redoubt.Cluster.Tests.Gateway.WireClient;
@@ -94,6 +95,40 @@ public sealed class ReplicaReadTests
     }
 
     [Fact]
+    [Exclusive]
+    public async Task A_commit_is_not_read_on_a_replica_before_the_primary_shows_it()
+    {
+        const string Flushes = "select exists (select from pg_stat_activity where query like 'update%' and wait_event ilike 'wal%')";
+        await using var reads = await ReadsCluster.StartAsync(GatewayReads.Auto, pool: null);
+        var cluster = reads.Cluster;
+        await cluster.ExecuteAsync(Schema);
+        using WireClient reader = await ConnectAsync(reads.Ports[1]), writer = await ConnectAsync(reads.Ports[0]);
+        string pid = (await writer.AskAsync("set redoubt.show_os_pids = on; select pg_backend_pid()"))[..^2];
+        await cluster.DrillAsync("slow", "storage-0", amount: 1_000);
+        await writer.SendAsync(Query("update t set n = 1"));
+        await Wait.UntilAsync("the flush", () => cluster.QueryAsync<bool>(Flushes));
+        await SignalAsync("STOP");
+        try
+        {
+            await cluster.DrillAsync("heal", "storage-0");
+            await Wait.UntilAsync("the replay", () => cluster.QueryAsync<bool>("select n = 1 from t", process: "replica-0"));
+            await Wait.UntilAsync("the replica's link", async () => await reads.ReportAsync() is { Replicas: [_] });
+            for (int i = 0; i < 20; i++)
+            {
+                Assert.Equal("0 off I", await reader.AskAsync(Read));
+            }
+        }
+        finally
+        {
+            await SignalAsync("CONT");
+        }
+
+        await ExpectAsync(reader, "1 on I", Read);
+
+        Task SignalAsync(string signal) => Tool.RunAsync("sh", ["-c", $"kill -{signal} {pid}"]);
+    }
+
+    [Fact]
     public async Task Reads_stay_on_the_replica_whichever_copy_is_slow()
     {
         await using var reads = await ReadsCluster.StartAsync(GatewayReads.Auto, pool: null, copies: 3);
@@ -138,6 +173,8 @@ public sealed class ReplicaReadTests
         Assert.Equal("0 off I", await client.AskAsync(Read));
         Assert.Equal("0 off I", await client.AskAsync($"begin; {Read}; commit"));
         Assert.Equal("0 off I", await client.AskAsync($"begin isolation level serializable read only; {Read}; commit"));
+        Assert.Equal("0 off T", await client.AskAsync($"begin read only; {Read}"));
+        Assert.Equal("I", await client.AskAsync("commit; set redoubt.replica_transactions = on"));
 
         // As psycopg sends it, and as pgjdbc does.
         await Wait.UntilAsync("a driver's transaction on a replica", async () =>
@@ -185,7 +222,7 @@ public sealed class ReplicaReadTests
             ("pg_try_advisory_lock(1)", "f"), ("locks()", "f"), ("hides()", "f"), ("peeks()", "7"), ("inlined()", "t"),
             ("(select last_value from s)", "1"), ("(table last)", "1"), ("(table u)", "7"), ("pg_current_xact_id() is null", "f"),
             ("pg_current_xact_id_if_assigned() is null", "t"), ("pg_export_snapshot() is null", "f"),
-            ("pg_notify('news', '') is null", "f"),
+            ("pg_notify('news', '') is null", "f"), ("(select xmax is null from t)", "f"),
             ("(select count(*) > 0 from pg_stat_user_tables)", "t"), ("pg_backend_pid() > 0", "t"), ("current_setting('port') > ''", "t"),
         ];
         foreach (var (sql, value) in cases)

@@ -24,6 +24,9 @@ public sealed class SessionSignalTests
         string idleId = await IdAsync(idle), queuedId = await IdAsync(queued), holderId = await IdAsync(holder);
         await holder.AskAsync("begin");
 
+        string Listed(string id) => $"select concat_ws(' ', usename, state, wait_event, query) from pg_stat_activity where pid = {id}";
+        Assert.Equal("postgres idle ClientRead select pg_backend_pid()", await cluster.QueryAsync<string>(Listed(idleId)));
+        Assert.Equal("postgres <insufficient privilege>", await AsTenantAsync(Listed(idleId)));
         foreach (string function in (string[])["pg_cancel_backend", "pg_terminate_backend"])
         {
             var refusal = await Assert.ThrowsAsync<PostgresException>(() => AsTenantAsync($"select {function}({idleId})"));
@@ -34,6 +37,7 @@ public sealed class SessionSignalTests
         Assert.Equal(false, await AsTenantAsync($"select pg_cancel_backend({colleague.ProcessID})"));
 
         await QueueAsync();
+        Assert.Equal("postgres active GatewayQueue select nextval('never')", await cluster.QueryAsync<string>(Listed(queuedId)));
         Assert.True(await cluster.QueryAsync<bool>($"select pg_cancel_backend({queuedId}) and pg_cancel_backend({idleId})"));
         Assert.Equal("57014 I", await queued.ReadAsync());
         await QueueAsync();

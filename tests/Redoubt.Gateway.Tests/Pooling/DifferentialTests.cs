@@ -1,8 +1,4 @@
-using System.Globalization;
-using System.Text;
-using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Tests.Parsing;
-using Redoubt.Gateway.Wire;
 
 namespace Redoubt.Gateway.Tests.Pooling;
 
@@ -13,112 +9,79 @@ namespace Redoubt.Gateway.Tests.Pooling;
 public sealed class DifferentialTests
 {
     private const int Clients = 16;
-    private const int RememberedSteps = 25;
-    private const string Closed = "(the connection is closed)";
 
     [Theory]
     [Full]
     [InlineData(17, 5000)]
     [InlineData(18, 20_000)]
     [InlineData(19, 5000)]
-    public Task Random_statements_answer_as_on_direct_connections(int major, int statements) => CompareAsync(major, statements);
-
-    [Fact]
-    [Soak]
-    public Task A_million_random_statements_answer_as_on_direct_connections() => CompareAsync(18, 1_000_000);
-
-    private static async Task CompareAsync(int major, int statements)
+    public async Task Random_statements_answer_as_on_direct_connections(int major, int statements)
     {
-        var seeds = new Fuzzer().Random;
         await using var server = await PooledServer.StartAsync(major);
-        await server.Database.ExecuteAsync("create role reader; grant reader to app");
-        await server.Database.ExecuteAsync("create database direct");
-        using (var owner = await server.LogInAsync(pooled: false, "postgres", "direct", []))
-        {
-            await owner.ScalarAsync(RandomSession.Schema(Clients));
-        }
-
-        await server.Database.ExecuteAsync("create database pooled template direct");
-        var sessions = Enumerable.Range(0, Clients).Select(number => new RandomSession(number, new Random(seeds.Next()))).ToList();
-        string?[] differences = await Task.WhenAll(sessions.Select(each => Task.Run(() => RunAsync(server, each, statements / Clients))));
-        Assert.True(differences.All(difference => difference is null), string.Join("\n\n", differences.OfType<string>()));
+        await CompareAsync((server.Database.Server.Port, server.Gateway.Port), statements, ofTenants: 0);
         var metrics = server.Gateway.Metrics;
         TestContext.Current.TestOutputHelper?.WriteLine($"{metrics.Handovers.Value} handovers");
         Assert.True(metrics.Handovers.Value > statements / 10, $"only {metrics.Handovers.Value} handovers");
         Assert.Equal(0, metrics.FailedHandovers.Value);
     }
 
-    /// <returns>The first difference; null without one.</returns>
-    private static async Task<string?> RunAsync(PooledServer server, RandomSession session, int statements)
+    [Theory]
+    [Full]
+    [InlineData(17, 4000, 2000)]
+    [InlineData(18, 4000, 2000)]
+    public async Task Tenants_and_routed_reads_answer_as_on_direct_connections(int major, int statements, int ofTenants)
     {
-        string user = session.IsSuperuser ? "postgres" : "app";
-        using var direct = await server.LogInAsync(pooled: false, user, "direct", session.Parameters);
-        using var pooled = await server.LogInAsync(pooled: true, user, "pooled", session.Parameters);
-        var recent = new Queue<byte[][]>();
-        var early = new EarlySnapshots();
-        for (char status = 'I'; session.Statements < statements;)
-        {
-            for (var step = session.Next(status); step is not null;)
-            {
-                var expected = await AskAsync(direct, step);
-                var actual = await early.AskAsync(step, expected, status, asked => AskAsync(pooled, asked));
-                recent.Enqueue(step.Messages);
-                _ = recent.Count > RememberedSteps ? recent.Dequeue() : null;
-                if (!expected.SequenceEqual(actual, StringComparer.Ordinal) || expected.Contains(Closed))
-                {
-                    int same = expected.SkipLast(2).Zip(actual).TakeWhile(pair => pair.First == pair.Second).Count();
-                    var asked = recent.Select(messages => Printable(Encoding.Latin1.GetString([.. messages.SelectMany(bytes => bytes)])));
-                    return $"from answer {same + 1} on\ndirect: {Printable(string.Join(' ', expected.Skip(same)))}\n"
-                        + $"pooled: {Printable(string.Join(' ', actual.Skip(same)))}\n"
-                        + $"requests, the last one first:\n{string.Join('\n', asked.Reverse())}";
-                }
+        await using var cluster = new RoutedCluster();
+        await cluster.StartAsync(major);
+        await CompareAsync(cluster.Ports, statements, ofTenants);
+        var reads = await cluster.ReadsAsync();
+        TestContext.Current.TestOutputHelper?.WriteLine(reads.ToJsonString());
+        Assert.True((long)reads["onReplicas"]! > 20, reads.ToJsonString());
+    }
 
-                string last = expected.LastOrDefault(" ");
-                status = last[0] == 'Z' ? last[1] : status;
-                step = step.Then?.Invoke(last[0]);
-            }
+    [Fact]
+    [Soak]
+    public Task A_million_random_statements_answer_as_on_direct_connections() =>
+        Tenants_and_routed_reads_answer_as_on_direct_connections(18, 950_000, 50_000);
+
+    private static async Task CompareAsync((int Direct, int Gateway) ports, int statements, int ofTenants)
+    {
+        var seeds = new Fuzzer().Random;
+        using var administrator = await PooledServer.LogInAsync(ports.Direct, "postgres", "postgres", []);
+        await administrator.ScalarAsync("create role reader; grant reader to app");
+        await administrator.ScalarAsync("create database direct");
+        using (var owner = await PooledServer.LogInAsync(ports.Direct, "postgres", "direct", []))
+        {
+            await owner.ScalarAsync(RandomSession.Schema(Clients));
         }
 
-        return null;
-    }
+        await administrator.ScalarAsync("create database pooled template direct");
+        var topics = ofTenants == 0 ? [] : Enum.GetValues<RandomTenants.Topic>();
+        List<Task> clients = [];
 
-    /// <returns>Each answer's type and body.</returns>
-    private static async Task<List<string>> AskAsync(RawClient client, RandomSession.Step step)
-    {
-        List<string> answers = [];
-        await client.SendAsync(step.Messages);
-        for (int ends = 0; ends < step.Count;)
+        // Alone, because the others' DDL would drop the caches in which faults hide.
+        foreach (var topic in topics.Where(topic => topic != RandomTenants.Topic.All))
         {
-            if (await client.ReadAsync() is not { } message)
-            {
-                return [.. answers, Closed];
-            }
-
-            ends += step.Ends.Contains(message.Type, StringComparison.Ordinal) ? 1 : 0;
-            answers.Add(message.Type + Comparable(message, client));
-
-            // The order of parameters is that of a private list.
-            for (int i = answers.Count - 1; i > 0 && answers[i - 1][0] == 'S' && answers[i][0] == 'S'; i--)
-            {
-                answers.Sort(i - 1, 2, StringComparer.Ordinal);
-            }
+            clients.Add(RandomTenants.RunAsync(ports, topic, new Random(seeds.Next()), ofTenants / topics.Length));
+            await clients[^1].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return answers;
+        clients.AddRange(topics.Where(topic => topic == RandomTenants.Topic.All)
+            .Select(topic => RandomTenants.RunAsync(ports, topic, new Random(seeds.Next()), ofTenants / topics.Length)));
+        clients.AddRange(Enumerable.Range(0, Clients).Select(number => new RandomSession(number, new Random(seeds.Next())))
+            .Select(session => Task.Run(() => RunAsync(ports, session, statements / Clients))));
+        await Task.WhenAll(clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.True(
+            clients.All(client => client.IsCompletedSuccessfully),
+            string.Join("\n\n", clients.Select(client => client.Exception?.InnerException).OfType<Exception>()));
     }
 
-    // A notification must have the client's own process ID. After a handover, lastval is refused at currval's line of the source.
-    private static string Comparable(Message message, RawClient client)
+    private static async Task RunAsync((int Direct, int Gateway) ports, RandomSession session, int statements)
     {
-        string body = Encoding.Latin1.GetString(message.Body);
-        return message.Type switch
+        using var twins = await TwinSession.OpenAsync(ports, session.IsSuperuser ? "postgres" : "app", session.Parameters);
+        while (session.Statements < statements)
         {
-            'A' => $"{message.Body[..sizeof(int)].SequenceEqual(client.Key.AsSpan(0, sizeof(int)))} {body[sizeof(int)..]}",
-            'E' when body.Contains("\0C42501\0", StringComparison.Ordinal) => body.Split("\0Fsequence.c\0")[0],
-            _ => body,
-        };
+            await twins.CompareAsync(session.Next(twins.Status));
+        }
     }
-
-    private static string Printable(string text) => string.Concat(
-        text.Select(c => c is >= ' ' and <= '~' ? $"{c}" : c == 0 ? "." : string.Create(CultureInfo.InvariantCulture, $"<{(int)c}>")));
 }

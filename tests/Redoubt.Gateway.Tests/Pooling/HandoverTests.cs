@@ -1,3 +1,4 @@
+using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Tests.Sessions;
 using static Redoubt.Gateway.Tests.Sessions.Requests;
 
@@ -68,6 +69,35 @@ public sealed class HandoverTests(ShimDatabases databases) : PoolTestBase(databa
             await a.ScalarAsync(sql);
             Assert.Equal("1", await a.ScalarAsync("select lastval()"));
         }
+    }
+
+    [Fact]
+    public async Task A_large_request_outlives_a_handover_that_a_reload_has_failed()
+    {
+        await PoolAsync();
+        var (named, plain) = (await LogInAsync("app", false, "application_name", "web"), await LogInAsync());
+        string? loaded = await named.ScalarAsync("select pg_conf_load_time()");
+        await Database.ExecuteAsync("select pg_reload_conf()");
+        await Wait.UntilAsync("the reload", async () => await named.ScalarAsync("select pg_conf_load_time()") != loaded);
+        Assert.Equal("9000000", await plain.ScalarAsync($"select length('{new string('x', 9_000_000)}')"));
+        Assert.Equal(1, Gateway.Metrics.FailedHandovers.Value);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    public async Task Logins_queue_at_a_connection_limit(int limit)
+    {
+        await AdministerAsync($"create role pool_limit{limit} login password '{TestDatabase.Password}' connection limit {limit}");
+        await PoolAsync(size: 2);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(async _ =>
+        {
+            using var client = await PooledServer.LogInAsync(Gateway.Port, $"pool_limit{limit}", "postgres", []);
+            Assert.Equal("1", await client.ScalarAsync("select 1 from pg_sleep(0.01)"));
+        }));
+        await AdministerAsync($"alter role pool_limit{limit} connection limit 0");
+        using var late = await RawClient.ConnectAsync(Gateway.Port);
+        Assert.Equal("53300", await late.LogInAsync(RawClient.Startup($"pool_limit{limit}")));
     }
 
     [Fact]

@@ -28,9 +28,12 @@ internal sealed class PooledServer(TestDatabase database, TestGateway gateway, T
     /// <param name="name">The database.</param>
     /// <param name="parameters">Further names and values of the startup packet, in turn.</param>
     /// <param name="tls">Clients with and without it have separate pools.</param>
-    public async Task<RawClient> LogInAsync(bool pooled, string user, string name, string[] parameters, bool tls = false)
+    public Task<RawClient> LogInAsync(bool pooled, string user, string name, string[] parameters, bool tls = false) =>
+        LogInAsync(pooled ? gateway.Port : database.Server.Port, user, name, parameters, tls);
+
+    public static async Task<RawClient> LogInAsync(int port, string user, string name, string[] parameters, bool tls = false)
     {
-        var client = await RawClient.ConnectAsync(pooled ? gateway.Port : database.Server.Port);
+        var client = await RawClient.ConnectAsync(port);
         await (tls ? client.StartTlsAsync() : Task.CompletedTask);
         string[] texts = ["user", user, "database", name, .. parameters];
         var startup = texts.Aggregate(new MessageBuilder().Int32(RequestCodes.Protocol30), (packet, text) => packet.Text(text));

@@ -14,7 +14,7 @@ internal sealed class RandomSession(int number, Random random)
 
     private static readonly string[] Settings =
     [
-        "work_mem = '{0}MB'", "app.tenant = 't{0}'", "app.tenant = ''", "app.v{0} = 'é'", "application_name = 'a{0}'",
+        "work_mem = '{0}MB'", "app.tenant = 't{0}'", "app.tenant = ''", "app.v{0} = 'é'", "application_name = 'éééééééééé{0}'",
         "datestyle = German", "datestyle = 'SQL, DMY'", "timezone = 'Asia/Tokyo'",
         "time zone {0}", "intervalstyle = iso_8601", "search_path = s{0}, public",
         "search_path = default", "random_page_cost = 1.{0}2345678", "extra_float_digits = -{0}", "bytea_output = escape",
@@ -93,7 +93,8 @@ internal sealed class RandomSession(int number, Random random)
             $$ begin perform set_config('app.tenant', v, false); commit; set app.tenant = undone; raise 'failed'; end $$;
         """
         + string.Concat(Enumerable.Range(0, clients).Select(i =>
-            $"create sequence a{i}; create sequence b{i} start 500; create table rows{i} (id int generated always as identity, n int);"))
+            $"create sequence a{i}; create sequence b{i} start 500 cache 5;"
+            + $"create table rows{i} (id int generated always as identity, n int);"))
         + """
         grant usage on schema s1, s2 to public;
         grant all on all tables in schema public, s1, s2 to app;

@@ -15,13 +15,20 @@ public sealed record ReadsStatus
     /// <summary>Reads that replicas have answered since the gateways started.</summary>
     [JsonPropertyName("onReplicas")] public long OnReplicas { get; init; }
 
-    /// <summary>Requests that looked like reads and were left to the primary, in the same time.</summary>
+    /// <summary>Reads that the primary has answered in the same time.</summary>
     [JsonPropertyName("onPrimary")] public long OnPrimary { get; init; }
+
+    /// <summary>Those by the reason why they stayed there; null without any.</summary>
+    [JsonPropertyName("reasons")] public IReadOnlyDictionary<string, long>? Reasons { get; init; }
 
     /// <summary>Where reads go, as a sentence without its full stop.</summary>
     [JsonPropertyName("message")] public string? Message { get; init; }
 
     /// <summary>One line for people, without its full stop.</summary>
-    public string Summary() => OnReplicas == 0 ? Message ?? ""
-        : string.Create(CultureInfo.InvariantCulture, $"{Message}; replicas have answered {OnReplicas} of {OnReplicas + OnPrimary} reads");
+    public string Summary() => OnReplicas + OnPrimary == 0 ? Message ?? ""
+        : string.Create(CultureInfo.InvariantCulture, $"{Message}; replicas have answered {OnReplicas} of {OnReplicas + OnPrimary} reads")
+            + (Reasons is null ? "" : $" (on the primary: {string.Join(", ", Reasons.OrderByDescending(r => r.Value).Select(Describe))})");
+
+    private static string Describe(KeyValuePair<string, long> reason) =>
+        string.Create(CultureInfo.InvariantCulture, $"{reason.Key} {reason.Value}");
 }

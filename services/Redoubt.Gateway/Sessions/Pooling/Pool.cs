@@ -13,6 +13,7 @@ namespace Redoubt.Gateway.Sessions.Pooling;
 internal sealed class Pool(RoutePools pools, PoolKey key)
 {
     private const int PauseAfterRefusalMs = 1000;
+    private const int PauseForLoginMs = 200;
 
     // With a backend, longest idle first. One that has become busy since is dropped when its turn comes.
     private readonly LinkedList<PoolMember> _idle = new();
@@ -94,13 +95,13 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         }
 
         Place(member, null);
+        member.WaitingSince = Now;
         if (member.IsRetrying)
         {
             _queue.AddFirst(member.Node);
         }
         else
         {
-            member.WaitingSince = Now;
             _queue.AddLast(member.Node);
         }
 
@@ -131,6 +132,9 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
             _opens = new CancellationTokenSource();
         }
     }
+
+    /// <summary>A login needs the place of that backend, so it is closed instead of handed over, and not replaced at once.</summary>
+    public void Shed(PooledBackend backend) => (backend.IsPrivate, _opensAfter) = (true, Math.Max(_opensAfter, Now + PauseForLoginMs));
 
     /// <summary>Fails the requests that have waited since before a time.</summary>
     public void Expire(long before, long limitMs)

@@ -65,8 +65,9 @@ internal sealed class PoolMember
     /// <summary>Sends the client's bytes to its backend, behind a handover if that has another state.</summary>
     /// <param name="request">The bytes.</param>
     /// <param name="isFirst">Whether the session was idle.</param>
+    /// <param name="isWhole">See <see cref="Relay.MessageTracker.HasWholeRequest"/>.</param>
     /// <returns>Null, or why the session cannot move; nothing is sent then.</returns>
-    public string? Send(ReadOnlySpan<byte> request, bool isFirst)
+    public string? Send(ReadOnlySpan<byte> request, bool isFirst, bool isWhole)
     {
         var backend = Backend!;
         (HasHadTurn, _busySince) = (true, isFirst ? Pool.Now : _busySince);
@@ -80,7 +81,7 @@ internal sealed class PoolMember
         }
         else
         {
-            backend.HandOver(Image, request, Pool.Shared.TakeBuffer());
+            backend.HandOver(Image, request, isWhole, Pool.Shared.TakeBuffer());
             Pool.Shared.Handovers.Inc();
         }
 
@@ -105,12 +106,12 @@ internal sealed class PoolMember
 
     /// <summary>Its backend has ended instead of confirming the handover.</summary>
     /// <returns>Null if the request may be tried on another; else why the session cannot move.</returns>
-    public string? NoteRefusal(Message error, bool canRepeat)
+    public string? NoteRefusal(Message error)
     {
         Pool.Shared.FailedHandovers.Inc();
         bool isOfBackend = ErrorResponse.Field(error.Body, 'C') is ['5', '7', ..] or "25P04";
         _failuresOfState += isOfBackend ? 0 : 1;
-        return canRepeat && ++_failures < MaxFailures && _failuresOfState < MaxFailuresOfState
+        return ++_failures < MaxFailures && _failuresOfState < MaxFailuresOfState
             ? null
             : $"its state cannot be restored: {ErrorResponse.Field(error.Body, 'M')}";
     }

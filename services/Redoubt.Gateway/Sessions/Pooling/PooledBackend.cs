@@ -11,11 +11,9 @@ namespace Redoubt.Gateway.Sessions.Pooling;
 /// <summary>A backend that can take over any <see cref="SessionImage"/> of its database and role, and keeps that image current.</summary>
 internal sealed class PooledBackend : ReportReader.IReceiver
 {
-    // A request that is longer is not sent again after a failed handover.
-    private const int MaxUnconfirmedBytes = 1 << 20;
+    private const int MaxUnconfirmedBytes = 256 << 10;
 
     private readonly ReportReader _reader = new();
-    private readonly StatementLibrary _library = new();
     private readonly ByteQueue _unconfirmed = new();
     private SessionImage? _image;
     private bool _withUnnamed;
@@ -23,14 +21,16 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Takes over a backend with a <see cref="Backend.Report"/>; only in work that was posted to the loop.</summary>
     public PooledBackend(EventLoop loop, Backend backend, StartupPacket startup, ISocketOwner owner)
     {
-        var (key, generation) = ("", "");
+        var (key, generation, isCurrent) = ("", "", false);
         for (ReadOnlySpan<byte> report = backend.Report; Sections.Take(ref report, out char tag, out var section);)
         {
             Identity = tag == Sections.Identity ? section.ToArray() : Identity;
             key += tag is Sections.Identity or Sections.Key ? Encoding.Latin1.GetString(section) : "";
             generation = tag == Sections.Generation ? Encoding.Latin1.GetString(section) : generation;
+            isCurrent |= tag == Sections.Current;
         }
 
+        Library = new StatementLibrary(isCurrent);
         (Backend, Key, Wal) = (backend, new PoolKey(startup.Database, startup.User, backend.Admission, key), new FlushedWal(generation));
         ProcessId = SessionId.In(backend.Greeting) ?? backend.ProcessId;
         backend.Greeting.Clear();
@@ -43,6 +43,8 @@ internal sealed class PooledBackend : ReportReader.IReceiver
 
     public PoolKey Key { get; }
 
+    public StatementLibrary Library { get; }
+
     /// <summary>See <see cref="Sections.Identity"/>.</summary>
     public byte[] Identity { get; } = [];
 
@@ -52,7 +54,10 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     public int ProcessId { get; private set; }
 
     /// <summary>Whether it must be closed when its session gives it up.</summary>
-    public bool IsPrivate { get; set; }
+    public bool IsPrivate { get => field || IsCancelled; set; }
+
+    /// <summary>Whether its user has sent a cancel request.</summary>
+    public bool IsCancelled { get; set; }
 
     /// <summary>Whether it has made an asynchronous commit that nobody has tried to flush.</summary>
     public bool HasUnflushed { get; set; }
@@ -72,8 +77,11 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>The error that ended it before it was confirmed. None of the client's messages has run.</summary>
     public Message? Refusal { get; private set; }
 
-    /// <summary>What the client has sent behind a handover that is not confirmed; empty if that was too much to keep.</summary>
+    /// <summary>What the client has sent behind a handover that is not confirmed.</summary>
     public ReadOnlySpan<byte> Unconfirmed => _unconfirmed.Span;
+
+    /// <summary>Whether the client must wait for the confirmation before it sends more.</summary>
+    public bool IsSaturated => _unconfirmed.Length > MaxUnconfirmedBytes;
 
     /// <summary>The bodies of the ParameterStatus messages that came with the confirmation; the user takes them.</summary>
     public List<byte[]> Parameters { get; } = [];
@@ -91,12 +99,14 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     public void Vacate() => (_image, IsConfirmed) = (null, false);
 
     /// <summary>Sends a session's state and, in the same write, the first bytes of its request.</summary>
-    public void HandOver(SessionImage image, ReadOnlySpan<byte> request, ArrayBufferWriter<byte> buffer)
+    /// <remarks>Unless the request is whole, no answer would carry the confirmation, so a Flush precedes it.</remarks>
+    public void HandOver(SessionImage image, ReadOnlySpan<byte> request, bool isWhole, ArrayBufferWriter<byte> buffer)
     {
         (_image, ProcessId) = (image, image.ProcessId);
         IsConfirmed = IsOutdated = false;
         _withUnnamed = request is not ([(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..]);
-        image.WriteHandover(buffer, _library, _withUnnamed);
+        image.WriteHandover(buffer, Library, _withUnnamed);
+        buffer.Write(isWhole ? default : Frames.Flush);
         buffer.Write(request);
         _unconfirmed.Append(request);
         Socket.Send(buffer.WrittenSpan);
@@ -105,11 +115,7 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Sends further bytes of the client.</summary>
     public void Send(ReadOnlySpan<byte> request)
     {
-        if (_unconfirmed.Length > MaxUnconfirmedBytes)
-        {
-            _unconfirmed.Clear();
-        }
-        else if (!_unconfirmed.IsEmpty)
+        if (!_unconfirmed.IsEmpty)
         {
             _unconfirmed.Append(request);
         }

@@ -22,8 +22,8 @@ internal static class Sections
     /// <summary>Reports: no other session may get the backend.</summary>
     public const char Private = 'R';
 
-    /// <summary>Reports: <c>idle_session_timeout</c> in ms.</summary>
-    public const char IdleTimeout = 'T';
+    /// <summary>Reports: <c>idle_session_timeout</c> in ms, and then <c>redoubt.replica_transactions</c>, in 4 bytes each.</summary>
+    public const char Options = 'T';
 
     /// <summary>Reports: a name, a zero, the time of the preparation in 8 bytes, and a definition.</summary>
     public const char Prepared = '+';
@@ -49,16 +49,34 @@ internal static class Sections
     /// <summary>The other opaque ones, in a handover's order: defaults, settings, generation, parameters and sequences.</summary>
     public const string Kept = "DSGPQ";
 
+    /// <summary>Reports: the backend is of a later release than 0.3.0. Only such a one knows the next five.</summary>
+    public const char Current = 'V';
+
+    /// <summary><see cref="Kept"/>, the numbers that sequences have reserved, and the loadable modules.</summary>
+    public const string AllKept = Kept + "HM";
+
+    /// <summary>Handovers: the session has logged in after the backend's last handover with this section.</summary>
+    public const char Newer = 'W';
+
+    /// <summary>Handovers: an ID in 8 bytes, and a definition or a <see cref="StatementDirectory"/> for the library.</summary>
+    public const char AddItem = 'l';
+
+    /// <summary>Handovers: the ID of an item that leaves the library.</summary>
+    public const char RemoveItem = 'x';
+
+    /// <summary>Handovers: the ID of the session's directory.</summary>
+    public const char Directory = 'm';
+
     /// <summary>Handovers: the session's process ID.</summary>
     public const char ProcessId = 'N';
 
     /// <summary>Handovers: empties the backend's library of definitions.</summary>
     public const char ClearLibrary = 'Z';
 
-    /// <summary>Handovers: a definition for the library's next slot.</summary>
+    /// <summary>Handovers to release 0.3.0: a definition for the library's next slot.</summary>
     public const char Definition = 'L';
 
-    /// <summary>Handovers: a slot, and then the name and the time as in <see cref="Prepared"/>.</summary>
+    /// <summary>Handovers to release 0.3.0: a slot, and then the name and the time as in <see cref="Prepared"/>.</summary>
     public const char Binding = 'B';
 
     private const int HeaderBytes = 5;

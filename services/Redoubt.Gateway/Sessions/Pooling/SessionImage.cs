@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using System.Text;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Sessions.State;
 
@@ -10,8 +9,9 @@ namespace Redoubt.Gateway.Sessions.Pooling;
 /// <summary>A pooled session's state as of the end of its last transaction. It depends on no backend and on no server.</summary>
 internal sealed class SessionImage(int processId, byte[] identity, StatementCatalog catalog)
 {
-    private readonly Bytes[] _kept = new Bytes[Sections.Kept.Length];
-    private readonly Dictionary<string, (byte[] Binding, StatementCatalog.Entry Definition)> _statements = new(StringComparer.Ordinal);
+    private readonly Bytes[] _kept = new Bytes[Sections.AllKept.Length];
+    private readonly StatementDirectory _statements = new(catalog);
+    private readonly long _loggedInAt = catalog.NextId();
     private Bytes _unnamed;
     private long _commitEnd;
     private FlushedWal? _commitIn;
@@ -25,6 +25,9 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
     public Obstacle? Obstacle { get; private set; }
 
     public int IdleTimeoutMs { get; private set; }
+
+    /// <summary><c>redoubt.replica_transactions</c>.</summary>
+    public bool HasReplicaTransactions { get; private set; }
 
     /// <summary>The WAL that has its last commit, if that was asynchronous and is not known to be flushed.</summary>
     public FlushedWal? UnflushedIn => _commitIn?.End < _commitEnd ? _commitIn : null;
@@ -41,35 +44,24 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
             case Sections.Unnamed:
                 _unnamed.Set(section);
                 break;
-            case Sections.IdleTimeout:
+            case Sections.Options:
+                HasReplicaTransactions = section is [_, _, _, _, 1, ..];
                 IdleTimeoutMs = BinaryPrimitives.ReadInt32LittleEndian(section);
                 break;
             case Sections.Obstacles:
                 Obstacle = section.IsEmpty ? null : SessionState.Parse([(byte)'2', .. section]).Obstacle;
                 break;
             case Sections.Prepared or Sections.Deallocated:
-                int nameEnd = section.IndexOf((byte)0), bindingEnd = nameEnd + 1 + sizeof(long);
-                string name = Encoding.Latin1.GetString(section[..nameEnd]);
-                if (_statements.Remove(name, out var former))
-                {
-                    catalog.Release(former.Definition);
-                }
-
-                if (tag == Sections.Prepared)
-                {
-                    _statements[name] = (section[..bindingEnd].ToArray(), catalog.Acquire(section[bindingEnd..]));
-                }
-
+                _statements.Apply(tag, section);
                 break;
-            case var _ when Sections.Kept.IndexOf(tag, StringComparison.Ordinal) is >= 0 and var index:
+            case var _ when Sections.AllKept.IndexOf(tag, StringComparison.Ordinal) is >= 0 and var index:
                 _kept[index].Set(section);
                 break;
         }
     }
 
     /// <summary>A statement's definition, which begins with its text and a zero; empty if there is none.</summary>
-    public ReadOnlySpan<byte> DefinitionOf(string name) =>
-        name.Length == 0 ? _unnamed.Span : _statements.TryGetValue(name, out var statement) ? statement.Definition.Bytes : default;
+    public ReadOnlySpan<byte> DefinitionOf(string name) => name.Length == 0 ? _unnamed.Span : _statements.DefinitionOf(name);
 
     public void NoteCommit(FlushedWal wal, long end) => (_commitIn, _commitEnd) = (wal, end);
 
@@ -94,15 +86,21 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
         output.Write<byte>([ReportReader.Type, 0, 0, 0, 0]);
         BinaryPrimitives.WriteInt32LittleEndian(number, processId);
         Sections.Write(output, Sections.ProcessId, number[..sizeof(int)]);
-        for (int i = 0; i < _kept.Length; i++)
+        for (int i = 0; i < (library.IsCurrent ? Sections.AllKept : Sections.Kept).Length; i++)
         {
-            Sections.Write(output, Sections.Kept[i], _kept[i].Span);
+            Sections.Write(output, Sections.AllKept[i], _kept[i].Span);
         }
 
         if (UnflushedIn is not null)
         {
             BinaryPrimitives.WriteInt64LittleEndian(number, _commitEnd);
             Sections.Write(output, Sections.Commit, number);
+        }
+
+        if (library.IsCurrent && library.RenewedAt < _loggedInAt)
+        {
+            library.RenewedAt = catalog.NextId();
+            Sections.Write(output, Sections.Newer, []);
         }
 
         library.Bind(output, _statements);
@@ -114,15 +112,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
     }
 
     /// <summary>The session has ended.</summary>
-    public void Release()
-    {
-        foreach (var (_, definition) in _statements.Values)
-        {
-            catalog.Release(definition);
-        }
-
-        _statements.Clear();
-    }
+    public void Release() => _statements.Release();
 
     // Keeps its array while that is neither too small nor far too large.
     private struct Bytes

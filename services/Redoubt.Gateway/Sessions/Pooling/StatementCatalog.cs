@@ -8,11 +8,14 @@ internal sealed class StatementCatalog : IEqualityComparer<byte[]>
 
     public StatementCatalog() => _entries = new(this);
 
+    /// <summary>A number that is higher than all before it.</summary>
+    public long NextId() => ++_lastId;
+
     /// <summary>Counts a use until <see cref="Release"/>.</summary>
     public Entry Acquire(ReadOnlySpan<byte> definition)
     {
         byte[] bytes = definition.ToArray();
-        var entry = _entries.GetValueOrDefault(bytes) ?? (_entries[bytes] = new Entry(++_lastId, bytes));
+        var entry = _entries.GetValueOrDefault(bytes) ?? (_entries[bytes] = new Entry(NextId(), bytes));
         entry.Uses++;
         return entry;
     }

@@ -3,39 +3,97 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
-/// <summary>The definitions that one backend has been sent, by their slots there. A full library is emptied.</summary>
-internal sealed class StatementLibrary
+/// <summary>The definitions and directories that one backend has been sent. It has all definitions of each such directory.</summary>
+/// <param name="isCurrent">See <see cref="Sections.Current"/>.</param>
+internal sealed class StatementLibrary(bool isCurrent)
 {
-    // Unless one session alone has more. Each may have a plan in the backend.
-    private const int MaxCount = 1024;
-    private const int MaxBytes = 8 << 20;
+    private const int MaxDefinitionBytes = 16 << 20;
+    private const int MaxDirectoryBytes = 4 << 20;
+    private const int BytesOfItem = 64;
 
-    private readonly Dictionary<long, int> _slots = [];
-    private int _bytes;
+    // Release 0.3.0 keeps a plan for each.
+    private const int MaxEarlierCount = 1024;
+
+    // By their IDs, with the slots that release 0.3.0 gives them.
+    private readonly Dictionary<long, int> _items = [];
+    private readonly Queue<(long Id, int Bytes)> _directories = new();
+    private int _definitionBytes;
+    private int _directoryBytes;
+
+    public bool IsCurrent => isCurrent;
+
+    /// <summary>When the backend last got <see cref="Sections.Newer"/>, as a <see cref="StatementCatalog.NextId"/>.</summary>
+    public long RenewedAt { get; set; }
 
     /// <summary>Writes the sections that give the backend these statements.</summary>
-    public void Bind(ArrayBufferWriter<byte> output, Dictionary<string, (byte[] Binding, StatementCatalog.Entry Definition)> statements)
+    public void Bind(ArrayBufferWriter<byte> output, StatementDirectory directory)
     {
-        if ((_slots.Count >= MaxCount || _bytes >= MaxBytes) && !statements.Values.All(each => _slots.ContainsKey(each.Definition.Id)))
+        if (directory.All.Count == 0)
         {
-            _slots.Clear();
-            _bytes = 0;
+            return;
+        }
+
+        if (!isCurrent)
+        {
+            AddDefinitions(output, directory);
+            foreach (var (binding, definition) in directory.All)
+            {
+                Write(output, Sections.Binding, _items[definition.Id], binding, sizeof(int));
+            }
+
+            return;
+        }
+
+        if (!_items.ContainsKey(directory.Id))
+        {
+            AddDefinitions(output, directory);
+            AddDirectory(output, directory);
+        }
+
+        Write(output, Sections.Directory, directory.Id, []);
+    }
+
+    private static void Write(ArrayBufferWriter<byte> output, char tag, long id, ReadOnlySpan<byte> rest, int idBytes = sizeof(long))
+    {
+        Span<byte> number = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(number, id);
+        Sections.Write(output, tag, number[..idBytes], rest);
+    }
+
+    private void AddDefinitions(ArrayBufferWriter<byte> output, StatementDirectory directory)
+    {
+        bool isFull = _definitionBytes >= MaxDefinitionBytes || (!isCurrent && _items.Count >= MaxEarlierCount);
+        if (isFull && !directory.All.All(statement => _items.ContainsKey(statement.Definition.Id)))
+        {
+            _items.Clear();
+            _directories.Clear();
+            _definitionBytes = _directoryBytes = 0;
             Sections.Write(output, Sections.ClearLibrary, []);
         }
 
-        Span<byte> number = stackalloc byte[sizeof(int)];
-        foreach (var (binding, definition) in statements.Values)
+        foreach (var (_, definition) in directory.All)
         {
-            if (!_slots.TryGetValue(definition.Id, out int slot))
+            if (_items.TryAdd(definition.Id, _items.Count))
             {
-                slot = _slots.Count;
-                _slots[definition.Id] = slot;
-                _bytes += definition.Bytes.Length;
-                Sections.Write(output, Sections.Definition, definition.Bytes);
+                _definitionBytes += definition.Bytes.Length + BytesOfItem;
+                var (tag, idBytes) = isCurrent ? (Sections.AddItem, sizeof(long)) : (Sections.Definition, 0);
+                Write(output, tag, definition.Id, definition.Bytes, idBytes);
             }
-
-            BinaryPrimitives.WriteInt32LittleEndian(number, slot);
-            Sections.Write(output, Sections.Binding, number, binding);
         }
+    }
+
+    private void AddDirectory(ArrayBufferWriter<byte> output, StatementDirectory directory)
+    {
+        while (_directoryBytes > MaxDirectoryBytes && _directories.TryDequeue(out var oldest))
+        {
+            _items.Remove(oldest.Id);
+            _directoryBytes -= oldest.Bytes;
+            Write(output, Sections.RemoveItem, oldest.Id, []);
+        }
+
+        _items[directory.Id] = 0;
+        _directories.Enqueue((directory.Id, directory.Table.Length + BytesOfItem));
+        _directoryBytes += directory.Table.Length + BytesOfItem;
+        Write(output, Sections.AddItem, directory.Id, directory.Table);
     }
 }

@@ -13,8 +13,14 @@ internal sealed class Floors(EventLoop loop, Route route, GatewayMetrics metrics
 
     private List<Action<ulong>> _waiting = [];
     private (ulong Lsn, long AskedAt, AgentLink? Link) _recent;
+    private (long Time, long HeardAt) _clock;
     private long _pausedUntil;
     private bool _isAsking;
+
+    public Visibility Visibility { get; } = new(loop, route);
+
+    /// <summary>No earlier than the primary's clock at the last floor, and no later than now; 0 before the first floor.</summary>
+    public long PrimaryTime => _clock.Time == 0 ? 0 : _clock.Time + (long)Stopwatch.GetElapsedTime(_clock.HeardAt).TotalMicroseconds;
 
     /// <summary>A floor that was asked for within the last second, and not just now, so that replicas have it; 0 without one.</summary>
     public ulong Recent => loop.Now - _recent.AskedAt < MaxAgeMs && _recent.Link == route.Primary?.Link ? _recent.Lsn : 0;
@@ -40,7 +46,15 @@ internal sealed class Floors(EventLoop loop, Route route, GatewayMetrics metrics
             _waiting = [];
             long askedAt = loop.Now, began = Stopwatch.GetTimestamp();
             var link = AreAvailable ? route.Primary?.Link : null;
-            ulong floor = link is null ? 0 : await link.AskFloorAsync(TimeSpan.FromMilliseconds(TimeoutMs));
+            var told = link is null ? null : await link.AskFloorAsync(isForVisible: false, TimeSpan.FromMilliseconds(TimeoutMs));
+            ulong floor = 0;
+            if (told is { Time: not 0 })
+            {
+                Visibility.Note(link!, told);
+                _clock = (told.Time, Stopwatch.GetTimestamp());
+                floor = Visibility.IsStalled && told.Visible < told.Lsn ? 0 : told.Lsn;
+            }
+
             if (floor != 0)
             {
                 metrics.FloorSeconds.Observe(Stopwatch.GetElapsedTime(began).TotalSeconds);

@@ -24,6 +24,15 @@ internal record struct ReadRequest
     /// <summary>Whether it executes a statement, and does not only prepare or describe one.</summary>
     public bool Executes { get; set; }
 
+    /// <summary>Whether a statement begins a transaction.</summary>
+    public bool Begins { get; set; }
+
+    /// <summary>Whether its last statement seems to end the transaction.</summary>
+    public bool Ends { get; set; }
+
+    /// <summary>Whether it binds a portal that it does not execute, and whose snapshot no other server has.</summary>
+    public bool LeavesPortal { get; set; }
+
     /// <summary>See <see cref="StatementHint.Shape"/>.</summary>
     public int Shape { get; set; }
 }

@@ -24,6 +24,12 @@ internal sealed class ReplicaAnswer
     /// <summary>The first ErrorResponse.</summary>
     public Message? Error { get; private set; }
 
+    /// <summary>How many have completed.</summary>
+    public int Commands { get; private set; }
+
+    /// <summary>How many of those were queries.</summary>
+    public int Reads { get; private set; }
+
     /// <summary>Whether it has left a portal with more rows.</summary>
     public bool IsSuspended { get; private set; }
 
@@ -51,6 +57,7 @@ internal sealed class ReplicaAnswer
         Bytes.Clear();
         Parameters.Clear();
         (Verdict, Error, IsSuspended, HasObstacle, HasTraces, Status) = (default, null, false, false, false, default);
+        Commands = Reads = 0;
     }
 
     /// <summary>Takes a whole message.</summary>
@@ -67,7 +74,7 @@ internal sealed class ReplicaAnswer
                 return;
             case (byte)'E':
                 Error ??= new Message(message.ToArray());
-                return;
+                break;
             case (byte)'S':
                 // A handover lists all. Only a reload can have changed one, and the others describe the server.
                 if (!AwaitsConfirmation || body.StartsWith("DateStyle\0"u8) || body.StartsWith("TimeZone\0"u8)
@@ -82,6 +89,8 @@ internal sealed class ReplicaAnswer
         if (!AwaitsConfirmation)
         {
             IsSuspended |= message[0] == 's';
+            Commands += message[0] is (byte)'C' or (byte)'s' ? 1 : 0;
+            Reads += Frames.EndsRead((char)message[0], body) ? 1 : 0;
             Status = message[0] == 'Z' ? (char)body[0] : Status;
             Bytes.Append(message);
         }
@@ -95,7 +104,7 @@ internal sealed class ReplicaAnswer
             AwaitsConfirmation &= tag != Sections.Confirmed;
             HasObstacle |= tag == Sections.Obstacles && !section.IsEmpty;
             HasTraces |= tag == Sections.Private;
-            if (tag is 'S' or 'Q' or Sections.Prepared or Sections.Deallocated or Sections.Unnamed or Sections.IdleTimeout)
+            if (tag is 'S' or 'Q' or 'H' or 'M' or Sections.Prepared or Sections.Deallocated or Sections.Unnamed or Sections.Options)
             {
                 Changes.Add((tag, section.ToArray()));
             }

@@ -10,22 +10,25 @@ namespace Redoubt.Gateway.Sessions.Reads;
 /// <summary>A backend on a replica. It runs one request at a time, and collects the answer.</summary>
 internal sealed class ReplicaBackend : ISocketOwner
 {
+    private const int CancelAgainMs = 100;
+
     private static readonly byte[] Rollback = new MessageBuilder('Q').Text("ROLLBACK").ToArray();
 
     private readonly Backend _backend;
     private readonly RelaySocket _socket;
-    private readonly StatementLibrary _library = new();
+    private readonly StatementLibrary _library;
     private readonly ByteQueue _input = new();
     private IUser? _user;
     private bool _isRunning;
     private bool _isInTransaction;
     private bool _isSpoiled;
+    private bool _isCancelled;
 
     /// <summary>Takes over a backend with a <see cref="Backend.Report"/>; only in work that was posted to the loop.</summary>
     public ReplicaBackend(ReplicaPool pool, Backend backend, StartupPacket startup)
     {
         var pooled = new PooledBackend(pool.Shared.Loop, backend, startup, this);
-        (Pool, Key, _backend, _socket) = (pool, pooled.Key, backend, pooled.Socket);
+        (Pool, Key, _backend, _socket, _library) = (pool, pooled.Key, backend, pooled.Socket, pooled.Library);
         Node = new LinkedListNode<ReplicaBackend>(this);
     }
 
@@ -49,6 +52,9 @@ internal sealed class ReplicaBackend : ISocketOwner
     /// <summary>In its pool's list while it is idle.</summary>
     public LinkedListNode<ReplicaBackend> Node { get; }
 
+    /// <inheritdoc cref="Sections.Current"/>
+    public bool IsCurrent => _library.IsCurrent;
+
     public long IdleSince { get; set; }
 
     /// <summary>Counts the handovers, so that a session can tell whether the backend still has its state.</summary>
@@ -66,7 +72,7 @@ internal sealed class ReplicaBackend : ISocketOwner
     /// <param name="request">A whole one.</param>
     public void Run(IUser user, byte[] order, SessionImage? image, ReadOnlySpan<byte> request)
     {
-        (_user, _isRunning) = (user, true);
+        (_user, _isRunning, _isCancelled) = (user, true, false);
         var buffer = Pool.Shared.TakeBuffer();
         if (image is not null)
         {
@@ -82,6 +88,16 @@ internal sealed class ReplicaBackend : ISocketOwner
 
         buffer.Write(request);
         _socket.Send([.. order, .. buffer.WrittenSpan]);
+    }
+
+    /// <summary>Cancels the running statement. The signal may arrive late, so no other session gets the backend.</summary>
+    public void Cancel()
+    {
+        if (_isRunning && !_isCancelled)
+        {
+            _isSpoiled = _isCancelled = true;
+            Pool.Shared.Loop.Post(() => _ = CancelAsync());
+        }
     }
 
     /// <summary>Its user is done with it. What is under way is given up.</summary>
@@ -128,9 +144,16 @@ internal sealed class ReplicaBackend : ISocketOwner
         _input.Append(data);
         for (int size; !IsClosed && (size = Frames.SizeOfFirst(_input.Span)) > 0;)
         {
+            // A whole answer may be waiting for the primary. What follows it is the backend's last word.
+            if (Answer.Status != default)
+            {
+                Lose();
+                return;
+            }
+
             Answer.Add(_input.Span[..size]);
             _input.Consume(size);
-            if (Answer.Status != default)
+            if (Answer.Status != default && _isRunning)
             {
                 (_isRunning, _isInTransaction) = (false, Answer.Status != 'I');
                 _isSpoiled |= Answer.HasObstacle || Answer.HasTraces;
@@ -155,6 +178,16 @@ internal sealed class ReplicaBackend : ISocketOwner
     {
         Close();
         _user?.OnFault(exception);
+    }
+
+    // PostgreSQL ignores a signal that comes while the backend waits for the floor.
+    private async Task CancelAsync()
+    {
+        while (_isRunning && _isCancelled && !IsClosed)
+        {
+            await _backend.CancelAsync();
+            await Task.Delay(CancelAgainMs);
+        }
     }
 
     private void Finish()

@@ -101,7 +101,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
     /// <summary>Its link has ended.</summary>
     public void Close() => _all.ToList().ForEach(backend => backend.Lose());
 
-    private bool CloseOneIdle()
+    public bool CloseOneIdle()
     {
         var oldest = _shares.Values.Select(share => share.Idle.First?.Value).OfType<ReplicaBackend>().MinBy(backend => backend.IdleSince);
         oldest?.Close();
@@ -144,7 +144,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         }
 
         var backend = new ReplicaBackend(this, opened, connector.Startup);
-        if (backend.Key != key)
+        if (backend.Key != key || !backend.IsCurrent)
         {
             backend.Close();
             return null;

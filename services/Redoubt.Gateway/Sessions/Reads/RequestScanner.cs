@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Sessions.Pooling;
+using static Redoubt.Gateway.Relay.Frames;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
@@ -12,12 +13,14 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
 {
     private readonly Dictionary<string, StatementHint> _ofRequest = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StatementHint> _ofTransaction = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _unexecuted = new(StringComparer.Ordinal);
 
     public ReadRequest Scan(ReadOnlySpan<byte> held)
     {
         ReadRequest request = default;
         bool hasFlush = false;
         _ofRequest.Clear();
+        _unexecuted.Clear();
         for (int at = 0; ;)
         {
             var rest = held[at..];
@@ -40,7 +43,7 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
             hasFlush |= type == 'H';
             if (type is 'Q' or 'S')
             {
-                return request with { Length = at };
+                return request with { Length = at, LeavesPortal = _unexecuted.Count > 0 };
             }
         }
     }
@@ -57,13 +60,6 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
     /// <summary>The transaction is over, so the image has its statements.</summary>
     public void ForgetStatements() => _ofTransaction.Clear();
 
-    private static ReadOnlySpan<byte> TakeString(scoped ref ReadOnlySpan<byte> body)
-    {
-        var text = body.IndexOf((byte)0) is >= 0 and var end ? body[..end] : body;
-        body = body[Math.Min(text.Length + 1, body.Length)..];
-        return text;
-    }
-
     private void Note(ref ReadRequest request, char type, ReadOnlySpan<byte> body)
     {
         StatementHint hint;
@@ -77,14 +73,14 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
                 hint = _ofRequest[name] = StatementHint.Of(TakeString(ref body));
                 break;
             case 'B':
-                TakeString(ref body);
+                _unexecuted.Add(Encoding.Latin1.GetString(TakeString(ref body)));
                 hint = Find(TakeString(ref body));
                 break;
             case 'D' when body is [(byte)'S', ..]:
                 body = body[1..];
                 hint = Find(TakeString(ref body));
                 break;
-            case 'E' when !request.Executes:
+            case 'E' when !_unexecuted.Remove(Encoding.Latin1.GetString(TakeString(ref body))):
                 hint = default; // of a portal from an earlier request
                 break;
             default:
@@ -97,6 +93,8 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
             request.RollsBack = hint.Kind == StatementKind.Rollback;
         }
 
+        request.Begins |= hint.Begins;
+        request.Ends = hint.Ends;
         request.First ??= hint.Kind;
         request.HasOther |= hint.Kind != StatementKind.Read;
         request.MayRead |= !hint.IsControl;

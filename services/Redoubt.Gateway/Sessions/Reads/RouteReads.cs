@@ -12,6 +12,7 @@ internal sealed class RouteReads(PoolResources shared, Route route, GatewayMetri
     private readonly List<ReplicaPool> _pools = [];
     private (int Shape, long Until)[]? _refused;
     private int _turn;
+    private AgentLink? _link;
 
     public GatewayReads Mode => route.Primary?.State.Reads ?? GatewayReads.Primary;
 
@@ -30,6 +31,23 @@ internal sealed class RouteReads(PoolResources shared, Route route, GatewayMetri
         _pools.RemoveAll(gone.Contains);
         _pools.AddRange([.. linked.Except(_pools.Select(pool => pool.Replica)).Select(replica => new ReplicaPool(shared, route, replica))]);
         gone.ForEach(pool => pool.Close());
+    }
+
+    /// <summary>Without a link the sessions were not listed, and a lock-out may have missed them. A new backend needs a login.</summary>
+    public void PrimaryChanged()
+    {
+        while (_link != route.Primary?.Link && _pools.Exists(pool => pool.CloseOneIdle()))
+        {
+            // Until none is left.
+        }
+
+        _link = route.Primary?.Link;
+    }
+
+    public void CountOnPrimary(int reads, string reason)
+    {
+        metrics.ReadsOnPrimary.Inc(reads);
+        metrics.ReadFallbacks.WithLabels(reason).Inc(reads);
     }
 
     /// <summary>The least busy replica that takes reads, unless the preferred one does; null without one.</summary>

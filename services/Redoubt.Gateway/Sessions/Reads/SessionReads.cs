@@ -1,5 +1,6 @@
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Sessions.Pooling;
 using Redoubt.Gateway.Wire;
 
@@ -23,6 +24,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     private byte[]? _request;
     private ReadRequest _scan;
     private Freshness _freshness;
+    private AgentLink? _link;
+    private Interruption? _stop;
 
     // Borrowed for a request, or for the open transaction.
     private ReplicaBackend? _backend;
@@ -45,6 +48,18 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     /// <summary>An open transaction that has lost its replica. The primary must repeat it before the client's next request.</summary>
     public TransactionLog? Move => _backend is null ? _log : null;
 
+    /// <summary>The one that is under way.</summary>
+    public byte[]? Request => _request;
+
+    /// <summary>Of a transaction that has begun on a replica; null without one.</summary>
+    public long? TransactionBegan => _log?.Verdict.Began;
+
+    /// <summary>Why the primary has got the last request that it has got.</summary>
+    public string? Reason { get; private set; }
+
+    /// <summary>What must precede the held request on the primary, which has been cancelled on a replica; otherwise null.</summary>
+    public byte[]? OrderForPrimary => _stop is { } stop ? ReadOrder.Interrupt(stop) : null;
+
     /// <summary>Starts the first held request on a replica, if it belongs there. Call it while the primary has nothing to answer.</summary>
     /// <param name="canStart">False while the client does not take the last answer.</param>
     /// <returns>False if the held bytes are for the primary.</returns>
@@ -57,7 +72,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
 
         if (_log is null && (!route.IsOn || member.Obstacle is not null || member.Image.UnflushedIn is not null))
         {
-            _isForPrimary = true;
+            (_isForPrimary, Reason) = (true, !route.IsOn ? "unavailable" : member.Obstacle is null ? "unflushed" : "pinned");
             return false;
         }
 
@@ -73,6 +88,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         if (_log is null && (!isCandidate || _scan.Length == 0))
         {
             _isForPrimary = true;
+            Reason = _scan.Begins ? "transaction" : _scan.HasOther ? "mixed"
+                : isCandidate || _scan.First is null ? "unsuitable" : "mode";
             return false;
         }
 
@@ -95,24 +112,32 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     }
 
     /// <summary>The primary has got a request, so the session may have changed, and may have seen anything.</summary>
-    public void NotePrimary() => (_isForPrimary, _last, _home) = (false, default, null);
+    public void NotePrimary() => (_isForPrimary, _last, _home, _stop) = (false, default, null, _log is null ? null : _stop);
 
     /// <summary>The gateway answers the held requests with an error.</summary>
     /// <returns>Whether that fails an open transaction.</returns>
     public bool NoteDiscarded()
     {
-        _isForPrimary = false;
+        (_isForPrimary, _stop) = (false, null);
         Move?.Fail();
         return Move is not null;
     }
 
-    /// <summary>A cancel request has come. What is under way is held again, for the session to discard.</summary>
-    public void Cancel()
+    /// <summary>A cancel request has come.</summary>
+    /// <returns>Whether a request is under way, which then ends as on one server. Otherwise the held ones must be discarded.</returns>
+    public bool Cancel()
     {
-        if (IsUnderWay || (_backend is not null && !held.IsEmpty))
+        if (IsUnderWay)
+        {
+            _stop ??= new Interruption(After: 0, IsTimeout: false);
+            _backend?.Cancel();
+        }
+        else if (_backend is not null && !held.IsEmpty)
         {
             Withdraw();
         }
+
+        return IsUnderWay;
     }
 
     public void Dispose()
@@ -138,16 +163,16 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
 
         string? reason = Judge(answer);
+        if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014")
+        {
+            // A failed transaction belongs on the primary, which must not take as long again to get there.
+            _stop = new Interruption(answer.Commands, IsTimeout: _stop is null);
+            reason = answer.Status == 'I' ? null : reason;
+        }
+
         if (reason is null)
         {
-            Accept(backend, answer);
-        }
-        else if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014"
-            && held.IsEmpty && (_log is null ? answer.Status == 'I' && !_scan.HasOther : answer.Status == 'E'))
-        {
-            // The primary would take as long again to reach statement_timeout. It must if the request has committed before that.
-            Withdraw();
-            member.Session.FailRequests(error.Bytes);
+            AcceptWhenVisible(backend, answer);
         }
         else
         {
@@ -181,14 +206,17 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     private bool IsCandidate(ReadRequest request) => request switch
     {
         { First: null } => request.IsArriving,
-        { First: StatementKind.BeginReadOnly } => true,
-        { First: StatementKind.Begin } => session.IsReadOnlyByDefault,
+        { First: StatementKind.BeginReadOnly } => MayBegin(request),
+        { First: StatementKind.Begin } => session.IsReadOnlyByDefault && MayBegin(request),
         { First: StatementKind.Read, HasOther: false } => route.Mode == GatewayReads.Auto || session.IsReadOnlyByDefault,
         _ => false,
     };
 
+    private bool MayBegin(ReadRequest request) => member.Image.HasReplicaTransactions || request.Ends || request.IsArriving;
+
     private void Start()
     {
+        _link = member.Session.Connector.Route.Primary?.Link;
         byte[] request = _request!;
         var pool = _backend?.Pool ?? route.Choose(_wanted == Freshness.Session ? _home : null);
         if (request.Length == 0 || _log?.IsFull == true || (_log is null && route.WasRefused(Shape)))
@@ -199,14 +227,14 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         {
             FallBack("unavailable");
         }
-        else if (!_scan.MayRead)
+        else if (!_scan.MayRead && !_scan.Begins)
         {
-            Borrow(pool, ReadOrder.Read(0, _freshness = Freshness.None));
+            Borrow(pool, 0, Freshness.None);
         }
         else if ((_wanted == Freshness.Eventual || (_wanted == Freshness.Session && pool == _home))
             && route.Floors.Recent is > 0 and var recent)
         {
-            Borrow(pool, ReadOrder.Read(recent, _freshness = _wanted));
+            Borrow(pool, recent, _wanted);
         }
         else if (!route.Floors.AreAvailable)
         {
@@ -227,7 +255,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
                 }
                 else
                 {
-                    Borrow(pool, ReadOrder.Read(floor, _freshness = Freshness.Global));
+                    Borrow(pool, floor, Freshness.Global);
                 }
             }));
         }
@@ -252,8 +280,9 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         return isWanted;
     }
 
-    private void Borrow(ReplicaPool pool, byte[] order)
+    private void Borrow(ReplicaPool pool, ulong floor, Freshness freshness)
     {
+        _freshness = freshness;
         byte[] request = _request!;
         if (_backend is null && !pool.Replica.IsServing)
         {
@@ -261,7 +290,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
         else if ((_backend ?? pool.Borrow(member.Pool.Key, _last.Backend)) is { } backend)
         {
-            Run(backend, order);
+            Run(backend, floor);
         }
         else if (!pool.TryOpen(member.Pool.Key, member.Session.Connector, Opened))
         {
@@ -270,15 +299,16 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
 
         void Opened(ReplicaBackend? opened)
         {
-            if (!Continue(request, opened is null or { IsClosed: true } ? () => FallBack("unavailable") : () => Run(opened, order)))
+            if (!Continue(request, opened is null or { IsClosed: true } ? () => FallBack("unavailable") : () => Run(opened, floor)))
             {
                 opened?.Release();
             }
         }
     }
 
-    private void Run(ReplicaBackend backend, byte[] order)
+    private void Run(ReplicaBackend backend, ulong floor)
     {
+        byte[] order = ReadOrder.Read(floor, _freshness, floor == 0 ? 0 : route.Floors.PrimaryTime, _stop);
         _backend = backend;
         backend.Run(this, order, _last == (backend, backend.Handovers) ? null : member.Image, _request);
         _last = (backend, backend.Handovers);
@@ -293,20 +323,31 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         { Error: { } error } => ErrorResponse.Field(error.Body, 'C') is "25006" or "0A000" ? "unsuitable" : "error",
 
         // The primary could not continue that portal.
-        { IsSuspended: true, Status: 'T' } => "unsuitable",
+        { Status: 'T' } when answer.IsSuspended || _scan.LeavesPortal => "unsuitable",
         _ => null,
     };
+
+    private void AcceptWhenVisible(ReplicaBackend backend, ReplicaAnswer answer)
+    {
+        byte[] request = _request!;
+        var visibility = route.Floors.Visibility;
+        if (!_scan.MayRead || _freshness == Freshness.Eventual || visibility.Covers(_link!, answer.Verdict.Replayed))
+        {
+            Accept(backend, answer);
+        }
+        else
+        {
+            visibility.Await(_link!, answer.Verdict.Replayed, isVisible =>
+                Continue(request, isVisible ? () => Accept(backend, answer) : () => FallBack("floor")));
+        }
+    }
 
     private void Accept(ReplicaBackend backend, ReplicaAnswer answer)
     {
         byte[] request = _request!;
-        _request = null;
+        (_request, _stop) = (null, null);
         _home = _freshness == Freshness.Global ? backend.Pool : _scan.MayRead && _home != backend.Pool ? null : _home;
-        if (_scan.MayRead)
-        {
-            route.Metrics.ReadsOnReplicas.Inc();
-        }
-
+        route.Metrics.ReadsOnReplicas.Inc(answer.Reads);
         session.Deliver(answer);
         if (answer.Status == 'I')
         {
@@ -327,12 +368,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
 
     private void FallBack(string reason)
     {
-        if (IsUnderWay && _scan.MayRead)
-        {
-            route.Metrics.ReadsOnPrimary.Inc();
-            route.Metrics.ReadFallbacks.WithLabels(reason).Inc();
-        }
-
+        Reason = reason;
         Withdraw();
         if (!_isTaking)
         {

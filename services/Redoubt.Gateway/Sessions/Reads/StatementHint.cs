@@ -10,7 +10,23 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
 {
     private const int MaxHashedBytes = 4096;
 
+    /// <summary>Whether its last command seems to end a transaction.</summary>
+    public bool Ends { get; init; }
+
+    /// <summary>Whether its first command begins one, in any mode.</summary>
+    public bool Begins { get; init; }
+
     public static StatementHint Of(ReadOnlySpan<byte> text)
+    {
+        var commands = text.TrimEnd("; \t\r\n"u8);
+        var last = commands[(commands.LastIndexOf((byte)';') + 1)..];
+        return OfFirst(text) with { Ends = IsEnd(Next(ref last)) };
+    }
+
+    private static bool IsEnd(ReadOnlySpan<byte> word) =>
+        Is(word, "COMMIT") || Is(word, "END") || Is(word, "ROLLBACK") || Is(word, "ABORT");
+
+    private static StatementHint OfFirst(ReadOnlySpan<byte> text)
     {
         var rest = text;
         var word = Next(ref rest);
@@ -36,10 +52,10 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
             }
 
             // A replica takes such a transaction only as a whole.
-            return new(hasOneSnapshot && IsOver(rest) ? StatementKind.Other : kind, IsOver(rest), ShapeOf(text));
+            return new(hasOneSnapshot && IsOver(rest) ? StatementKind.Other : kind, IsOver(rest), ShapeOf(text)) { Begins = true };
         }
 
-        if (Is(word, "COMMIT") || Is(word, "END") || Is(word, "ROLLBACK") || Is(word, "ABORT"))
+        if (IsEnd(word))
         {
             var kind = Is(word, "COMMIT") || Is(word, "END") ? StatementKind.End : StatementKind.Rollback;
             _ = Skip(ref rest, "WORK") || Skip(ref rest, "TRANSACTION");

@@ -20,7 +20,9 @@ internal sealed class TransactionLog
     private readonly List<byte[]> _steps = [];
     private int _bytes;
     private int _next;
-    private long _began;
+
+    /// <summary>Of its last request.</summary>
+    public Verdict Verdict { get; private set; }
 
     public bool IsFull => _bytes > MaxBytes;
 
@@ -34,7 +36,7 @@ internal sealed class TransactionLog
     public void Add(byte[] request, Verdict verdict)
     {
         _steps.Add(request);
-        (_bytes, _began) = (_bytes + request.Length + BytesOfStep, verdict.Began);
+        (_bytes, Verdict) = (_bytes + request.Length + BytesOfStep, verdict);
     }
 
     /// <summary>The client has been told that the transaction has failed.</summary>
@@ -47,7 +49,7 @@ internal sealed class TransactionLog
     }
 
     /// <summary>The next step for the primary; null after the last.</summary>
-    public (byte[] Order, byte[] Request)? Next()
+    public (byte[] Order, byte[] Request)? Next(bool isCurrent)
     {
         if (_next == _steps.Count && Error is not null && _steps[^1] != Aborts)
         {
@@ -55,7 +57,7 @@ internal sealed class TransactionLog
         }
 
         IsRepeating = _next < _steps.Count;
-        return IsRepeating ? (ReadOrder.Repeat(_began), _steps[_next]) : null;
+        return IsRepeating ? (ReadOrder.Repeat(Verdict, isCurrent), _steps[_next]) : null;
     }
 
     /// <summary>Takes a message of the primary's answer to a step.</summary>

@@ -6,7 +6,9 @@ namespace Redoubt.Gateway.Sessions.Reads;
 /// <param name="Outcome">One of the constants; 0 without a verdict.</param>
 /// <param name="Wanted">The session's <c>redoubt.read_consistency</c> now.</param>
 /// <param name="Began">The start of the transaction, as PostgreSQL counts time.</param>
-internal readonly record struct Verdict(char Outcome, Freshness Wanted, long Began)
+/// <param name="Proof">Of that start, for the primary.</param>
+/// <param name="Replayed">The request has seen no commit after this LSN.</param>
+internal readonly record struct Verdict(char Outcome, Freshness Wanted, long Began, ulong Proof, ulong Replayed)
 {
     public const char Accepted = 'A';
     public const char Behind = 'B';
@@ -15,7 +17,12 @@ internal readonly record struct Verdict(char Outcome, Freshness Wanted, long Beg
     /// <summary>The session has made its consistency stricter than the floor that it was given.</summary>
     public const char TooRelaxed = 'C';
 
-    public static Verdict Parse(ReadOnlySpan<byte> body) => body is [_, _, _, _, _, _, _, _, var outcome, var wanted]
-        ? new((char)outcome, (Freshness)wanted, BinaryPrimitives.ReadInt64LittleEndian(body))
-        : default;
+    private const int Bytes = 26;
+
+    public static Verdict Parse(ReadOnlySpan<byte> body) => body.Length != Bytes ? default : new(
+        (char)body[8],
+        (Freshness)body[9],
+        BinaryPrimitives.ReadInt64LittleEndian(body),
+        BinaryPrimitives.ReadUInt64LittleEndian(body[10..]),
+        BinaryPrimitives.ReadUInt64LittleEndian(body[18..]));
 }

@@ -7,13 +7,14 @@ namespace Redoubt.Tools.Bench.Gateway;
 internal static class GatewayBench
 {
     /// <summary>The values of <c>--part</c>.</summary>
-    public static readonly string[] Parts = [Wake, Idle, Throughput, Connections, Pool, Reads, Switchover];
+    public static readonly string[] Parts = [Wake, Idle, Throughput, Connections, Pool, State, Reads, Switchover];
 
     private const string Wake = "wake";
     private const string Idle = "idle";
     private const string Throughput = "throughput";
     private const string Connections = "connections";
     private const string Pool = "pool";
+    private const string State = "state";
     private const string Reads = "reads";
     private const string Switchover = "switchover";
 
@@ -31,6 +32,7 @@ internal static class GatewayBench
             (Throughput, () => ProxyThroughput.RunAsync(report, cluster, options, cancellation)),
             (Connections, () => IdleConnections.RunAsync(report, cluster, options, own.Connections, cancellation)),
             (Pool, () => new PoolBench(cluster, options, own.Connections).RunAsync(report, cancellation)),
+            (State, () => new SessionStateBench(cluster, options).RunAsync(report, cancellation)),
             (Reads, () => new ReplicaReadsBench(cluster, options).RunAsync(report, cancellation)),
             (Switchover, () => SwitchoverPause.RunAsync(report, cluster, options, own.SlowRounds, cancellation)),
         ];

@@ -52,7 +52,7 @@ internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions optio
         await Task.WhenAll(writing, reading);
         var (whole, latencies) = await reading;
 
-        // The gateway also counts the requests that prepare the statement, and only those that it takes for reads.
+        // With --reads primary the gateway counts nothing.
         var after = await CountsAsync();
         long reads = Math.Max(whole.Transactions, after.All - before.All);
         return new Figures(reads, after.OnReplica - before.OnReplica, latencies, (await writing).Tps);

@@ -1,0 +1,37 @@
+namespace Redoubt.Control.Gateway;
+
+/// <summary>A gateway's session, for <c>pg_stat_activity</c>. Times are the gateway's <see cref="Values.PostgresClock"/>, or 0.</summary>
+/// <param name="ProcessId">The session's.</param>
+/// <param name="Database">Its name at the login.</param>
+/// <param name="Role">The same.</param>
+/// <param name="Application"><c>application_name</c>.</param>
+/// <param name="Address">The client's.</param>
+/// <param name="Port">The same.</param>
+/// <param name="Query">The beginning of its last statement, in the client's encoding.</param>
+public sealed record ListedSession(
+    int ProcessId, string Database, string Role, string Application, string Address, int Port, ReadOnlyMemory<byte> Query)
+{
+    /// <summary>The database's OID in the lower half, and the role's in the upper; 0 unless the session is pooled.</summary>
+    public long Oids { get; init; }
+
+    /// <summary>Whether the client uses TLS.</summary>
+    public bool HasTls { get; init; }
+
+    /// <summary>What it does.</summary>
+    public SessionActivity Activity { get; init; }
+
+    /// <summary>Whether a backend on the primary, if it has one, knows nothing of its last request.</summary>
+    public bool IsElsewhere { get; init; }
+
+    /// <summary><c>backend_start</c>.</summary>
+    public long LoggedIn { get; init; }
+
+    /// <summary><c>xact_start</c>.</summary>
+    public long TransactionBegan { get; init; }
+
+    /// <summary><c>query_start</c>.</summary>
+    public long QueryBegan { get; init; }
+
+    /// <summary><c>state_change</c>.</summary>
+    public long Changed { get; init; }
+}

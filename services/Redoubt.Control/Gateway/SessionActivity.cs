@@ -1,0 +1,17 @@
+namespace Redoubt.Control.Gateway;
+
+/// <summary>What a session does apart from the primary, as pgshim's session_activity.c numbers it.</summary>
+public enum SessionActivity
+{
+    /// <summary>Nothing.</summary>
+    Idle,
+
+    /// <summary>Its transaction has begun on a replica.</summary>
+    InTransaction,
+
+    /// <summary>Its request waits for a backend.</summary>
+    Queued,
+
+    /// <summary>A replica has its request.</summary>
+    Reading,
+}

@@ -1,0 +1,141 @@
+using System.Diagnostics;
+using Npgsql;
+using Redoubt.Local.Clusters;
+
+namespace Redoubt.Tools.Bench.Gateway;
+
+/// <summary>What handovers cost when sessions have much state, or different state.</summary>
+internal sealed class SessionStateBench(BenchCluster cluster, BenchOptions options)
+{
+    private const int Texts = 1500;
+    private const int Many = 1000;
+    private const int Few = 10;
+    private const int ClientsInTurn = 8;
+    private const int Tenants = 200;
+    private const int Backends = 20;
+
+    private static readonly string Schema = $"""
+        DO $$ BEGIN FOR n IN 0..{Tenants - 1} LOOP
+          EXECUTE format('CREATE SCHEMA tenant%s CREATE TABLE account (id int PRIMARY KEY, amount numeric(10, 2))', n);
+          EXECUTE format('INSERT INTO tenant%s.account SELECT generate_series(1, 100), %s', n, n);
+        END LOOP; END $$;
+        SET search_path = tenant0;
+        CREATE FUNCTION public.balance(wanted int) RETURNS numeric STABLE LANGUAGE plpgsql
+          AS 'DECLARE v account.amount%TYPE; BEGIN SELECT amount INTO v FROM account WHERE id = wanted; RETURN v; END';
+        RESET search_path
+        """;
+
+    private readonly List<NpgsqlConnection> _clients = [];
+
+    public async Task RunAsync(BenchReport report, CancellationToken cancellation)
+    {
+        await BenchSql.ExecuteAsync(cluster.ConnectionString, Schema, cancellation);
+        var plain = new LocalGatewaySpec(GatewayBench.PortOf(cluster));
+        try
+        {
+            await cluster.Supervisor.SetGatewayAsync(plain with { PoolSize = 1 });
+            await CompareStatementsAsync(report, cancellation);
+            await cluster.Supervisor.SetGatewayAsync(plain with { PoolSize = Backends });
+            await CompareTenantsAsync(report, cancellation);
+        }
+        finally
+        {
+            _clients.ForEach(client => client.Dispose());
+        }
+
+        await cluster.Supervisor.SetGatewayAsync(plain);
+    }
+
+    private static async Task<NpgsqlCommand> PrepareAsync(NpgsqlConnection client, string sql, CancellationToken cancellation)
+    {
+        var command = new NpgsqlCommand(sql, client) { Parameters = { new NpgsqlParameter<int> { TypedValue = 1 } } };
+        await command.PrepareAsync(cancellation);
+        return command;
+    }
+
+    private static async Task<double> MedianMsAsync(List<NpgsqlCommand[]> clients, CancellationToken cancellation)
+    {
+        List<double> times = [];
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalSeconds < 1;)
+        {
+            var statements = clients[times.Count % clients.Count];
+            long began = Stopwatch.GetTimestamp();
+            await statements[Random.Shared.Next(statements.Length)].ExecuteScalarAsync(cancellation);
+            times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        }
+
+        return LatencyFigures.Of(times).MedianMs;
+    }
+
+    private static async Task<double> RateAsync(NpgsqlCommand[] clients, CancellationToken cancellation)
+    {
+        int done = 0;
+        var clock = Stopwatch.StartNew();
+        await Task.WhenAll(clients.Select(async statement =>
+        {
+            for (; clock.Elapsed.TotalSeconds < 1; Interlocked.Increment(ref done))
+            {
+                await statement.ExecuteScalarAsync(cancellation);
+            }
+        }));
+        return done / clock.Elapsed.TotalSeconds;
+    }
+
+    private async Task CompareStatementsAsync(BenchReport report, CancellationToken cancellation)
+    {
+        options.Say("state: preparing statements");
+        List<NpgsqlCommand[]> many = [], few = [];
+        for (int i = 0; i < 2 * ClientsInTurn; i++)
+        {
+            var client = await OpenAsync(tenant: 0, cancellation);
+            List<NpgsqlCommand> statements = [];
+            foreach (int text in Enumerable.Range(0, Texts).Shuffle().Take(i < ClientsInTurn ? Many : Few))
+            {
+                statements.Add(await PrepareAsync(client, $"SELECT amount AS c{text} FROM account WHERE id = $1", cancellation));
+            }
+
+            (i < ClientsInTurn ? many : few).Add([.. statements]);
+        }
+
+        var rounds = await AlternateAsync(() => MedianMsAsync(many, cancellation), () => MedianMsAsync(few, cancellation));
+        report.Add($"read with {Many} prepared statements, p50", "ms", rounds, $"the same with {Few}");
+    }
+
+    private async Task CompareTenantsAsync(BenchReport report, CancellationToken cancellation)
+    {
+        options.Say("state: opening the tenants' clients");
+        List<NpgsqlConnection> clients = [];
+        while (clients.Count < 2 * Tenants)
+        {
+            clients.Add(await OpenAsync(clients.Count < Tenants ? clients.Count : 0, cancellation));
+        }
+
+        foreach (var (name, sql) in new[] { ("read", "SELECT amount FROM account WHERE id = $1"), ("PL/pgSQL call", "SELECT balance($1)") })
+        {
+            var all = await Task.WhenAll(clients.Select(client => PrepareAsync(client, sql, cancellation)));
+            var rounds = await AlternateAsync(() => RateAsync(all[..Tenants], cancellation), () => RateAsync(all[Tenants..], cancellation));
+            report.Add($"{Tenants} tenants on {Backends} backends, {name}", "tps", rounds, "the same with one schema");
+        }
+    }
+
+    // The first round is the warm-up.
+    private async Task<List<(double, double)>> AlternateAsync(Func<Task<double>> own, Func<Task<double>> baseline)
+    {
+        List<(double, double)> rounds = [];
+        while (rounds.Count <= options.Seconds)
+        {
+            rounds.Add(await (options with { Round = rounds.Count }).InTurnAsync(own, baseline));
+        }
+
+        return rounds[1..];
+    }
+
+    private async Task<NpgsqlConnection> OpenAsync(int tenant, CancellationToken cancellation)
+    {
+        var client = new NpgsqlConnection(
+            $"{GatewayBench.ConnectionString(GatewayBench.PortOf(cluster))};Pooling=false;Search Path=tenant{tenant},public");
+        _clients.Add(client);
+        await client.OpenAsync(cancellation);
+        return client;
+    }
+}
