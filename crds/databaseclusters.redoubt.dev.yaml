@@ -807,7 +807,7 @@ spec:
                             - rule: self.matches('^[1-9][0-9]{0,3}(ms|s|m|min)$')
                               message: spec.gateway.pool.queueTimeout is not a whole number of milliseconds, seconds or minutes below 10000; write for example 500ms, 30s or 2min
                     reads:
-                      description: Reads that go to replicas. Primary, the default, sends none. ReadOnly sends read-only transactions. Auto also sends single statements that only read. A read sees every earlier commit. A change restarts nothing.
+                      description: Reads that go to replicas. Primary, the default, sends none. ReadOnly sends read-only transactions of one request, or with redoubt.replica_transactions of several. Auto also sends single statements that only read. A read sees every earlier commit. A change restarts nothing.
                       type: string
                       enum: [Primary, ReadOnly, Auto]
                 sleepAfter:

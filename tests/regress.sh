@@ -30,7 +30,7 @@ fi
 ./redoubt up --name "$name" --postgres "$major" --port 5470 --copies "${COPIES:-6}" --detach ${GATEWAY:+--pool 1 --replicas 1 --reads auto} >"$scratch/up"
 redoubt=$(grep -o 'postgresql://[^ /]*' "$scratch/up" | head -1)
 bin=$(./redoubt bindir --postgres "$major")
-PATH=$PATH:$bin
+PATH=$bin:$PATH
 port=$((5471 + RANDOM % 1000)) stock=postgresql://postgres@127.0.0.1:$port
 as=()
 if [ "$(id -u)" = 0 ]; then

@@ -47,7 +47,7 @@ internal static class UpCommand
         var pool = SharedOptions.Text(
             "--pool", "N|off", "Let the sessions of each database and role share N backends (default: off).");
         var reads = SharedOptions.Text(
-            "--reads", "MODE", "Reads that go to replicas. primary (default): none; read-only: read-only transactions; auto: also statements that only read.");
+            "--reads", "MODE", "Reads that go to replicas. primary (default): none; read-only: read-only transactions of one request, or with redoubt.replica_transactions; auto: also statements that only read.");
         var history = SharedOptions.Text(
             "--history", "DURATION|off", "Keep the past for this long, such as 24h, for branches, diff and undo (default: off).");
         var historyMaxSize = SharedOptions.Text(
