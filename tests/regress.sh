@@ -79,7 +79,7 @@ run() {
     fi
   done
   [ -x "$isolation/isolationtester" ] || { compete && return; }
-  psql -Xq "$server/postgres" -c 'CREATE DATABASE isolation TEMPLATE template0'
+  psql -Xq "$server/postgres" -c 'CREATE DATABASE isolation TEMPLATE template0' -c 'ALTER DATABASE isolation SET compute_query_id TO regress'
   compete isolation 10 10
   for file in $(sed -n 's/^test: *//p' "$isolation/isolation_schedule"); do
     timeout 300 "$isolation/isolationtester" "$server/isolation" <"$isolation/specs/$file.spec" >"$scratch/$side/isolation-$file.out" 2>&1 || true
@@ -103,4 +103,4 @@ for out in "$scratch"/stock/*.out; do
 done
 echo "$files files, $different differ; the compute was wiped $(cat "$scratch/wipes" 2>/dev/null | wc -l) times"
 [ -z "${GATEWAY:-}" ] || ./redoubt status --name "$name" | grep 'replicas have answered'
-./redoubt verify cluster --name "$name" | tail -1
+./redoubt verify cluster --name "$name" | tail -20
