@@ -175,6 +175,9 @@ public static class Names
 
     /// <summary>Names every gateway, for the agents and for other gateways.</summary>
     public static string GatewayLinkService(string cluster) => cluster + "-gateway-links";
+
+    /// <summary>Leads to the gateways' port that serves only branches.</summary>
+    public static string BranchService(string cluster) => cluster + "-branches";
     public static string GatewayPod(string cluster, int number) => $"{cluster}-gateway-{number.ToString(CultureInfo.InvariantCulture)}";
 
     /// <summary>The host whose addresses are those of all gateways.</summary>

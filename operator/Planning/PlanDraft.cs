@@ -79,6 +79,9 @@ public sealed class PlanDraft
     public DatabaseClusterStatus OldStatus => Cluster.Status ?? new DatabaseClusterStatus();
     public string Name => Cluster.Metadata.Name;
 
+    /// <summary>Whether the cluster has branches, or has had any.</summary>
+    public bool HostsBranches => Snapshot.HadBranches || Snapshot.Branches.Count > 0;
+
     public int StorageGeneration => Names.StorageGeneration(Cluster);
 
     /// <summary>The claims of the volume that the cluster has now.</summary>

@@ -8,6 +8,7 @@ public static class Ports
     public const int ComputeHttp = 7101;
     public const int GatewayLink = 7200;
     public const int GatewayHttp = 7201;
+    public const int GatewayBranches = 7202;
     public const int StreamHttp = 7301;
     public const int Postgres = 5432;
 }

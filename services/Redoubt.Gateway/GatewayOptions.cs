@@ -18,6 +18,9 @@ internal sealed record GatewayOptions
 
     public required IPEndPoint Listen { get; init; }
 
+    /// <summary>A second port for clients, which never leads to the cluster; null: there is none.</summary>
+    public IPEndPoint? BranchListen { get; init; }
+
     public required IPEndPoint LinkListen { get; init; }
 
     public required IPEndPoint HttpListen { get; init; }
@@ -73,6 +76,7 @@ internal sealed record GatewayOptions
         {
             Volume = settings.Required(Variables.Volume),
             Listen = settings.EndPoint(Variables.Listen),
+            BranchListen = settings.Optional(Variables.BranchListen) is null ? null : settings.EndPoint(Variables.BranchListen),
             LinkListen = settings.EndPoint(Variables.LinkListen),
             HttpListen = settings.EndPoint(Variables.HttpListen),
         };

@@ -22,7 +22,7 @@ public static class BranchHostPlan
     /// <summary>The identity of the branches' pods, and their ways to storage and the gateways. Policies add up.</summary>
     internal static void Plan(PlanDraft draft)
     {
-        if (!IsHost(draft))
+        if (!draft.HostsBranches)
         {
             return;
         }
@@ -35,11 +35,13 @@ public static class BranchHostPlan
             draft, name, branches, From(Pods(gateways), Ports.Postgres),
             From(PolicyBuilder.Operator(draft.Snapshot.Options.Namespace), Ports.ComputeHttp));
         Admit(draft, $"{name}-storage", Names.Selector(draft.Name, Names.Storage), From(Pods(branches), Ports.StorageGrpc));
-        Admit(draft, $"{name}-gateway", gateways, From(Pods(branches), Ports.GatewayLink));
+        Admit(
+            draft, $"{name}-gateway", gateways, From(Pods(branches), Ports.GatewayLink),
+            new V1NetworkPolicyIngressRule { Ports = [PolicyBuilder.Port(Ports.GatewayBranches)] });
     }
 
     /// <summary>Further names in the cluster's own certificate, for clients that select a branch by the server name.</summary>
-    internal static IEnumerable<string> Hosts(PlanDraft draft) => IsHost(draft) && draft.Spec.GatewayInForce() is not null
+    internal static IEnumerable<string> Hosts(PlanDraft draft) => draft.HostsBranches && draft.Spec.GatewayInForce() is not null
         ? GatewayBuilder.Domains(draft.Cluster).Select(domain => "*." + domain)
         : [];
 
@@ -87,8 +89,6 @@ public static class BranchHostPlan
 
         return true;
     }
-
-    private static bool IsHost(PlanDraft draft) => draft.Snapshot.HadBranches || draft.Snapshot.Branches.Count > 0;
 
     private static V1NetworkPolicyPeer Pods(Dictionary<string, string> labels) => new() { PodSelector = new() { MatchLabels = labels } };
 

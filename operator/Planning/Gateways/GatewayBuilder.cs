@@ -14,6 +14,7 @@ public static class GatewayBuilder
     /// <summary>On a gateway: hash of what it cannot run without, of its resources and its settings. Another hash replaces it.</summary>
     public const string RequiredAnnotation = "redoubt.dev/required-hash";
 
+    private const string BranchPort = "branches";
     private const string ServerTlsFolder = "/etc/redoubt/server-tls";
 
     /// <param name="cluster">A cluster with gateways.</param>
@@ -55,8 +56,10 @@ public static class GatewayBuilder
         };
         PodParts.Hashed(cluster, pod, more: null);
 
-        // After the hash: no gateway is outdated for lacking it.
+        // After the hash: no gateway is outdated for lacking these.
         pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.GatewayDomains, string.Join(',', Domains(cluster))));
+        pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.BranchListen, $"[::]:{Ports.GatewayBranches}"));
+        pod.Spec.Containers[0].Ports.Add(new() { Name = BranchPort, ContainerPort = Ports.GatewayBranches, Protocol = "TCP" });
         return pod;
     }
 
@@ -67,6 +70,10 @@ public static class GatewayBuilder
     /// <summary>Leads clients to the gateways that are ready.</summary>
     public static V1Service Clients(DatabaseCluster cluster) =>
         Service(cluster, Names.GatewayService(cluster.Metadata.Name), Port("postgres", Ports.Postgres));
+
+    /// <summary>The address for branches' host names. Its target port has a name, so a gateway without that gets no client.</summary>
+    public static V1Service Branches(DatabaseCluster cluster) =>
+        Service(cluster, Names.BranchService(cluster.Metadata.Name), Port(BranchPort, Ports.Postgres));
 
     /// <summary>Names every gateway, for agents and for cancel requests. One that starts or stops has sessions too.</summary>
     public static V1Service Links(DatabaseCluster cluster)

@@ -26,7 +26,15 @@ internal static class GatewayPlan
         }
 
         var cluster = draft.Cluster;
-        ReachabilityPlan.Apply(draft, GatewayBuilder.Clients(cluster), Living(draft));
+        var clients = GatewayBuilder.Clients(cluster);
+        ReachabilityPlan.Apply(draft, clients, Living(draft));
+        if (draft.HostsBranches)
+        {
+            var branches = GatewayBuilder.Branches(cluster);
+            branches.Spec.Selector = clients.Spec.Selector;
+            draft.Apply(branches);
+        }
+
         draft.Apply(GatewayBuilder.Links(cluster));
         draft.Apply(GatewayBuilder.Disruptions(cluster, draft.NothingTakesPods ? 0 : spec.Instances - 1));
         draft.Apply(GatewayBuilder.Network(cluster, draft.Snapshot.Options.Namespace));
@@ -147,11 +155,16 @@ internal static class GatewayPlan
         }
 
         string name = Names.GatewayService(draft.Name);
-        (ResourceType Type, string Name)[] objects =
+        List<(ResourceType Type, string Name)> objects =
         [
             (ResourceType.Services, name), (ResourceType.Services, Names.GatewayLinkService(draft.Name)),
             (ResourceType.DisruptionBudgets, name), (ResourceType.NetworkPolicies, name),
         ];
+        if (draft.HostsBranches)
+        {
+            objects.Add((ResourceType.Services, Names.BranchService(draft.Name)));
+        }
+
         const string Why = "the spec asks for no gateway";
         draft.Steps.AddRange(objects.Select(o => new PlanStep.Delete(o.Type, draft.Key(o.Name), null, null, Why)));
         foreach (var pod in draft.Gateways)

@@ -99,6 +99,7 @@ public static class Variables
     public const string LinkListen = "REDOUBT_LINK_LISTEN";
     public const string GatewayPeers = "REDOUBT_GATEWAY_PEERS";
     public const string GatewayDomains = "REDOUBT_GATEWAY_DOMAINS";
+    public const string BranchListen = "REDOUBT_BRANCH_LISTEN";
 
     // Change stream, and its reader
     public const string StreamDefinition = "REDOUBT_STREAM";

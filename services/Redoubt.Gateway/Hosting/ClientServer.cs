@@ -24,7 +24,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
     private readonly ConnectionPlaces _authenticating = new(options.MaxLogins);
     private readonly CancelRouter _cancels = new(options, sessions, metrics);
     private readonly LogLimit _logLimit = new();
-    private readonly PlaintextRetries _retries = new();
+    private readonly PlaintextRetries _retries = new(options.Peers);
     private int _admitted;
     private int _logins;
 
@@ -32,8 +32,9 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
     public int Logins => Volatile.Read(ref _logins);
 
     /// <param name="socket">Just accepted.</param>
+    /// <param name="isForBranch">Whether its port serves only branches.</param>
     /// <param name="stopping">Ends logins. Cancel requests are still served.</param>
-    public async Task ServeAsync(Socket socket, CancellationToken stopping)
+    public async Task ServeAsync(Socket socket, bool isForBranch, CancellationToken stopping)
     {
         var address = Listener.AddressOf(socket.RemoteEndPoint);
         Connections.KeepAlive(socket);
@@ -42,17 +43,17 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         Opening? opening = null;
         try
         {
-            if ((opening = await OpenAsync(client)) is not null)
+            if ((opening = await OpenAsync(client, address)) is not null)
             {
                 Interlocked.Increment(ref _logins);
-                adopted = await TryLogInAsync(client, address, opening, stopping);
+                adopted = await TryLogInAsync(client, address, opening with { IsForBranch = isForBranch }, stopping);
             }
         }
         catch (RefusedException e)
         {
-            if (opening is not null && BranchOption.NamedBy(opening.ServerName, options.Domains) is not null && !e.IsFinal)
+            if (opening is not null && BranchOption.NamedBy(opening.ServerName, options.Domains) is not null && !isForBranch)
             {
-                _retries.Expect(address, opening.Body.Span, e);
+                await _retries.ExpectAsync(address, opening.Body, e);
             }
 
             await RefuseAsync(client, address, e);
@@ -88,11 +89,17 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         places.Enter(() => Displace(displaced), out _);
 
     /// <returns>The startup packet; null when the connection has nothing more to do.</returns>
-    private async Task<Opening?> OpenAsync(Connection client)
+    private async Task<Opening?> OpenAsync(Connection client, IPAddress address)
     {
         using var timeout = new CancellationTokenSource(options.LoginTimeout);
         using var place = Enter(_opening, timeout);
         var opening = await Opening.ReadAsync(client, options, routes.Cluster.Policy, timeout.Token);
+        if (opening?.Code == RequestCodes.RefusalNotice)
+        {
+            await _retries.ReceiveAsync(address, opening.Body, timeout.Token);
+            return null;
+        }
+
         if (opening?.Code is not (RequestCodes.Cancel or RequestCodes.ForwardedCancel))
         {
             return opening;
@@ -183,6 +190,14 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         }
 
         var route = await FindRouteAsync(opening.ServerName, startup.Branch, cancellation);
+        if (opening.IsForBranch && route == routes.Cluster)
+        {
+            throw new RefusedException(
+                SqlStates.ConnectionRejected,
+                "this address serves only branches, and the connection names none; "
+                + $"use the branch's host name with sslmode=require, or the options \"-c {BranchOption.Name}=NAME\"");
+        }
+
         var request = new HbaRequest(
             address, client.Tls is not null, startup.Replication == ReplicationMode.Physical ? null : startup.Database);
         return new BackendConnector(route, startup, request, sessions, options);
@@ -200,11 +215,10 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         }
         catch (RefusedException e) when (BranchOption.NamedBy(serverName, options.Domains) is not null)
         {
-            // After AuthenticationOk no driver retries without TLS, so not at another gateway either, where nothing is remembered.
+            // After AuthenticationOk libpq does not retry without TLS, so its user sees only this error.
             throw new RefusedException(e.SqlState, e.Message)
             {
                 Response = [.. ClientPrompt.Request(AuthenticationCodes.Ok, []), .. e.Response],
-                IsFinal = true,
             };
         }
     }

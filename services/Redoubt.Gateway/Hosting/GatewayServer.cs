@@ -22,6 +22,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly Listener _clientPort;
     private readonly Listener _linkPort;
+    private readonly Listener? _branchPort;
     private readonly ClientServer _clients;
     private readonly LinkServer _links;
     private readonly CancellationTokenSource _refusing = new();
@@ -37,11 +38,13 @@ internal sealed class GatewayServer : IAsyncDisposable
         _clientPort = new Listener(options.Listen, Variables.Listen, logger);
         try
         {
+            _branchPort = options.BranchListen is { } branches ? new Listener(branches, Variables.BranchListen, logger) : null;
             _linkPort = new Listener(options.LinkListen, Variables.LinkListen, logger);
         }
         catch (IOException)
         {
             _clientPort.Dispose();
+            _branchPort?.Dispose();
             throw;
         }
 
@@ -54,12 +57,15 @@ internal sealed class GatewayServer : IAsyncDisposable
         metrics.Registry.AddBeforeCollectCallback(() => Collect(metrics));
         metrics.Registry.AddBeforeCollectCallback(cancellation => CollectPoolsAsync(metrics, cancellation));
         var (refusing, closing) = (_refusing.Token, _closing.Token);
-        _ = _clientPort.RunAsync(socket => _clients.ServeAsync(socket, refusing));
+        _ = _clientPort.RunAsync(socket => _clients.ServeAsync(socket, isForBranch: false, refusing));
+        _ = _branchPort?.RunAsync(socket => _clients.ServeAsync(socket, isForBranch: true, refusing));
         _ = _linkPort.RunAsync(socket => _links.ServeAsync(socket, closing));
         logger.Listening(ClientAddress, LinkAddress);
     }
 
     public IPEndPoint ClientAddress => _clientPort.Address;
+
+    public IPEndPoint? BranchAddress => _branchPort?.Address;
 
     public IPEndPoint LinkAddress => _linkPort.Address;
 
@@ -113,6 +119,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _clientPort.Dispose();
+        _branchPort?.Dispose();
         _linkPort.Dispose();
         await EndLoginsAsync();
         await _closing.CancelAsync();

@@ -14,6 +14,9 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
 {
     private const byte TlsHandshake = 0x16;
 
+    /// <summary>It has arrived at the port that serves only branches.</summary>
+    public bool IsForBranch { get; init; }
+
     /// <summary>Negotiates as <c>ProcessSSLStartup</c> and <c>ProcessStartupPacket</c> do (tcop/backend_startup.c).</summary>
     /// <returns>Null when the peer speaks another protocol; it gets no answer.</returns>
     /// <exception cref="RefusedException">The client violates the protocol.</exception>

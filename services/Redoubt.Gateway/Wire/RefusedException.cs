@@ -21,9 +21,6 @@ internal sealed class RefusedException : Exception
     /// <summary>The function of PostgreSQL that raised the error; null for the gateway's own.</summary>
     public string? Routine { get; }
 
-    /// <summary>No driver repeats the login without TLS after this response.</summary>
-    public bool IsFinal { get; init; }
-
     /// <summary>The whole ErrorResponse.</summary>
     public byte[] Response { get; init; }
 }

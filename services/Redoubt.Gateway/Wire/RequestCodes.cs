@@ -11,4 +11,7 @@ internal static class RequestCodes
 
     /// <summary>Redoubt's own: a CancelRequest from another gateway, which is not forwarded again.</summary>
     public const int ForwardedCancel = (1234 << 16) | 7200;
+
+    /// <summary>Redoubt's own: another gateway has refused a branch's client, which may try again without TLS.</summary>
+    public const int RefusalNotice = (1234 << 16) | 7201;
 }

@@ -166,6 +166,54 @@ public sealed class NegotiationTests(LoginDatabase shared) : LinkedGatewayTest(s
         Assert.Null(await TryLogInAsync("app"));
     }
 
+    [Theory]
+    [InlineData("sslmode=prefer", true)]
+    [InlineData("sslmode=disable options=-credoubt.branch=dev", true)]
+    [InlineData("sslmode=allow", true)]
+    [InlineData("sslmode=disable", false)]
+    [InlineData("sslmode=require sslsni=0", false)]
+    [InlineData("sslmode=require host=dev.elsewhere.test", false)]
+    public async Task The_port_of_branches_gives_a_client_its_branch_or_an_error(string settings, bool isServed)
+    {
+        await RestartAsync(options => options with { Domains = ["db.test"], BranchListen = new(System.Net.IPAddress.Loopback, 0) });
+        await using var other = await TestDatabase.CreateAsync(17);
+        await other.ExecuteAsync("alter role app set work_mem = '7MB'");
+        var dev = new Control.Gateway.BranchRoute("dev", Guid.NewGuid().ToString());
+        Gateway.List(dev);
+        using var branch = await TestAgent.LinkAsync(Gateway, other, route: dev);
+
+        string target = $"host=dev.db.test hostaddr=127.0.0.1 port={Gateway.Server.BranchAddress!.Port} user=app "
+            + $"password={TestDatabase.Password} dbname=postgres gssencmode=disable {settings}";
+        var result = await Tool.RunAsync(PostgresBinaries.RequireClient("psql"), ["-XAtc", "show work_mem", target]);
+        Assert.Equal(isServed ? "7MB" : "", result.Output.Trim());
+        Assert.Equal(!isServed, result.Error.Contains("serves only branches", StringComparison.Ordinal));
+        Assert.Null(await TryLogInAsync("app"));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "08004")]
+    [InlineData("127.0.0.2", null)]
+    public async Task A_retry_without_TLS_is_refused_once_if_a_peer_has_refused_the_branch(string peer, string? sqlState)
+    {
+        await RestartAsync(options => options with { Peers = [new(peer, 1)] });
+        await using var first = new TestGateway(options => options with
+        {
+            Domains = ["db.test"],
+            Peers = [new("127.0.0.1", Gateway.Port)],
+            WaitTimeout = TimeSpan.FromMilliseconds(1),
+        });
+        first.List(new Control.Gateway.BranchRoute("dev", Guid.NewGuid().ToString()));
+        using var client = await RawClient.ConnectAsync(first.Port);
+        await client.StartTlsAsync("dev.db.test");
+        Assert.Equal("57P03", await client.LogInAsync(RawClient.Startup("app", RequestCodes.Protocol30)));
+
+        foreach (string? expected in new[] { sqlState, null })
+        {
+            using var retry = await RawClient.ConnectAsync(Gateway.Port);
+            Assert.Equal(expected, await retry.LogInAsync(RawClient.Startup("app", RequestCodes.Protocol30)));
+        }
+    }
+
     /// <summary>
     /// Logs in at <see cref="LinkedGatewayTest.Gateway"/>, and cancels through a gateway with a wrong key and the right one.
     /// </summary>

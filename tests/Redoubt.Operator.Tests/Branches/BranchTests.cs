@@ -40,6 +40,8 @@ public sealed class BranchTests
         using var server = X509Certificate2.CreateFromPem(harness.Secret(files, BranchBuilder.ServerCertificateKey));
         Assert.NotEqual(own.Issuer, server.Issuer);
         await harness.UntilAsync(NamesTheBranch, () => "the cluster's certificate has the branch's host name");
+        await harness.UntilAsync(
+            () => harness.Registry.TryGet(BuiltInTypes.Services, "default", "demo-branches") is not null, () => "branches have a Service");
 
         harness.Node.More["pr-1-branch-1"] = new JsonObject { ["state"] = "sleeping", ["sleepingMs"] = 5_000 };
         harness.SkipPause();
