@@ -29,6 +29,12 @@ internal static partial class EngineLog
     [LoggerMessage(LogLevel.Warning, "The requested snapshot of all tables replaces their changes from {Position} on: {Cause}")]
     public static partial void ChangesReplaced(this ILogger logger, Lsn position, string cause);
 
+    [LoggerMessage(LogLevel.Warning, "Table {Table} is held ({Reason}): {Message}")]
+    public static partial void TableHeld(this ILogger logger, string table, string reason, string message);
+
+    [LoggerMessage(LogLevel.Debug, "The replica identities on the primary are checked later: {Reason}")]
+    public static partial void IdentityCheckFailed(this ILogger logger, string reason);
+
     [LoggerMessage(LogLevel.Information, "Removed table {Table} from the publication")]
     public static partial void TableUnpublished(this ILogger logger, string table);
 

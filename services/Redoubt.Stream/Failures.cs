@@ -18,11 +18,11 @@ internal static class Failures
         StreamException known => known,
         PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } => DatabaseMissing(stream),
 
-        // Classes 22 and 54: a value has no text in UTF-8, or its text exceeds 1 GB.
+        // Classes 22 and 54: a value has no text, or its text exceeds 1 GB.
         PostgresException { SqlState: ['2', '2', ..] or ['5', '4', ..] } e => new(
             e.SqlState[0] == '2' ? StreamReasons.TableUnsupported : StreamReasons.EventTooLarge,
             $"PostgreSQL cannot send a row ({TextOf(e)}{(e.Where is { } place ? $"; {place.ReplaceLineEndings(" ")}" : "")}); "
-            + "correct the data, and then request a new snapshot of all tables.",
+            + "correct the data.",
             e),
 
         // The decoder's copy, after the primary has vacuumed its catalogs. PostgreSQL's words would read like a lost slot.

@@ -26,6 +26,7 @@ internal sealed class StreamEngine
     private readonly ReaderClient _reader;
     private readonly PrimarySetup _setup;
     private readonly SlotKeeper _slot;
+    private readonly IdentityGuard _guard;
     private bool _hasSeenDatabase;
     private bool _hasAskedForSuperuser;
 
@@ -39,12 +40,13 @@ internal sealed class StreamEngine
         _reader = new ReaderClient(options, user => _primary.User = user);
         _setup = new PrimarySetup(options, _primary, status, logger);
         _slot = new SlotKeeper(options, _primary, _reader, status, logger);
+        _guard = new IdentityGuard(options, _primary, _setup, status, logger);
     }
 
     /// <summary>Returns when it is cancelled, or when a drop is done.</summary>
     public Task RunAsync(CancellationToken cancellation) => _options.Drop
         ? RetryAsync(DropAsync, cancellation)
-        : Task.WhenAll(RetryAsync(PublishAsync, cancellation), _slot.RunAsync(cancellation));
+        : Task.WhenAll(RetryAsync(PublishAsync, cancellation), _slot.RunAsync(cancellation), _guard.RunAsync(cancellation));
 
     private async Task RetryAsync(Func<CancellationToken, Task> run, CancellationToken cancellation)
     {
@@ -111,34 +113,57 @@ internal sealed class StreamEngine
         _status.Succeed();
     }
 
-    /// <summary>A requested snapshot of all tables is the way past a row that cannot be published: it needs no earlier change.</summary>
+    /// <summary>A row that cannot be published ends its run as any failure does. The next run begins by getting past it.</summary>
     private async Task PublishAsync(CancellationToken cancellation)
     {
-        try
+        for (StreamException? obstacle = null; ;)
         {
-            await PublishAsync(obstacle: null, cancellation);
+            try
+            {
+                await PublishAsync(obstacle, cancellation);
+            }
+            catch (StreamException e) when (e.Topic is not null)
+            {
+                obstacle = e;
+            }
+            catch (Exception e) when (Failures.IsOfRow(e, _options.Definition))
+            {
+                // The decoder itself fails at this change. Only a snapshot of all tables needs no earlier one.
+                var failure = Failures.Of(e, _options.Definition)!;
+                obstacle = obstacle is not { Topic: null } && IsAllRequested(_status.State) ? failure
+                    : throw new StreamException(failure.Reason, $"{failure.Message} Then request a new snapshot of all tables.", e);
+            }
         }
-        catch (Exception e) when (Failures.IsOfRow(e, _options.Definition) && IsAllRequested(_status.State))
-        {
-            await PublishAsync(Failures.TextOf(e), cancellation);
-        }
+    }
+
+    /// <summary>Ends a topic's events. The present requests count as served, or their snapshot would fail again and again.</summary>
+    private StreamState Hold(StreamState state, TableState owner, StreamException failure)
+    {
+        var stream = _options.Definition;
+        var requests = new SnapshotRequests(stream).For(owner.Table, owner.Ancestors);
+        return state.Retire([owner], stream)
+            .Change([owner], table => table with { Hold = TableHold.Of(failure, stream), Requests = requests });
     }
 
     private bool IsAllRequested(StreamState state) =>
         new SnapshotRequests(_options.Definition) is var requests && state.Position is not null
         && state.Live.All(table => requests.IsDue(table, table.Ancestors));
 
-    private async Task PublishAsync(string? obstacle, CancellationToken cancellation)
+    private async Task PublishAsync(StreamException? obstacle, CancellationToken cancellation)
     {
         await using var sink = _sinks();
         using var destination = await Destination.OpenAsync(sink, _options.Definition, _status.Committed, cancellation);
         _status.Opened(destination.State);
         var storage = await CheckVolumeAsync(destination, cancellation);
         var admission = destination.State.Position is null ? await BeginAsync(destination, storage, cancellation) : null;
-        if (obstacle is not null && IsAllRequested(destination.State))
+        if (obstacle is { Topic: { } topic })
         {
-            await destination.CommitAsync(null, state => state.Retire(state.Live, _options.Definition) with { Stop = null }, cancellation);
-            _logger.ChangesReplaced(destination.Position.Lsn, obstacle);
+            await destination.CommitAsync(null, state => Hold(state, state.Tables[topic], obstacle), cancellation);
+        }
+        else if (obstacle is not null && IsAllRequested(destination.State))
+        {
+            await destination.CommitAsync(null, state => state.Retire(state.Live, _options.Definition), cancellation);
+            _logger.ChangesReplaced(destination.Position.Lsn, Failures.TextOf(obstacle));
             admission = await _setup.AdmitAllAsync(destination.State, cancellation);
         }
 

@@ -16,6 +16,11 @@ internal sealed class StreamException(string reason, string message, Exception? 
     /// <inheritdoc cref="ChangeStreamReport.DestinationOwner"/>
     public Guid? DestinationOwner { get; init; }
 
+    /// <summary>The topic whose event has failed, so that the others can go on without it; null: it concerns the stream.</summary>
+    public string? Topic { get; init; }
+
     /// <summary>No person has to act.</summary>
     public bool IsTransient => reason is StreamReasons.DestinationUnavailable or StreamReasons.DatabaseUnavailable;
+
+    public StreamException In(string topic) => new(reason, Message, InnerException) { Topic = topic };
 }

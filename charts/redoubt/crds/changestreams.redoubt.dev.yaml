@@ -340,7 +340,7 @@ spec:
                     properties:
                       name: {description: Schema and name., type: string}
                       topic: {description: Its topic., type: string}
-                      state: {description: "Pending, Snapshotting, Streaming or Excluded.", type: string}
+                      state: {description: "Pending, Snapshotting, Streaming, Held or Excluded.", type: string}
                       message: {description: "The snapshot's progress, or why the table is excluded.", type: string}
                 pod: {description: Name of the stream's pod while it has one., type: string}
                 podGeneration: {description: Number of the newest pod., type: integer, format: int64}

@@ -238,6 +238,13 @@ groups:
         annotations:
           summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} has stopped: {{ $labels.reason }}"
           runbook_url: RUNBOOKS/RedoubtStreamStopped.md
+      - alert: RedoubtStreamTableHeld
+        expr: max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_held_tables) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} holds a table, whose consumers get no events"
+          runbook_url: RUNBOOKS/RedoubtStreamTableHeld.md
       - alert: RedoubtStreamDown
         expr: max without (instance, pod) (redoubt_cluster_stream_ready) == 0 unless on (namespace, stream) redoubt_stream_stopped == 1
         for: 10m

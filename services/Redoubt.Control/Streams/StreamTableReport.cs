@@ -6,12 +6,12 @@ public sealed record StreamTableReport
     /// <summary>Schema and name, as in SQL.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Where its events go; null when it is excluded.</summary>
+    /// <summary>Where its events go; null when it is held or excluded.</summary>
     public string? Topic { get; init; }
 
-    /// <summary><c>Pending</c>, <c>Snapshotting</c>, <c>Streaming</c> or <c>Excluded</c>.</summary>
+    /// <summary><c>Pending</c>, <c>Snapshotting</c>, <c>Streaming</c>, <c>Held</c> or <c>Excluded</c>.</summary>
     public required string State { get; init; }
 
-    /// <summary>The snapshot's progress, or why it is excluded.</summary>
+    /// <summary>The snapshot's progress, or why it is held or excluded.</summary>
     public string? Message { get; init; }
 }

@@ -235,7 +235,9 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         if (change.SnapshotRequests?.Keys.Where(key => key != StreamDefinition.AllTables).ToList() is [_, ..] requested)
         {
             await using var primary = await host.OpenPrimaryAsync(stream.Database, _stop.Token);
-            await TableCheck.RequirePublishedAsync(primary, stream, requested.Select(SqlTableName.Parse), _stop.Token);
+            var held = (await running.DescribeAsync()).Tables.Where(table => table.State == StreamTableStates.Held).ToList();
+            var others = requested.Select(SqlTableName.Parse).Where(table => !held.Exists(one => one.Name == table.ToString()));
+            await TableCheck.RequirePublishedAsync(primary, stream, others, _stop.Token);
         }
 
         var record = before with { Definition = stream };

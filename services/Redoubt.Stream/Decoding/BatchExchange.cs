@@ -48,15 +48,6 @@ internal sealed class BatchExchange(
 
     public EventBatch Filling { get; private set; } = new();
 
-    /// <summary>Transactions that commit at <paramref name="limit"/> or later are held back; null: none is.</summary>
-    public void Limit(Lsn? limit)
-    {
-        lock (_gate)
-        {
-            _limit = limit ?? NoLimit;
-        }
-    }
-
     /// <summary>Lets <see cref="RunAsync"/> return when the open transaction is committed.</summary>
     public void Finish()
     {

@@ -13,7 +13,9 @@ namespace Redoubt.Streaming.Decoding;
 /// <param name="destination">Tells the position to begin at.</param>
 /// <param name="batches">Takes the events.</param>
 /// <param name="routes">Tells where a change goes.</param>
-internal sealed class ChangeReader(StreamOptions options, Destination destination, BatchExchange batches, TableRoutes routes)
+/// <param name="transcoder">Converts the messages to UTF-8.</param>
+internal sealed class ChangeReader(
+    StreamOptions options, Destination destination, BatchExchange batches, TableRoutes routes, Transcoder transcoder)
 {
     private const int UsualMessageBytes = 64 << 10;
 
@@ -41,27 +43,27 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
             [new("proto_version", "1"), new("publication_names", name)]);
         await foreach (var message in messages)
         {
-            int length = Read(message.Data);
-            var kind = PgOutput.KindOf(_message.AsSpan(0, length));
+            var data = await transcoder.MessageAsync(Read(message.Data), cancellation);
+            var kind = PgOutput.KindOf(data.Span);
             switch (kind)
             {
                 case PgOutputKind.Insert or PgOutputKind.Update or PgOutputKind.Delete or PgOutputKind.Truncate:
                     var record = new Lsn((ulong)message.WalStart);
-                    if (kind is PgOutputKind.Insert or PgOutputKind.Update && routes.HasUnknownLabel(_message.AsSpan(0, length)))
+                    if (kind is PgOutputKind.Insert or PgOutputKind.Update && routes.HasUnknownLabel(data.Span))
                     {
-                        await routes.CheckLabelsAsync(_message.AsMemory(0, length), cancellation);
+                        await routes.CheckLabelsAsync(data, cancellation);
                     }
 
                     var truncated = kind != PgOutputKind.Truncate ? null
-                        : await routes.TruncatedAsync(PgOutput.TruncatedRelations(_message.AsSpan(0, length)), cancellation);
-                    while (!TryWrite(_message.AsSpan(0, length), record, truncated))
+                        : await routes.TruncatedAsync(PgOutput.TruncatedRelations(data.Span), cancellation);
+                    while (!TryWrite(data.Span, record, truncated))
                     {
                         await batches.FlushAsync(_cursor.Changes > 0 ? _cursor : null, cancellation);
                     }
 
                     break;
                 case PgOutputKind.Begin:
-                    var begin = BeginMessage.Parse(_message.AsSpan(0, length));
+                    var begin = BeginMessage.Parse(data.Span);
                     while (!batches.TryEnter(new Lsn(begin.CommitLsn), begin.CommitMicros))
                     {
                         await Task.Delay(options.PollInterval / 10, cancellation);
@@ -75,13 +77,13 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
 
                     break;
                 case PgOutputKind.Commit:
-                    batches.Leave(new Lsn(CommitMessage.Parse(_message.AsSpan(0, length)).EndLsn));
+                    batches.Leave(new Lsn(CommitMessage.Parse(data.Span).EndLsn));
                     break;
                 case PgOutputKind.Relation:
-                    await routes.DescribeAsync(RelationMessage.Parse(_message.AsSpan(0, length)), cancellation);
+                    await routes.DescribeAsync(RelationMessage.Parse(data.Span), cancellation);
                     break;
                 case PgOutputKind.Type:
-                    routes.Learn(TypeMessage.Parse(_message.AsSpan(0, length)));
+                    routes.Learn(TypeMessage.Parse(data.Span));
                     break;
                 case PgOutputKind.Origin or PgOutputKind.StreamAbort:
                     break;
@@ -94,7 +96,7 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
     }
 
     /// <summary>Npgsql has nearly every message in its buffer, where an asynchronous read costs more than the message.</summary>
-    private int Read(Stream data)
+    private ReadOnlyMemory<byte> Read(Stream data)
     {
         int length = (int)data.Length;
         if (length > _message.Length || (_message.Length > options.BatchBytes && length <= UsualMessageBytes))
@@ -106,7 +108,7 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
 
         // After an ERROR, Npgsql 10.0 would skip the rest of an undisposed message, miscount it, and wait for those bytes for ever.
         data.Dispose();
-        return length;
+        return new(_message, 0, length);
     }
 
     private void Begin(in BeginMessage begin)
@@ -153,10 +155,17 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
         }
         else if (routes.EncoderOf(PgOutput.RelationOf(message)) is { } table)
         {
-            _encoder.WriteChange(table, message, record.Value, _cursor.Changes, batch);
+            try
+            {
+                _encoder.WriteChange(table, message, record.Value, _cursor.Changes, batch);
+            }
+            catch (StreamException e)
+            {
+                throw e.In(table.Topic);
+            }
         }
 
-        // If the destination refuses it, the stream stops exactly there.
+        // If the destination refuses it, its table is held exactly there.
         if (events > 0 && batch.Bytes.WrittenCount - bytes > _riskyBytes)
         {
             batch.Rewind(events);

@@ -2,6 +2,7 @@ using Npgsql;
 using Npgsql.Replication;
 using NpgsqlTypes;
 using Redoubt.Control.Streams;
+using Redoubt.Streaming.Events;
 using Redoubt.Streaming.Postgres;
 using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Setup;
@@ -46,7 +47,7 @@ internal sealed class DecodingRun(
         }
 
         await using var types = await server.OpenAsync(cancellation);
-        await using var replication = new LogicalReplicationConnection(server.Address().ConnectionString)
+        await using var replication = new LogicalReplicationConnection(server.ReplicationAddress())
         {
             // PostgreSQL does not answer while it decodes a large transaction that publishes nothing.
             WalReceiverTimeout = Timeout.InfiniteTimeSpan,
@@ -62,10 +63,11 @@ internal sealed class DecodingRun(
             () => new Lsn((ulong)replication.LastReceivedLsn),
             committed => replication.SetReplicationStatus(new NpgsqlLogSequenceNumber(committed.Value)));
         using var layouts = new LayoutWatch(_stream, destination, logger);
-        await using var watch = new TableWatch(options, reader, setup, destination, batches, layouts, status, logger);
+        await using var watch = new TableWatch(options, reader, setup, destination, layouts, status, logger);
         status.Enter(StreamStates.Streaming, "The stream publishes changes.");
         await watch.LookAsync(catalog, cancellation);
-        var changes = new ChangeReader(options, destination, batches, new TableRoutes(_stream, destination, layouts, types));
+        var routes = new TableRoutes(_stream, destination, layouts, types);
+        var changes = new ChangeReader(options, destination, batches, routes, new Transcoder(types));
         Lsn? pin = null;
         await TaskGroup.RunAsync(
             [batches.RunAsync, token => changes.RunAsync(replication, token), WatchAsync], untilFirst: true, cancellation);

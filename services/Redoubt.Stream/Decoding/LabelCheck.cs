@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Streaming.Events;
+using Redoubt.Streaming.Events.Values;
 using Redoubt.Streaming.Progress;
 
 namespace Redoubt.Streaming.Decoding;
@@ -46,7 +47,8 @@ internal sealed class LabelCheck
         {
             if (after[place] is { IsNull: false, IsUnchanged: false } field
                 && !(Encoding.UTF8.TryGetChars(change.Slice(field.Offset, field.Length), label, out int length)
-                    && _labels.Contains(label[..length])))
+                    && _labels.Contains(label[..length]))
+                && !_labels.Contains(LenientUtf8.Decode(change.Slice(field.Offset, field.Length))))
             {
                 return true;
             }

@@ -13,14 +13,13 @@ namespace Redoubt.Streaming.Decoding;
 
 /// <summary>
 /// Compares the decoder's catalog with the stream's tables. The catalog is of the present and the stream may be behind, so what ends
-/// a table or stops the stream takes effect only when the position has reached the end of the WAL at which it was seen.
+/// a table takes effect only when the position has reached the end of the WAL at which it was seen.
 /// </summary>
 internal sealed class TableWatch(
     StreamOptions options,
     ReaderClient reader,
     PrimarySetup setup,
     Destination destination,
-    BatchExchange batches,
     LayoutWatch layouts,
     StreamStatus status,
     ILogger logger)
@@ -36,6 +35,7 @@ internal sealed class TableWatch(
 
     /// <summary>By topic: the position from which it gets its new snapshot. The catalog is not watched on the way to a pin.</summary>
     private Dictionary<string, Lsn> _stale = [];
+    private List<CatalogTable> _catalog = [];
     private TableSelection? _selection;
     private Lsn _replayed;
     private TimeSpan _readTime;
@@ -45,10 +45,9 @@ internal sealed class TableWatch(
     /// </summary>
     private Task<Admission?>? _job;
     private CancellationTokenSource? _jobEnd;
-    private bool _isAdmitting;
 
     /// <summary>What the destination was last asked about, when, and its answer.</summary>
-    private (string[] Topics, long At, StreamException? Obstacle) _asked = ([], 0, null);
+    private (string[] Topics, long At, Dictionary<string, StreamException> Refused) _asked = ([], 0, []);
 
     /// <summary>Tables that are ready for their snapshot.</summary>
     public Admission? Admission { get; private set; }
@@ -77,27 +76,15 @@ internal sealed class TableWatch(
 
         var selection = await ReadAsync(decoder, cancellation);
         await RetireAsync(selection.RemovedIn(destination.State), cancellation);
-        var problem = selection.ProblemIn(destination.State)
-            ?? await ObstacleAsync(selection.NewIn(destination.State, selection.StaleIn(destination.State)), cancellation);
-        await StopForAsync(problem, cancellation);
-
-        // While the stream is stopped a table keeps its place: the fix may be to give it its name back.
-        if (problem is null)
-        {
-            await RetireEndedAsync(selection.EndedIn(destination.State), cancellation);
-            _stale = await EndsAsync(selection.StaleIn(destination.State), _stale, cancellation);
-        }
-        else if (_isAdmitting)
-        {
-            await EndJobAsync();
-        }
-
+        var refused = await RefusedAsync(selection.NewIn(destination.State, selection.StaleIn(destination.State)), cancellation);
+        selection = refused.Count == 0 ? selection : new TableSelection(_stream, _catalog, destination.State, refused);
+        await RetireEndedAsync(selection.EndedIn(destination.State), cancellation);
+        _stale = await EndsAsync(selection.StaleIn(destination.State), _stale, cancellation);
         status.Selected(selection);
         if (_job is null)
         {
             var due = _stale.Keys.Where(topic => destination.Position.Lsn >= _stale[topic]).ToHashSet(StringComparer.Ordinal);
-            await StartJobAsync(
-                selection.SurplusIn(destination.State), problem is null ? selection.NewIn(destination.State, due) : [], cancellation);
+            await StartJobAsync(selection.SurplusIn(destination.State), selection.NewIn(destination.State, due), cancellation);
         }
     }
 
@@ -109,7 +96,7 @@ internal sealed class TableWatch(
         if (_selection is null || replayed != _replayed)
         {
             long began = Stopwatch.GetTimestamp();
-            var tables = await Catalog.TablesAsync(decoder, _stream, cancellation);
+            _catalog = await Catalog.TablesAsync(decoder, _stream, cancellation);
             if (await Catalog.PublicationAsync(decoder, _stream, cancellation) != destination.Position.Publication)
             {
                 throw Catalog.PublicationChanged(_stream);
@@ -120,42 +107,32 @@ internal sealed class TableWatch(
             // The first reading fetches the catalog from storage.
             _readTime = _selection is null ? TimeSpan.Zero
                 : TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(began).Ticks, options.PollInterval.Ticks / 2));
-            (_selection, _replayed) = (new TableSelection(_stream, tables, destination.State), replayed);
+            (_selection, _replayed) = (new TableSelection(_stream, _catalog, destination.State), replayed);
         }
 
         return _selection;
     }
 
-    private async Task<StreamException?> ObstacleAsync(List<WantedTable> added, CancellationToken cancellation)
+    private async Task<Dictionary<string, StreamException>> RefusedAsync(List<WantedTable> added, CancellationToken cancellation)
     {
         string[] topics = WantedTable.TopicsOwnedBy(added);
         if (!topics.SequenceEqual(_asked.Topics) || Stopwatch.GetElapsedTime(_asked.At) > options.AdvanceInterval)
         {
-            var obstacle = await destination.ObstacleAsync(topics, cancellation);
-            _asked = (topics, Stopwatch.GetTimestamp(), obstacle);
-        }
+            var refused = new Dictionary<string, StreamException>(StringComparer.Ordinal);
 
-        return _asked.Obstacle;
-    }
-
-    private async Task StopForAsync(StreamException? problem, CancellationToken cancellation)
-    {
-        var stop = destination.State.Stop;
-        if (stop?.Problem != problem?.Message)
-        {
-            stop = problem is null ? null : new StopPoint((await reader.InspectAsync(cancellation)).End, problem.Message);
-            await destination.CommitAsync(null, state => state with { Stop = stop }, cancellation);
-            if (problem is null)
+            // One question for all is cheaper, but tells only of the first obstacle.
+            foreach (string topic in await destination.ObstacleAsync(topics, cancellation) is null ? [] : topics)
             {
-                status.Succeed();
+                if (await destination.ObstacleAsync([topic], cancellation) is { } obstacle)
+                {
+                    refused[topic] = obstacle;
+                }
             }
+
+            _asked = (topics, Stopwatch.GetTimestamp(), refused);
         }
 
-        batches.Limit(stop?.Lsn);
-        if (problem is not null && destination.Position is { Split: null } position && position.Lsn >= stop!.Lsn)
-        {
-            status.Halt(problem);
-        }
+        return _asked.Refused;
     }
 
     /// <summary>For each key, the end of the WAL when it was first seen.</summary>
@@ -194,7 +171,7 @@ internal sealed class TableWatch(
         var leaving = destination.State.Live.Where(table => oids.Contains(table.Oid) && !table.IsLeaving).ToList();
         await (leaving.Count == 0 ? destination.RequireUnfencedAsync(cancellation)
             : destination.CommitAsync(null, state => state.Leave(leaving), cancellation));
-        (_jobEnd, _isAdmitting) = (new CancellationTokenSource(), added.Count > 0);
+        _jobEnd = new CancellationTokenSource();
         _job = RunJobAsync(surplus, added, _jobEnd.Token);
     }
 
@@ -225,6 +202,6 @@ internal sealed class TableWatch(
             _jobEnd.Dispose();
         }
 
-        (_job, _jobEnd, _isAdmitting) = (null, null, false);
+        (_job, _jobEnd) = (null, null);
     }
 }

@@ -35,10 +35,13 @@ internal ref struct MessageReader
 
     public long ReadUnixMicros() => (long)ReadUInt64() + EpochMicros;
 
-    public string ReadName()
+    public string ReadName() => LenientUtf8.Decode(TakeName()[..^1]);
+
+    /// <summary>With its final NUL.</summary>
+    public ReadOnlySpan<byte> TakeName()
     {
         int length = _message[Offset..].IndexOf((byte)0);
-        return length < 0 ? throw Malformed("a name has no end") : LenientUtf8.Decode(Take(length + 1)[..length]);
+        return length < 0 ? throw Malformed("a name has no end") : Take(length + 1);
     }
 
     /// <summary>The protocol leaves the name empty for pg_catalog.</summary>

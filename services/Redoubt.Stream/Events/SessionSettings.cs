@@ -18,8 +18,4 @@ internal static class SessionSettings
         ("synchronize_seqscans", "off"),
         ("max_parallel_workers_per_gather", "0"),
     ];
-
-    /// <summary>Their <c>client_encoding</c>. A SQL_ASCII database fails on invalid bytes when it is asked for UTF-8.</summary>
-    /// <param name="serverEncoding">The database's <c>server_encoding</c>.</param>
-    public static string ClientEncodingFor(string serverEncoding) => serverEncoding == "SQL_ASCII" ? serverEncoding : "UTF8";
 }

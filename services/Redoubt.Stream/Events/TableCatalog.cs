@@ -24,9 +24,9 @@ internal sealed class TableCatalog
     public const string IsPublishedSql =
         "a.attgenerated = '' OR a.attgenerated = 's' AND pg_catalog.current_setting('server_version_num')::int >= 180000";
 
-    private const string ColumnsSql = $"""
-        SELECT n.nspname::text, c.relname::text, a.attname::text, a.atttypid, a.atttypmod, a.attisdropped, {IsKeySql}, {IsPublishedSql},
-               c.relreplident = 'f'
+    private static readonly string ColumnsSql = $"""
+        SELECT {Transcoder.Name("n.nspname")}, {Transcoder.Name("c.relname")}, {Transcoder.Name("a.attname")},
+               a.atttypid, a.atttypmod, a.attisdropped, {IsKeySql}, {IsPublishedSql}, c.relreplident = 'f'
         FROM pg_catalog.pg_class c
         JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
         LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0
@@ -102,18 +102,18 @@ internal sealed class TableCatalog
         await using var rows = await command.ExecuteReaderAsync(cancellationToken);
         CatalogTable? table = null;
         bool isKeyWhole = true;
-        while (await rows.ReadAsync(cancellationToken))
+        foreach (object[] row in await new Transcoder(connection).RowsAsync(rows, cancellationToken))
         {
-            table ??= new CatalogTable(rows.GetString(0), rows.GetString(1), rows.GetBoolean(8), []);
-            if (rows[2] is not string name)
+            table ??= new CatalogTable((string)row[0], (string)row[1], (bool)row[8], []);
+            if (row[2] is not string name)
             {
                 continue;
             }
 
-            var column = new RelationColumn(name, rows.GetFieldValue<uint>(3), rows.GetInt32(4), rows.GetBoolean(6));
-            if (rows.GetBoolean(7))
+            var column = new RelationColumn(name, (uint)row[3], (int)row[4], (bool)row[6]);
+            if ((bool)row[7])
             {
-                table.Columns.Add((column, rows.GetBoolean(5)));
+                table.Columns.Add((column, (bool)row[5]));
             }
             else
             {

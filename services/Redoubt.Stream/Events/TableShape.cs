@@ -22,7 +22,8 @@ internal sealed record TableShape(uint Id, string Schema, string Name, IReadOnly
     {
         string columns = string.Concat(Columns.Select(column => $", {SqlIdentifier.Quote(column.Name)}"));
         string range = Bound(">=", firstBlock) + (endBlock is { } end ? $" AND {Bound("<", end)}" : "");
-        return $"COPY (SELECT ctid{columns} FROM ONLY {new SqlTableName(Schema, Name).Quoted} WHERE {range}) TO STDOUT";
+        return $"COPY (SELECT ctid{columns} FROM ONLY {new SqlTableName(Schema, Name).Quoted} WHERE {range}) "
+            + $"TO STDOUT (ENCODING '{Transcoder.Raw}')";
     }
 
     private static string Bound(string comparison, long block) =>

@@ -11,14 +11,14 @@ internal sealed class TypeCatalog
     private const uint FirstChangingOid = 10_000;
 
     // A type is known by its output function: a user's own type may be called "date", and an extension's lives in any schema.
-    private const string TypesSql = """
+    private static readonly string TypesSql = $"""
         WITH RECURSIVE wanted(oid) AS (
             SELECT oid FROM pg_catalog.pg_type
             WHERE oid = ANY ($1) OR typnamespace = 'pg_catalog'::pg_catalog.regnamespace AND typname = ANY ($2)
             UNION
             SELECT CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE t.typelem END FROM pg_catalog.pg_type t JOIN wanted USING (oid))
-        SELECT t.oid, t.typname::text, p.prosrc, t.typbasetype, t.typtypmod, t.typelem, t.typdelim::int,
-               ARRAY(SELECT enumlabel::text FROM pg_catalog.pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder)
+        SELECT t.oid, {Transcoder.Name("t.typname")}, p.prosrc, t.typbasetype, t.typtypmod, t.typelem, t.typdelim::int,
+               ARRAY(SELECT {Transcoder.Name("enumlabel")} FROM pg_catalog.pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder)
         FROM wanted JOIN pg_catalog.pg_type t USING (oid) JOIN pg_catalog.pg_proc p ON p.oid = t.typoutput
         """;
 
@@ -40,10 +40,10 @@ internal sealed class TypeCatalog
         command.Parameters.Add(new NpgsqlParameter { NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.Oid, Value = wanted });
         command.Parameters.Add(new NpgsqlParameter { Value = baseNames });
         await using var rows = await command.ExecuteReaderAsync(cancellationToken);
-        while (await rows.ReadAsync(cancellationToken))
+        foreach (object[] row in await new Transcoder(connection).RowsAsync(rows, cancellationToken))
         {
-            _types[(uint)rows[0]] = new CatalogType(
-                rows.GetString(1), rows.GetString(2), (uint)rows[3], (int)rows[4], (uint)rows[5], (int)rows[6], (string[])rows[7]);
+            _types[(uint)row[0]] = new CatalogType(
+                (string)row[1], (string)row[2], (uint)row[3], (int)row[4], (uint)row[5], (int)row[6], (string[])row[7]);
         }
     }
 

@@ -8,11 +8,8 @@ namespace Redoubt.Streaming.Postgres;
 /// <summary>A PostgreSQL that the reader runs until this is disposed of.</summary>
 internal sealed class ReaderServer(Socket order, ReaderAnswer answer, string database) : IDisposable
 {
-    private string _encoding = "UTF8";
-
     public string Volume => answer.Volume!;
 
-    /// <summary>For sessions that read rows, after <see cref="OpenAsync"/>.</summary>
     public NpgsqlConnectionStringBuilder Address(params (string Name, string Value)[] settings)
     {
         var server = Sessions.For(answer.User!, database, settings);
@@ -20,16 +17,19 @@ internal sealed class ReaderServer(Socket order, ReaderAnswer answer, string dat
 
         // A login reads catalogs, which come from storage.
         server.Timeout = 300;
-        server.ClientEncoding = _encoding;
         return server;
     }
 
-    public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation, params (string Name, string Value)[] settings)
+    /// <summary>For the replication connection, whose messages need a <see cref="Transcoder"/>.</summary>
+    public string ReplicationAddress()
     {
-        var connection = await Sessions.OpenAsync(Address(settings), cancellation);
-        _encoding = SessionSettings.ClientEncodingFor(connection.PostgresParameters["server_encoding"]);
-        return connection;
+        var server = Address();
+        server.ClientEncoding = Transcoder.Raw;
+        return server.ConnectionString;
     }
+
+    public Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation, params (string Name, string Value)[] settings) =>
+        Sessions.OpenAsync(Address(settings), cancellation);
 
     public void Dispose() => order.Dispose();
 }

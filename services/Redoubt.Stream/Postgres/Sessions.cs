@@ -61,19 +61,14 @@ internal static class Sessions
 
     /// <summary>
     /// Runs one statement, whose columns are text, numbers or booleans, and returns its rows as PostgreSQL would print them.
+    /// It must select users' names with <see cref="Transcoder.Name"/>.
     /// </summary>
     public static async Task<List<string?[]>> QueryAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation)
     {
         // A batch's statement is sent as it is. Npgsql would search a command's for placeholders, also in users' names.
         await using var batch = new NpgsqlBatch(connection) { BatchCommands = { new NpgsqlBatchCommand(sql) } };
         await using var reader = await batch.ExecuteReaderAsync(cancellation);
-        var rows = new List<string?[]>();
-        while (await reader.ReadAsync(cancellation))
-        {
-            rows.Add([.. Enumerable.Range(0, reader.FieldCount).Select(i => TextOf(reader.GetValue(i)))]);
-        }
-
-        return rows;
+        return (await new Transcoder(connection).RowsAsync(reader, cancellation)).ConvertAll(row => Array.ConvertAll(row, TextOf));
     }
 
     /// <summary>The first value of the first row; null without one.</summary>

@@ -11,5 +11,4 @@ namespace Redoubt.Streaming.Progress;
     Converters = [typeof(LsnConverter)])]
 [JsonSerializable(typeof(StreamPosition))]
 [JsonSerializable(typeof(TableState))]
-[JsonSerializable(typeof(StopPoint))]
 internal sealed partial class StateJson : JsonSerializerContext;

@@ -9,14 +9,12 @@ namespace Redoubt.Streaming.Progress;
 /// <summary>All that a stream remembers, and its form as keys and values of a destination.</summary>
 /// <param name="Position">Null: the stream has not begun.</param>
 /// <param name="Tables">By <see cref="TableState.Id"/>.</param>
-/// <param name="Stop">Null: no table has a problem.</param>
-internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary<string, TableState> Tables, StopPoint? Stop)
+internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary<string, TableState> Tables)
 {
     private const string PositionKey = "position";
-    private const string StopKey = "stop";
     private const string TablePrefix = "table.";
 
-    public static StreamState Empty { get; } = new(null, ImmutableDictionary.Create<string, TableState>(StringComparer.Ordinal), null);
+    public static StreamState Empty { get; } = new(null, ImmutableDictionary.Create<string, TableState>(StringComparer.Ordinal));
 
     /// <summary>The tables whose changes are sent.</summary>
     public IEnumerable<TableState> Live => Tables.Values.Where(table => !table.IsRetired);
@@ -46,8 +44,7 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
             position.RequireOptionsOf(stream);
             var tables = values.Where(pair => pair.Key.StartsWith(TablePrefix, StringComparison.Ordinal))
                 .Select(pair => Parse(pair.Value, StateJson.Default.TableState));
-            var stop = values.TryGetValue(StopKey, out byte[]? point) ? Parse(point, StateJson.Default.StopPoint) : null;
-            return new StreamState(position, Empty.Tables, stop).With(tables);
+            return new StreamState(position, Empty.Tables).With(tables);
         }
         catch (JsonException e)
         {
@@ -89,11 +86,6 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
         if (Position is not null && !ReferenceEquals(Position, before.Position))
         {
             values[PositionKey] = JsonSerializer.SerializeToUtf8Bytes(Position, StateJson.Default.StreamPosition);
-        }
-
-        if (Stop != before.Stop)
-        {
-            values[StopKey] = Stop is null ? [] : JsonSerializer.SerializeToUtf8Bytes(Stop, StateJson.Default.StopPoint);
         }
 
         if (Tables != before.Tables)

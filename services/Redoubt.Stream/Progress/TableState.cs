@@ -47,6 +47,9 @@ internal sealed record TableState
     /// <summary>Nothing more is sent of it. The entry stays, since the topic's next table must begin with a truncate event.</summary>
     public bool IsRetired { get; init; }
 
+    /// <summary>Why it was retired, and gets no snapshot until one is requested; null: it gets one when the catalog allows.</summary>
+    public TableHold? Hold { get; init; }
+
     /// <summary>What its events so far are right for. Null in a state of release 0.2.0.</summary>
     public TableLayout? Layout { get; init; }
 

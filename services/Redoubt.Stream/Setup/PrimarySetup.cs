@@ -70,7 +70,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         }
 
         status.Selected(selection);
-        return selection.ProblemIn(state) is { } problem ? throw problem : await AdmitAsync(selection.NewIn(state), cancellation);
+        return await AdmitAsync(selection.NewIn(state), cancellation);
     }
 
     /// <summary>Adds tables to the publication, and waits until no transaction is left that may have changed them unpublished.</summary>
@@ -117,7 +117,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     public async Task UnpublishAsync(IReadOnlyList<CatalogTable> tables, CancellationToken cancellation)
     {
         await using var connection = await primary.OpenAsync(cancellation);
-        foreach (var table in tables)
+        foreach (var table in tables.OrderByDescending(table => table.IsUnsafe))
         {
             await using var transaction = await connection.BeginTransactionAsync(cancellation);
             await connection.QueryAsync(LockTimeout, cancellation);
@@ -126,7 +126,10 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
                 continue;
             }
 
-            await connection.QueryAsync($"ALTER PUBLICATION {_name} DROP TABLE ONLY {member.Name.Quoted}", cancellation);
+            string drop = $"ALTER PUBLICATION {_name} DROP TABLE ONLY ";
+            await connection.QueryAsync(
+                member.HasInvalidName ? $"DO $$BEGIN EXECUTE '{drop}' || {member.Oid}::oid::regclass; END$$" : drop + member.Name.Quoted,
+                cancellation);
 
             // Until it was locked, the name could come to mean another table.
             if (await FindAsync(connection, table.Oid, cancellation) is { Membership: 0 })

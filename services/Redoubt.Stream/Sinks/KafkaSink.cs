@@ -79,7 +79,8 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
             {
                 throw new StreamException(
                     StreamReasons.EventTooLarge,
-                    $"The event {Describe(batch, item)} is over the stream's limit of {_maxEventBytes} bytes: raise that limit.");
+                    $"The event {Describe(batch, item)} is over the stream's limit of {_maxEventBytes} bytes: raise that limit.")
+                    .In(item.Topic);
             }
 
             if (!ReferenceEquals(topic, item.Topic) && !_partitions.ContainsKey(topic = item.Topic))
@@ -174,7 +175,7 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
                 rejected);
         }
 
-        return rejected.IsTooLarge && suspects.Count > 0
+        var failure = rejected.IsTooLarge && suspects.Count > 0
             ? new StreamException(
                 StreamReasons.EventTooLarge,
                 $"Kafka rejects the event {Describe(batch, suspects.MaxBy(SizeOf))}, or the record batch that holds it, as too large: "
@@ -184,5 +185,8 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
                 StreamReasons.DestinationRefused,
                 $"Kafka rejects records for topic '{rejected.Topic}' ({rejected.Message}): {advice}.",
                 rejected);
+
+        // Any other rejection may be the broker's fault, and a stream that stops loses no change to that.
+        return suspects.Exists(e => rejected.IsTooLarge || e.KeyLength == 0) ? failure.In(rejected.Topic) : failure;
     }
 }

@@ -111,7 +111,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         var requests = new SnapshotRequests(_stream);
 
         // A table that has changed since its admission is found again by the decoder. Partitions wait for their root.
-        var present = selection.Wanted.Where(wanted => !wanted.Table.IsFiltered).Select(wanted => wanted.Identity).ToHashSet();
+        var present = selection.Wanted.Select(wanted => wanted.Identity).ToHashSet();
         var members = admission.Tables.GroupBy(wanted => wanted.Topic)
             .Where(topic => topic.All(wanted => wanted.Root is not null || present.Contains(wanted.Identity)))
             .SelectMany(topic => topic.Where(wanted => present.Contains(wanted.Identity)).Index());

@@ -28,27 +28,23 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
         NpgsqlConnectionStringBuilder server, ConcurrentQueue<(TableState, BlockRange)> ranges, CancellationToken cancellation)
     {
         await using var connection = await Sessions.OpenAsync(server, cancellation);
+
+        // The first one is busy with COPY when the transcoder asks about a character.
+        await using var second = Transcoder.IsNeeded(connection) ? await Sessions.OpenAsync(server, cancellation) : null;
+        var transcoder = new Transcoder(second ?? connection);
         _encoder.BeginSnapshot(pin.Value, NowMicros());
         while (ranges.TryDequeue(out var next))
         {
             var (table, range) = next;
-            var shape = await _catalog.DescribeAsync(connection, table.Oid, cancellation)
-                ?? throw new InvalidOperationException($"Table {table.Oid} is planned, but does not exist at {pin}.");
-            string copy = shape.CopyCommand(range.FirstBlock, range.EndBlock < table.Blocks ? range.EndBlock : null);
-            var export = await connection.BeginTextExportAsync(copy, cancellation);
             try
             {
-                var encoder = TopicEncoders.Of(options.Definition, destination.State, table, shape);
-                await ReadAsync(((StreamReader)export).BaseStream, table, encoder, range, cancellation);
+                await CopyAsync(connection, transcoder, table, range, cancellation);
             }
-            catch
+            catch (Exception e) when (Failures.IsOfRow(e, options.Definition) && e is not StreamException { Topic: not null })
             {
-                // Disposing of the export would read it to its end.
-                await export.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                throw;
+                throw Failures.Of(e, options.Definition)!.In(table.Topic);
             }
 
-            await export.DisposeAsync();
             _progress[(table.Id, range.EndBlock)] = null;
         }
 
@@ -73,7 +69,30 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
         return at;
     }
 
-    private async Task ReadAsync(Stream rows, TableState table, TableEncoder encoder, BlockRange range, CancellationToken cancellation)
+    private async Task CopyAsync(
+        NpgsqlConnection connection, Transcoder transcoder, TableState table, BlockRange range, CancellationToken cancellation)
+    {
+        var shape = await _catalog.DescribeAsync(connection, table.Oid, cancellation)
+            ?? throw new InvalidOperationException($"Table {table.Oid} is planned, but does not exist at {pin}.");
+        string copy = shape.CopyCommand(range.FirstBlock, range.EndBlock < table.Blocks ? range.EndBlock : null);
+        var export = await connection.BeginTextExportAsync(copy, cancellation);
+        try
+        {
+            var encoder = TopicEncoders.Of(options.Definition, destination.State, table, shape);
+            await ReadAsync(((StreamReader)export).BaseStream, transcoder, table, encoder, range, cancellation);
+        }
+        catch
+        {
+            // Disposing of the export would read it to its end.
+            await export.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        await export.DisposeAsync();
+    }
+
+    private async Task ReadAsync(
+        Stream rows, Transcoder transcoder, TableState table, TableEncoder encoder, BlockRange range, CancellationToken cancellation)
     {
         long last = range.After;
         int length = 0;
@@ -83,8 +102,10 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
             if (_text.AsSpan(length - read, read).Contains((byte)'\n'))
             {
                 int first = _batch.Count;
-                int used = last == range.After ? SentBytes(_text.AsSpan(0, length), last) : 0;
-                used += _encoder.WriteRows(encoder, _text.AsSpan(used, length - used), _batch, table.FirstIndex);
+                int sent = last == range.After ? SentBytes(_text.AsSpan(0, length), last) : 0;
+                int used = _text.AsSpan(0, length).LastIndexOf((byte)'\n') + 1;
+                var lines = await transcoder.TextAsync(_text.AsMemory(sent..used), cancellation);
+                _ = _encoder.WriteRows(encoder, lines.Span, _batch, table.FirstIndex);
                 _text.AsSpan(used, length - used).CopyTo(_text);
                 length -= used;
                 for (int i = first; i < _batch.Count; i++)

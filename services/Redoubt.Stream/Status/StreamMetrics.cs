@@ -14,6 +14,7 @@ public sealed class StreamMetrics
 
     private readonly Gauge _state;
     private readonly Gauge _stopped;
+    private readonly Gauge _heldTables;
     private readonly Gauge _lagBytes;
     private readonly Gauge _lagSeconds;
     private readonly Gauge _slotUsed;
@@ -28,6 +29,7 @@ public sealed class StreamMetrics
         _state = factory.CreateGauge("redoubt_stream_state", "1 for the stream's current state, 0 for the others.", "state");
         _stopped = factory.CreateGauge(
             "redoubt_stream_stopped", "1 for the reason why the stream has stopped, 0 for the others.", "reason");
+        _heldTables = factory.CreateGauge("redoubt_stream_held_tables", "Tables that get no events until they are repaired.", whenKnown);
         _lagBytes = factory.CreateGauge("redoubt_stream_lag_bytes", "WAL between the stream's position and the end of the WAL.", whenKnown);
         _lagSeconds = factory.CreateGauge(
             "redoubt_stream_lag_seconds", "Age of the oldest commit that is not in the destination; 0 when there is none.", whenKnown);
@@ -52,7 +54,7 @@ public sealed class StreamMetrics
 
     internal Histogram CommitSeconds { get; }
 
-    internal void Show(ChangeStreamReport report, double snapshotRemaining)
+    internal void Show(ChangeStreamReport report, double snapshotRemaining, int? heldTables)
     {
         foreach (string state in States)
         {
@@ -64,6 +66,7 @@ public sealed class StreamMetrics
             _stopped.WithLabels(reason).Set(reason == report.Reason ? 1 : 0);
         }
 
+        Show(_heldTables, heldTables);
         Show(_lagBytes, report.LagBytes);
         Show(_lagSeconds, report.LagSeconds);
         Show(_slotUsed, report.SlotUsed);

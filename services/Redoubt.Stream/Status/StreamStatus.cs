@@ -1,5 +1,6 @@
 using System.Globalization;
 using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
 using Redoubt.Streaming.Postgres;
 using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Sinks;
@@ -36,7 +37,7 @@ internal sealed class StreamStatus
     public StreamStatus(string name, StreamMetrics metrics, ILogger logger, TimeProvider clock)
     {
         (_name, _metrics, _logger, _clock) = (name, metrics, logger, clock);
-        metrics.Registry.AddBeforeCollectCallback(() => metrics.Show(Summary(), SnapshotRemaining()));
+        metrics.Registry.AddBeforeCollectCallback(() => metrics.Show(Summary(), SnapshotRemaining(), _selection?.Held.Count));
     }
 
     /// <summary>Grows with each <see cref="Succeed"/>.</summary>
@@ -54,6 +55,19 @@ internal sealed class StreamStatus
     /// <summary>Of the problem that is shown; null without one.</summary>
     public string? Reason => Volatile.Read(ref _problem)?.Reason;
 
+    /// <summary>The end of the WAL, while the stream may have a publication and no decoder can look after it; otherwise null.</summary>
+    public Lsn? UnwatchedEnd
+    {
+        get
+        {
+            lock (_gate)
+            {
+                bool hasBegun = _state.Position is not null || _storage?.SlotHeldBytes is not null;
+                return hasBegun && (_phase != StreamStates.Streaming || _wait is not null) ? _storage?.End : null;
+            }
+        }
+    }
+
     /// <summary>The stream does something else now.</summary>
     public void Enter(string state, string message) => Change(() => (_phase, _message, _wait) = (state, message, null));
 
@@ -66,9 +80,6 @@ internal sealed class StreamStatus
         _message = "The stream starts over.";
     });
 
-    /// <summary>Shows a problem that leaves the run alive.</summary>
-    public void Halt(StreamException problem) => Change(() => _problem = problem);
-
     /// <summary>The stream has got past whatever was wrong.</summary>
     public void Succeed()
     {
@@ -79,7 +90,15 @@ internal sealed class StreamStatus
         }
     }
 
-    public void Selected(TableSelection selection) => Change(() => _selection = selection);
+    public void Selected(TableSelection selection) => Change(() =>
+    {
+        foreach (var table in selection.Held.Except(_selection?.Held ?? []).Where(_ => _state.Position is not null))
+        {
+            _logger.TableHeld(UserText.Quote(table.Name.ToString()), table.Reason, table.Message);
+        }
+
+        _selection = selection;
+    });
 
     public void Opened(StreamState state)
     {

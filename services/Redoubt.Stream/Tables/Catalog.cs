@@ -1,6 +1,8 @@
 using System.Globalization;
 using Npgsql;
 using Redoubt.Control.Streams;
+using Redoubt.Streaming.Events;
+using Redoubt.Streaming.Events.Values;
 using Redoubt.Streaming.Postgres;
 
 namespace Redoubt.Streaming.Tables;
@@ -13,6 +15,9 @@ internal static class Catalog
           WHERE attrelid = c.oid AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))
         """;
 
+    private const string AllNames =
+        "SELECT concat(n.nspname, ' ', c.relname, ' ', string_agg(attname, ' ')) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0";
+
     /// <summary>All users' relations that a name could mean, or only the one with <paramref name="oid"/>.</summary>
     public static async Task<List<CatalogTable>> TablesAsync(
         NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation, uint? oid = null)
@@ -20,14 +25,16 @@ internal static class Catalog
         // 17 publishes no generated column, and 18 no virtual one. Only 18 minds that with REPLICA IDENTITY FULL.
         bool publishesStored = connection.PostgreSqlVersion.Major >= 18;
         string sql = $"""
-            SELECT c.oid::int8, n.nspname::text, c.relname::text, c.relkind::text, coalesce(h.inhparent::int8, 0), c.relpersistence = 'u',
+            SELECT c.oid::int8, {Transcoder.Name("n.nspname")}, {Transcoder.Name("c.relname")},
+                   c.relkind::text, coalesce(h.inhparent::int8, 0), c.relpersistence = 'u',
                    EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e'),
                    c.relreplident = 'f' OR i.indexrelid IS NOT NULL,
                    EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND {(publishesStored
                        ? "attgenerated = 'v' AND c.relreplident = 'f'"
                        : "attgenerated <> '' AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])")}),
                    coalesce(r.oid::int8, 0), r.prqual IS NOT NULL OR r.prattrs IS NOT NULL,
-                   {(stream.PublishViaPartitionRoot ? KeyNames : "NULL::text")}
+                   {Transcoder.Name(stream.PublishViaPartitionRoot ? KeyNames : "NULL")},
+                   {Transcoder.Name(Transcoder.EncodingOf(connection) == "UTF8" ? "NULL" : AllNames)}
               FROM pg_class c
               JOIN pg_namespace n ON n.oid = c.relnamespace
               LEFT JOIN pg_inherits h ON h.inhrelid = c.oid AND c.relispartition AND NOT h.inhdetachpending
@@ -50,6 +57,7 @@ internal static class Catalog
             Membership = Oid(row[9]),
             IsFiltered = row[10] == "t",
             Key = row[11],
+            HasInvalidName = LenientUtf8.HasSubstitute(row[12]),
         })];
     }
 

@@ -17,6 +17,9 @@ internal sealed record CatalogTable(uint Oid, SqlTableName Name)
 
     public bool IsOfExtension { get; init; }
 
+    /// <summary>Its name, its schema's or a column's has no equivalent in UTF-8, so no statement of the stream can spell it.</summary>
+    public bool HasInvalidName { get; init; }
+
     public bool HasIdentity { get; init; } = true;
 
     /// <summary>Its replica identity has a generated column that this PostgreSQL cannot publish.</summary>

@@ -56,7 +56,7 @@ internal static class Layouts
     private static string ColumnsSql(string tables) => $"""
         SELECT c.oid::int8, c.relfilenode::int8, c.relnatts,
                coalesce((SELECT k.oid::int8 FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'p'), 0), c.relreplident = 'f',
-               a.attisdropped, {TableCatalog.IsPublishedSql}, a.attnum, a.attname::text, a.atttypid::int8, a.atttypmod,
+               a.attisdropped, {TableCatalog.IsPublishedSql}, a.attnum, {Transcoder.Name("a.attname")}, a.atttypid::int8, a.atttypmod,
                coalesce('d' || d.oid::text, a.xmin::text), {TableCatalog.IsKeySql}, a.atthasmissing, t.typcategory = 'E'
           FROM pg_class c
           LEFT JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0
@@ -79,7 +79,8 @@ internal static class Layouts
                 UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0
                 UNION ALL SELECT rngsubtype FROM pg_range WHERE t.oid IN (rngtypid, rngmultitypid)) part(type)
              WHERE part.type >= 16384)
-        SELECT relation::int8, concat(e.oid, '.', e.xmin), e.enumlabel::text FROM used JOIN pg_enum e ON e.enumtypid = used.type
+        SELECT relation::int8, concat(e.oid, '.', e.xmin), {Transcoder.Name("e.enumlabel")}
+          FROM used JOIN pg_enum e ON e.enumtypid = used.type
         UNION
         SELECT relation::int8, concat(type, '#', count(*)), NULL FROM used JOIN pg_enum ON enumtypid = type AND nested
          GROUP BY relation, type

@@ -15,7 +15,7 @@ internal sealed class TableSelection
     private readonly SnapshotRequests _requests;
     private readonly List<WantedTable> _wanted;
     private readonly List<StreamTableReport> _others = [];
-    private readonly List<StreamException> _problems = [];
+    private readonly List<HeldTable> _held = [];
 
     /// <summary>Of the tables that a stream of all tables excludes although a user could expect them.</summary>
     private readonly List<TableFlaw> _flaws = [];
@@ -23,58 +23,71 @@ internal sealed class TableSelection
     /// <param name="stream">The definition.</param>
     /// <param name="catalog">The relations.</param>
     /// <param name="state">Tells which topics are taken, and which tables have consumers; null: the stream has not begun.</param>
-    public TableSelection(StreamDefinition stream, IReadOnlyList<CatalogTable> catalog, StreamState? state = null)
+    /// <param name="refused">The topics that the destination does not take, and why.</param>
+    public TableSelection(
+        StreamDefinition stream, IReadOnlyList<CatalogTable> catalog, StreamState? state = null,
+        IReadOnlyDictionary<string, StreamException>? refused = null)
     {
         state ??= StreamState.Empty;
         (_stream, _catalog, _names, _requests) = (stream, catalog, [.. stream.Tables.Select(SqlTableName.Parse)], new(stream));
         foreach (var name in _names.Except(catalog.Select(table => table.Name)))
         {
-            _others.Add(new StreamTableReport { Name = name.ToString(), State = StreamTableStates.Pending });
-            _problems.Add(new StreamException(
+            _held.Add(new HeldTable(
+                name,
                 StreamReasons.TableMissing,
                 $"The table {Show(name)} does not exist in database {UserText.Quote(stream.Database)}; "
                 + "create it, or remove it from the stream's tables."));
         }
 
         var byOid = catalog.DistinctBy(table => table.Oid).ToDictionary(table => table.Oid);
-        var published = state.Live.Select(table => table.Table).ToHashSet();
+        var published = state.Tables.Values.Select(table => table.Table).ToHashSet();
+        var live = state.Live.Select(table => (table.Oid, table.Root)).ToHashSet();
         List<List<WantedTable>> topics =
         [
             .. catalog.DistinctBy(table => table.Oid).Select(table => Named(table, byOid)).OfType<WantedTable>()
                 .GroupBy(wanted => wanted.Root ?? wanted.Table.Oid, (_, members) => members.OrderBy(member => member.Root).ToList())
+                .Select(members => WithoutFlawedNewcomers(members, live))
                 .Where(members => Accept(members, published.Contains(members[0].Table.Name))),
         ];
         var chosen = TopicChoice.For(stream, state, topics.ConvertAll(members => members[0].Table.Name));
+        foreach (var owner in topics.Select(members => members[0]))
+        {
+            string topic = chosen[owner.Table.Name];
+            if (refused?.GetValueOrDefault(topic) is { } refusal)
+            {
+                _held.Add(new(owner.Table.Name, refusal.Reason, refusal.Message));
+            }
+            else if (state.Tables.GetValueOrDefault(topic) is { Hold: { } hold } entry && hold.AppliesTo(stream)
+                && !_requests.IsDue(entry, entry.Ancestors))
+            {
+                _held.Add(new(owner.Table.Name, hold.Reason, $"{hold.Message} If it stays held, request a new snapshot of the table."));
+            }
+        }
+
+        var held = _held.Select(table => table.Name).ToHashSet();
+        topics.RemoveAll(members => held.Contains(members[0].Table.Name));
         _wanted = [.. topics.SelectMany(members => members.Select(member => member with { Topic = chosen[members[0].Table.Name] }))];
     }
 
     /// <summary>The table that owns a topic comes before its partitions.</summary>
     public IReadOnlyList<WantedTable> Wanted => _wanted;
 
+    /// <summary>They are not <see cref="Wanted"/>, so they end as dropped tables do.</summary>
+    public IReadOnlyList<HeldTable> Held => _held;
+
     /// <summary>Why a new stream does not begin, while its user is there to decide; null: it does.</summary>
-    public StreamException? Refusal => ProblemIn(StreamState.Empty) ?? (_flaws is [var flaw, ..] ? ProblemOf(flaw) : null);
+    public StreamException? Refusal =>
+        _held.Concat(_flaws.Select(flaw => HeldFor(flaw.Table, flaw))).FirstOrDefault() is { } first
+            ? new(first.Reason, first.Message)
+            : null;
 
-    /// <summary>A sentence on the tables that are excluded for a flaw; null: none is.</summary>
-    public string? Notice => _flaws is not [var flaw, ..] ? null
-        : $"It excludes {Plural.Of(_flaws.Count, "table")}: {Show(flaw.Table)} {flaw.Cause}.";
-
-    /// <summary>Why the stream cannot go on with these tables; null: it can.</summary>
-    public StreamException? ProblemIn(StreamState state)
+    /// <summary>On the tables that are held, or else on those that are excluded for a flaw; null: there are none.</summary>
+    public string? Notice => (_held, _flaws) switch
     {
-        if (_problems.Count > 0)
-        {
-            return _problems[0];
-        }
-
-        var removed = _wanted.Find(wanted => wanted.Table.IsFiltered || (wanted.Table is { Membership: 0, Kind: not 'p' }
-            && state.Tables.GetValueOrDefault(TableState.IdOf(wanted.Topic, wanted.Root, wanted.Table.Oid))
-                is { IsRetired: false, IsLeaving: false } known
-            && known.Oid == wanted.Table.Oid));
-        return removed is null ? null : new StreamException(
-            StreamReasons.SlotLost,
-            $"Somebody has removed the table {Show(removed.Table.Name)} from the publication {_stream.Slot}, or has filtered it there; "
-            + "add it again without a filter, and its topic gets a truncate event and a new snapshot.");
-    }
+        ([var first, ..], _) => $"It holds {Plural.Of(_held.Count, "table")}. {first.Message}",
+        (_, [var flaw, ..]) => $"It excludes {Plural.Of(_flaws.Count, "table")}: {Show(flaw.Table)} {flaw.Cause}.",
+        _ => null,
+    };
 
     /// <summary>Tables that need a snapshot, and whose topic and OID are free for it.</summary>
     /// <param name="state">The destination's.</param>
@@ -102,7 +115,7 @@ internal sealed class TableSelection
             .Select(wanted => wanted.Topic),
     ];
 
-    /// <summary>Tables that were dropped, renamed, detached or unpublished. Their changes up to then must still go out.</summary>
+    /// <summary>Tables that were dropped, renamed, detached, unpublished or held. Their changes up to then must still go out.</summary>
     public List<TableState> EndedIn(StreamState state)
     {
         var continued = _wanted.Select(wanted => wanted.EntryIn(state)?.Id).ToHashSet(StringComparer.Ordinal);
@@ -137,7 +150,10 @@ internal sealed class TableSelection
         });
         var unknown = _requests.Unknown(_wanted, state)
             .Select(name => Excluded(name, "A snapshot of it is requested, but it is no table of the stream."));
-        return [.. topics.Concat(_others).Concat(unknown).DistinctBy(table => table.Name).OrderBy(t => t.Name, StringComparer.Ordinal)];
+        var held = _held.Select(table =>
+            new StreamTableReport { Name = $"{table.Name}", State = StreamTableStates.Held, Message = $"{table.Reason}: {table.Message}" });
+        var all = topics.Concat(held).Concat(_others).Concat(unknown);
+        return [.. all.DistinctBy(table => table.Name).OrderBy(table => table.Name, StringComparer.Ordinal)];
     }
 
     private static StreamTableReport Excluded(SqlTableName name, string why) =>
@@ -163,12 +179,20 @@ internal sealed class TableSelection
         return isOfTopic && IsNamed(table.Name, names) ? new WantedTable(table, "", names, root?.Oid) : null;
     }
 
-    /// <summary>
-    /// A flaw stops the stream if the table is named or has consumers. Otherwise any scratch table would stop a stream of all tables.
-    /// </summary>
+    /// <summary>A new partition with a flaw is held alone, so that its root's topic goes on and needs no new snapshot.</summary>
+    private List<WantedTable> WithoutFlawedNewcomers(List<WantedTable> members, HashSet<(uint Oid, uint? Root)> live)
+    {
+        var owner = members[0].Table;
+        var flaws = members.Where(member => live.Contains((owner.Oid, null)) && !live.Contains((member.Table.Oid, member.Root)))
+            .Select(member => TableFlaw.Of(member.Table, owner)).OfType<TableFlaw>().ToList();
+        _held.AddRange(flaws.Select(flaw => HeldFor(flaw.Table, flaw)));
+        return members.FindAll(member => !flaws.Exists(flaw => flaw.Table == member.Table.Name));
+    }
+
+    /// <summary>A flaw holds a table that is named or has consumers. Another is excluded, so a scratch table raises no alert.</summary>
     /// <param name="members">The tables of one topic, its owner first.</param>
-    /// <param name="isPublished">Whether the topic gets the changes of the owner, or of a table whose name it has just taken.</param>
-    /// <returns>False when they are excluded.</returns>
+    /// <param name="isPublished">Whether a table of the owner's name has had events.</param>
+    /// <returns>False when they are excluded or held.</returns>
     private bool Accept(List<WantedTable> members, bool isPublished)
     {
         var owner = members[0].Table;
@@ -195,13 +219,14 @@ internal sealed class TableSelection
 
         if (flaw is not null)
         {
-            _problems.Add(ProblemOf(flaw));
+            _held.Add(HeldFor(owner.Name, flaw));
         }
 
-        return true;
+        return flaw is null;
     }
 
-    private StreamException ProblemOf(TableFlaw flaw) => new(
+    private HeldTable HeldFor(SqlTableName table, TableFlaw flaw) => new(
+        table,
         flaw.Reason,
         $"The table {Show(flaw.Table)} {flaw.Cause}; {(flaw.Remedy is null ? "" : $"{flaw.Remedy}, or ")}"
         + (_names.Count == 0 ? "name the stream's tables without it." : "remove it from the stream's tables."));

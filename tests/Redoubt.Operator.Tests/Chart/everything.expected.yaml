@@ -960,6 +960,16 @@ spec:
       for: 2m
       labels:
         severity: critical
+    - alert: RedoubtStreamTableHeld
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtStreamTableHeld.md
+        summary: Change stream {{ $labels.namespace }}/{{ $labels.stream }} holds a
+          table, whose consumers get no events
+      expr: max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_held_tables)
+        > 0
+      for: 2m
+      labels:
+        severity: critical
     - alert: RedoubtStreamDown
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtStreamDown.md

@@ -141,6 +141,8 @@ tests:
       - {series: 'redoubt_stream_stopped{namespace="n", stream="stopped", reason="TableMissing"}', values: '0x60'}
       - {series: 'redoubt_stream_stopped{namespace="n", stream="down", reason="SlotLost"}', values: '0x60'}
       - {series: 'redoubt_stream_stopped{namespace="n", stream="good", reason="TableMissing"}', values: '0x9 1 0x50'}
+      - {series: 'redoubt_stream_held_tables{namespace="n", stream="held"}', values: '0x9 2x50'}
+      - {series: 'redoubt_stream_held_tables{namespace="n", stream="good"}', values: '0x9 1 0x50'}
       - {series: 'redoubt_cluster_stream_ready{namespace="n", name="c", stream="stopped"}', values: '1x9 0x50'}
       - {series: 'redoubt_cluster_stream_ready{namespace="n", name="c", stream="down"}', values: '1x9 0x50'}
       - {series: 'redoubt_cluster_stream_ready{namespace="n", name="c", stream="good"}', values: '1x9 0x5 1x45'}
@@ -159,6 +161,7 @@ tests:
         eval_time: 1h
         exp_samples:
           - {labels: '{alertname="RedoubtStreamStopped", stream="stopped"}', value: 1}
+          - {labels: '{alertname="RedoubtStreamTableHeld", stream="held"}', value: 1}
           - {labels: '{alertname="RedoubtStreamDown", stream="down"}', value: 1}
           - {labels: '{alertname="RedoubtStreamLags", stream="slow"}', value: 1}
           - {labels: '{alertname="RedoubtStreamSlotAtRisk", stream="full"}', value: 1}

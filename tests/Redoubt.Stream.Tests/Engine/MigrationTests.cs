@@ -94,14 +94,15 @@ public sealed class MigrationTests(EngineCluster cluster)
         await using var stream = await cluster.StreamAsync("western");
         await stream.Cluster.ExecuteAsync("CREATE DATABASE western TEMPLATE template0 ENCODING 'WIN1252' LOCALE 'C'");
         await stream.ExecuteAsync("CREATE TABLE texts (id int PRIMARY KEY, body text); INSERT INTO texts VALUES (1, 'größer €')");
+        await stream.ExecuteAsync("ALTER TABLE texts ADD at timestamp; CREATE CAST (int8 AS timestamp) WITHOUT FUNCTION");
         await using (var engine = stream.Start())
         {
             await stream.CatchUpAsync(engine, "texts");
-            await stream.ExecuteAsync("INSERT INTO texts VALUES (2, chr(129))");
+            await stream.ExecuteAsync("INSERT INTO texts VALUES (2, '', (-9e18)::int8::timestamp)");
             Assert.Contains("request a new snapshot", await engine.StoppedAsync(StreamReasons.TableUnsupported), StringComparison.Ordinal);
         }
 
-        await stream.ExecuteAsync("UPDATE texts SET body = '?' WHERE id = 2");
+        await stream.ExecuteAsync("UPDATE texts SET at = NULL WHERE id = 2");
         stream.Definition = stream.Definition with { SnapshotRequests = new Dictionary<string, string> { ["*"] = "1" } };
         await using var later = stream.Start();
         await stream.CatchUpAsync(later, "texts");

@@ -48,6 +48,11 @@ internal sealed class RunningEngine : ILogger, IAsyncDisposable
     public async Task<string> StoppedAsync(string reason) =>
         (await UntilAsync(reason, report => (report.State, report.Reason) == (StreamStates.Stopped, reason))).Message!;
 
+    /// <summary>Waits until the stream runs, and holds a table with these words in its message.</summary>
+    public Task HeldAsync(string words) => UntilAsync($"a table that is held for {words}", report =>
+        report is { State: StreamStates.Streaming, Tables: { } tables }
+        && tables.Any(table => table.State == StreamTableStates.Held && table.Message!.Contains(words, StringComparison.Ordinal)));
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();

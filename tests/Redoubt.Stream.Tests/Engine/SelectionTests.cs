@@ -70,27 +70,27 @@ public sealed class SelectionTests(EventServers servers)
     }
 
     [Fact]
-    public void A_table_without_an_identity_stops_a_stream_of_all_tables_only_at_its_start_or_if_it_is_published()
+    public void A_table_without_an_identity_stops_a_stream_of_all_tables_only_at_its_start_and_is_held_if_it_is_published()
     {
         var orders = Table(1, "orders") with { Membership = 9 };
         var state = Planned(new TableSelection(All, [orders]));
         var scratch = new TableSelection(All, [orders, Table(2, "copy") with { HasIdentity = false }], state);
-        Assert.Null(scratch.ProblemIn(state));
+        Assert.Empty(scratch.Held);
         Assert.Empty(scratch.NewIn(state));
         Assert.Equal(["Excluded", "Streaming"], scratch.Report(state, null).Select(table => table.State));
         Assert.Equal(StreamReasons.NoReplicaIdentity, scratch.Refusal!.Reason);
 
         var keyless = orders with { HasIdentity = false };
-        Assert.Equal(StreamReasons.NoReplicaIdentity, new TableSelection(All, [keyless], state).ProblemIn(state)!.Reason);
+        Assert.Equal(StreamReasons.NoReplicaIdentity, new TableSelection(All, [keyless], state).Held.Single().Reason);
         var putAside = new TableSelection(All, [keyless with { Name = new("public", "orders_old") }], state);
-        Assert.Equal((null, 1), (putAside.ProblemIn(state), putAside.SurplusIn(state).Count));
+        Assert.Equal((0, 1), (putAside.Held.Count, putAside.SurplusIn(state).Count));
     }
 
     [Fact]
-    public void A_table_that_cannot_be_published_stops_a_stream_of_all_tables_if_it_replaces_a_published_one()
+    public void A_table_that_cannot_be_published_is_held_if_it_replaces_a_published_one()
     {
         var state = Planned(new TableSelection(All, [Table(1, "orders") with { Membership = 9 }]));
-        string? ReasonFor(CatalogTable successor) => new TableSelection(All, [successor], state).ProblemIn(state)?.Reason;
+        string? ReasonFor(CatalogTable successor) => new TableSelection(All, [successor], state).Held.SingleOrDefault()?.Reason;
 
         Assert.Equal(StreamReasons.NoReplicaIdentity, ReasonFor(Table(2, "orders") with { HasIdentity = false }));
         Assert.Equal(StreamReasons.TableUnsupported, ReasonFor(Table(2, "orders") with { IsUnlogged = true }));
@@ -115,8 +115,11 @@ public sealed class SelectionTests(EventServers servers)
         Assert.Empty(after.ChangesSince(state)["table.s.public.sales/4"]);
         Assert.Equal(again, string.Join(' ', dropped.NewIn(after, dropped.StaleIn(after)).Select(wanted => wanted.Table.Name.Name)));
 
-        var otherKey = new TableSelection(stream, [root, Leaf(3, "two") with { Key = "code" }], state).ProblemIn(state)!;
+        var otherKey = new TableSelection(stream, [root, Leaf(3, "two") with { Key = "code" }], state).Held.Single();
         Assert.Contains("'public.two' has another key", otherKey.Message, StringComparison.Ordinal);
+
+        var newcomer = new TableSelection(stream, [.. catalog, Leaf(5, "new") with { HasIdentity = false }], state);
+        Assert.Equal(["public.new Held", "public.sales Streaming"], newcomer.Report(state, null).Select(t => $"{t.Name} {t.State}"));
 
         static CatalogTable Leaf(uint oid, string name) => Table(oid, name) with { Parent = 2, Key = "id", Membership = oid };
     }
@@ -145,12 +148,12 @@ public sealed class SelectionTests(EventServers servers)
             Table(5, "shown") with { Kind = 'v', HasIdentity = false },
         ];
         var all = new TableSelection(All, catalog);
-        Assert.Null(all.ProblemIn(StreamState.Empty));
+        Assert.Empty(all.Held);
         Assert.Equal(["Excluded", "Excluded", "Excluded"], all.Report(StreamState.Empty, null).Select(table => table.State));
         Assert.Equal(
             [null, .. Enumerable.Repeat(StreamReasons.TableUnsupported, 3), StreamReasons.TableMissing],
             "extension parted scratch shown absent".Split(' ')
-                .Select(name => new TableSelection(All with { Tables = [name] }, catalog).ProblemIn(StreamState.Empty)?.Reason));
+                .Select(name => new TableSelection(All with { Tables = [name] }, catalog).Refusal?.Reason));
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class StateTests
             (Lsn.Parse("1/A0000028"), new ChangeCursor(Lsn.Parse("1/9FFFFF00"), 3, 70000)), (state.Position!.Lsn, state.Position.Split));
         var orders = Assert.Single(state.Live);
         Assert.Equal((16400u, 50L, true), (orders.Oid, orders.BlocksLeft, orders.IsLeaving));
-        Assert.Equal(Text(Fixture()), Text(state.ChangesSince(StreamState.Empty)));
+        Assert.Equal(Text(WithoutStop(Fixture())), Text(state.ChangesSince(StreamState.Empty)));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class StateTests
         var strings = Shop with { DecimalHandling = DecimalHandlings.AsString };
         var state = StreamState.Read(Fixture(), Shop);
         var values = (state with { Position = state.Position!.WithOptionsOf(strings) }).ChangesSince(StreamState.Empty);
-        Assert.Equal(Text(Fixture(2)), Text(values));
+        Assert.Equal(Text(WithoutStop(Fixture(2))), Text(values));
         Assert.Equal(DecimalHandlings.AsString, StreamState.Read(Fixture(2), strings).Position!.DecimalHandling);
         Assert.Equal(state.Position, state.Position.WithOptionsOf(Shop));
 
@@ -58,9 +58,8 @@ public sealed class StateTests
     {
         var state = StreamState.Read(Fixture(), Shop);
         Assert.Empty(state.ChangesSince(state));
-        var changes = (state.Retire(state.Live, Shop) with { Stop = null }).ChangesSince(state);
-        Assert.Equal(["stop", "table.shop.public.orders"], changes.Keys.Order(StringComparer.Ordinal));
-        Assert.Empty(changes["stop"]);
+        var changes = state.Retire(state.Live, Shop).ChangesSince(state);
+        Assert.Equal(["table.shop.public.orders"], changes.Keys.Order(StringComparer.Ordinal));
     }
 
     [Theory]
@@ -131,4 +130,8 @@ public sealed class StateTests
 
     private static IEnumerable<string> Text(Dictionary<string, byte[]> values) =>
         values.Select(pair => $"{pair.Key}={Encoding.UTF8.GetString(pair.Value)}").Order(StringComparer.Ordinal);
+
+    /// <summary>Releases up to 0.3.0 wrote that key, which is ignored.</summary>
+    private static Dictionary<string, byte[]> WithoutStop(Dictionary<string, byte[]> values) =>
+        values.Where(pair => pair.Key != "stop").ToDictionary();
 }

@@ -59,7 +59,7 @@ public sealed class StopTests(EngineCluster cluster)
     }
 
     [Fact]
-    public async Task An_event_that_is_too_large_stops_the_stream_exactly_there_and_an_altered_publication_for_good()
+    public async Task An_event_that_is_too_large_holds_its_table_exactly_there_and_an_altered_publication_stops_the_stream()
     {
         await using var stream = await cluster.StreamAsync("postgres", "large");
         await stream.ExecuteAsync("CREATE TABLE large (id int PRIMARY KEY, v int DEFAULT 0, body text)");
@@ -67,7 +67,7 @@ public sealed class StopTests(EngineCluster cluster)
         {
             await stream.CatchUpAsync(engine, "large");
             await stream.ExecuteAsync("INSERT INTO large VALUES (1, 0, ''), (2, 0, repeat('x', 5000)), (3, 0, '')");
-            await engine.StoppedAsync(StreamReasons.EventTooLarge);
+            await engine.HeldAsync(StreamReasons.EventTooLarge);
             Assert.Equal("1:0", stream.Fold("large"));
         }
 

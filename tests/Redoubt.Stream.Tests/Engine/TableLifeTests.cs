@@ -64,7 +64,7 @@ public sealed class TableLifeTests(EngineCluster cluster)
     }
 
     [Fact]
-    public async Task A_table_without_a_replica_identity_stops_the_stream_until_it_has_one_and_is_never_left_published()
+    public async Task A_table_without_a_replica_identity_is_held_until_it_has_one_and_is_never_left_published()
     {
         await using var stream = await cluster.StreamAsync("postgres", "keyless", "bystander");
         await stream.ExecuteAsync(
@@ -76,20 +76,19 @@ public sealed class TableLifeTests(EngineCluster cluster)
         await stream.CatchUpAsync(engine, "keyless", "bystander");
 
         await stream.ExecuteAsync("INSERT INTO keyless VALUES (3); ALTER TABLE keyless REPLICA IDENTITY NOTHING");
-        await engine.StoppedAsync(StreamReasons.NoReplicaIdentity);
-        Assert.Equal(1, (await engine.MetricsAsync())["redoubt_stream_stopped{reason=\"NoReplicaIdentity\"}"]);
+        await engine.HeldAsync(StreamReasons.NoReplicaIdentity);
+        Assert.Equal(1, (await engine.MetricsAsync())["redoubt_stream_held_tables"]);
         await engine.UntilAsync(
             "the table to be unpublished", _ => engine.Lines.Contains("Removed table 'public.keyless'", StringComparison.Ordinal));
         await stream.ExecuteAsync("UPDATE keyless SET v = v + 1; UPDATE bystander SET v = v + 1");
-        await engine.UntilAsync("a lag", report => report is { LagBytes: > 0, LagSeconds: > 0.5 });
-        Assert.Equal(("rrc", "r"), (stream.Operations("keyless"), stream.Operations("bystander")));
+        await stream.CatchUpAsync(engine, "bystander");
+        Assert.Equal(("rrc", "ru"), (stream.Operations("keyless"), stream.Operations("bystander")));
 
-        // A transaction that has changed the table while it was unpublished must end before its snapshot.
-        await stream.ExecuteAsync("ALTER TABLE keyless REPLICA IDENTITY DEFAULT; ALTER TABLE bystander RENAME TO elsewhere");
-        Assert.Contains("'public.bystander'", await engine.StoppedAsync(StreamReasons.TableMissing), StringComparison.Ordinal);
+        // A transaction that may have changed the table while it was unpublished must end before its snapshot.
         await using var session = await stream.ConnectAsync();
-        await stream.ExecuteAsync("BEGIN; INSERT INTO keyless VALUES (4)", session);
-        await stream.ExecuteAsync("ALTER TABLE elsewhere RENAME TO bystander");
+        await stream.ExecuteAsync("BEGIN; SELECT pg_current_xact_id()", session);
+        await stream.ExecuteAsync("ALTER TABLE keyless REPLICA IDENTITY DEFAULT");
+        await stream.ExecuteAsync("INSERT INTO keyless VALUES (4)", session);
         await engine.UntilAsync(
             "the wait", report => report.Message!.Contains($"of process {session.ProcessID}", StringComparison.Ordinal));
         await stream.ExecuteAsync("UPDATE bystander SET v = v + 1");
@@ -97,20 +96,5 @@ public sealed class TableLifeTests(EngineCluster cluster)
         await stream.ExecuteAsync("COMMIT", session);
         await stream.VerifyAsync(engine, "keyless", "bystander");
         Assert.Equal("rrctrrrr", stream.Operations("keyless"));
-    }
-
-    [Fact]
-    [Soak]
-    public async Task A_table_that_somebody_unpublishes_stops_the_stream_and_gets_a_new_snapshot_when_it_is_added_again()
-    {
-        await using var stream = await cluster.StreamAsync("postgres", "taken");
-        await stream.ExecuteAsync(TestStream.Table("taken", 1));
-        await using var engine = stream.Start();
-        await stream.CatchUpAsync(engine, "taken");
-        await stream.ExecuteAsync($"ALTER PUBLICATION {stream.Definition.Slot} DROP TABLE taken; INSERT INTO taken VALUES (2)");
-        Assert.Contains("'public.taken'", await engine.StoppedAsync(StreamReasons.SlotLost), StringComparison.Ordinal);
-        await stream.ExecuteAsync($"ALTER PUBLICATION {stream.Definition.Slot} ADD TABLE taken");
-        await stream.VerifyAsync(engine, "taken");
-        Assert.Equal("rtrr", stream.Operations("taken"));
     }
 }

@@ -9,7 +9,7 @@ namespace Redoubt.Streaming.Tests.Engine;
 public sealed class TopicTests(EngineCluster cluster)
 {
     [Fact]
-    public async Task A_name_whose_topic_clashes_stops_the_stream_until_the_table_or_the_other_topic_gives_way()
+    public async Task A_name_whose_topic_clashes_is_held_until_the_table_or_the_other_topic_gives_way()
     {
         const string Away = "ALTER TABLE line_item RENAME TO \"line.item\"", Back = "ALTER TABLE \"line.item\" RENAME TO line_item";
         await using var stream = await cluster.StreamAsync("clash");
@@ -17,27 +17,26 @@ public sealed class TopicTests(EngineCluster cluster)
         await stream.ExecuteAsync(TestStream.Table("line_item", 1));
         stream.Kafka.SetTopic("t.public_line.item", 1);
         await using var engine = stream.Start();
-        await StoppedForAsync("t.public_line.item");
+        Assert.Contains("'t.public_line.item'", await engine.StoppedAsync(StreamReasons.DestinationRefused), StringComparison.Ordinal);
         Assert.Null(engine.Position);
         stream.Kafka.DeleteTopic("t.public_line.item");
         await stream.VerifyAsync(engine, "line_item");
 
         await stream.ExecuteAsync(Away);
-        await StoppedForAsync("t.public.line_item");
+        await HeldForAsync("t.public.line_item");
         await stream.ExecuteAsync($"{Back}; INSERT INTO line_item VALUES (2)");
         await stream.VerifyAsync(engine, "line_item");
 
         await stream.ExecuteAsync(Away);
-        await StoppedForAsync("t.public.line_item");
+        await HeldForAsync("t.public.line_item");
         stream.Kafka.DeleteTopic("t.public.line_item");
         await engine.UntilAsync("the snapshot under the new name", _ => stream.Operations("line.item") == "rr");
         await stream.ExecuteAsync(Back);
-        await StoppedForAsync("t.public.line.item");
+        await HeldForAsync("t.public.line.item");
         stream.Kafka.DeleteTopic("t.public.line.item");
         await stream.VerifyAsync(engine, "line_item");
 
-        async Task StoppedForAsync(string other) =>
-            Assert.Contains($"beside '{other}'", await engine.StoppedAsync(StreamReasons.DestinationRefused), StringComparison.Ordinal);
+        Task HeldForAsync(string other) => engine.HeldAsync($"beside '{other}'");
     }
 
     [Fact]
@@ -55,7 +54,7 @@ public sealed class TopicTests(EngineCluster cluster)
 
             return Task.CompletedTask;
         });
-        await engine.UntilAsync("the stop", report => report.Message!.Contains("beside 't.public.a.b'", StringComparison.Ordinal));
+        await engine.UntilAsync("the hold", report => report.Message!.Contains("beside 't.public.a.b'", StringComparison.Ordinal));
 
         await stream.ExecuteAsync("ALTER TABLE a_b RENAME TO free");
         await stream.VerifyAsync(engine, "free");

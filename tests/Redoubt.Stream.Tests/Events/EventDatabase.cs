@@ -24,13 +24,13 @@ internal sealed class EventDatabase : IAsyncDisposable
     private readonly NpgsqlConnection _reader;
     private TableCatalog _catalog = new();
 
-    private EventDatabase(string name, string connectionString, string encoding)
+    private EventDatabase(string name, string connectionString)
     {
         var options = SessionSettings.Values.Select(s => $"-c {s.Name}={s.Value.Replace(" ", "\\ ", StringComparison.Ordinal)}");
         var reader = new NpgsqlConnectionStringBuilder(connectionString)
         {
             Options = string.Join(' ', options),
-            ClientEncoding = SessionSettings.ClientEncodingFor(encoding),
+            ClientEncoding = "UTF8",
             ["Server Compatibility Mode"] = "NoTypeLoading",
         };
         (_name, _writer, _reader) = (name, new NpgsqlConnection(connectionString), new NpgsqlConnection(reader.ConnectionString));
@@ -48,7 +48,7 @@ internal sealed class EventDatabase : IAsyncDisposable
         string name = $"d{Guid.NewGuid():N}";
         await server.ExecuteAsync($"create database {name} template template0 encoding '{encoding}' strategy file_copy", default);
         await server.ExecuteAsync(string.Concat(AwkwardDefaults.Select(setting => $"alter database {name} set {setting};")), default);
-        var database = new EventDatabase(name, server.ConnectionString(name), encoding);
+        var database = new EventDatabase(name, server.ConnectionString(name));
         await database._writer.OpenAsync();
         await database._reader.OpenAsync();
         await database.RunAsync($"create publication p for all tables{(major < 18 ? "" : " with (publish_generated_columns = stored)")}");
@@ -82,7 +82,7 @@ internal sealed class EventDatabase : IAsyncDisposable
     public async Task<List<SeenEvent>> SnapshotAsync(string table, long firstBlock = 0, long? endBlock = null)
     {
         var shape = await DescribeAsync(table);
-        byte[] rows = await CopyAsync(shape, firstBlock, endBlock);
+        byte[] rows = (await new Transcoder(_reader).TextAsync(await CopyAsync(shape, firstBlock, endBlock), default)).ToArray();
         var (encoder, batch) = (new EventEncoder(), new EventBatch());
         encoder.BeginSnapshot(Pin, 1_700_000_000_123_456);
         Assert.Equal(rows.Length, encoder.WriteRows(new TableEncoder(Stream, shape), rows, batch));
@@ -148,12 +148,21 @@ internal sealed class EventDatabase : IAsyncDisposable
     private async Task ReadMessagesAsync()
     {
         Messages.Clear();
+        await ScalarAsync(_reader, $"set client_encoding = '{Transcoder.Raw}'");
         string changes = $"pg_logical_slot_get_binary_changes('{_name}', null, null, 'proto_version', '1', 'publication_names', 'p')";
         await using var command = new NpgsqlCommand($"select (lsn - '0/0')::text, data from {changes}", _reader);
         await using var rows = await command.ExecuteReaderAsync();
         while (await rows.ReadAsync())
         {
             Messages.Add((ulong.Parse(rows.GetString(0), CultureInfo.InvariantCulture), (byte[])rows[1]));
+        }
+
+        await rows.CloseAsync();
+        await ScalarAsync(_reader, "reset client_encoding");
+        var transcoder = new Transcoder(_reader);
+        for (int i = 0; i < Messages.Count; i++)
+        {
+            Messages[i] = (Messages[i].Lsn, (await transcoder.MessageAsync(Messages[i].Bytes, default)).ToArray());
         }
     }
 }

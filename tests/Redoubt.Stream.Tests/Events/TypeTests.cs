@@ -83,6 +83,8 @@ public sealed class TypeTests(EventServers servers)
     [Theory]
     [InlineData("SQL_ASCII", @"\x61ff22c3a9e282", "a\uEFFF\"é\uEFE2\uEF82")]
     [InlineData("LATIN1", @"\x61ff22e9", "aÿ\"é")]
+    [InlineData("WIN1252", @"\x80c38122", "€Ã\uEF81\"")]
+    [InlineData("EUC_JP", @"\xa4a2618eb18fabb1a9a1", "あaｱé\uEFA9\uEFA1")]
     public async Task Text_of_another_encoding_becomes_valid_JSON(string encoding, string bytes, string expected)
     {
         await using var database = await EventDatabase.CreateAsync(servers, encoding: encoding);

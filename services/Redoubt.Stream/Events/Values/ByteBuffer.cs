@@ -69,8 +69,7 @@ internal sealed class ByteBuffer
         {
             throw new StreamException(
                 StreamReasons.EventTooLarge,
-                "An event is larger than 1 GiB, which no destination takes; "
-                + "correct the row and request a new snapshot of all tables, or remove its table from the stream.");
+                "An event is larger than 1 GiB, which no destination takes; correct the row.");
         }
 
         Array.Resize(ref _bytes, (int)Math.Min(MostBytes, Math.Max(needed + FirstBytes, 2L * _bytes.Length)));

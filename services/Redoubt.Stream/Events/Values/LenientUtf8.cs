@@ -23,6 +23,9 @@ internal static class LenientUtf8
         return rune;
     }
 
+    public static bool HasSubstitute(ReadOnlySpan<char> text) =>
+        text.ContainsAnyInRange((char)(FirstSubstitute + 0x80), (char)(FirstSubstitute + byte.MaxValue));
+
     public static string Decode(ReadOnlySpan<byte> text)
     {
         var decoded = new StringBuilder(text.Length);
