@@ -6,6 +6,8 @@ namespace Redoubt.Verify;
 /// <summary>What the relations of a running cluster are, from its catalogs: which mask their pages need, and whether they are logged.</summary>
 public sealed class RelationKinds
 {
+    private const uint FirstNormalObjectId = 16384;
+
     private const string Query =
         """
         SELECT CASE WHEN c.reltablespace = 0 THEN d.dattablespace ELSE c.reltablespace END,
@@ -40,6 +42,11 @@ public sealed class RelationKinds
 
     /// <summary>The relation's kind; null for a relation that no catalog read knows (of a database without connections, or leftover).</summary>
     public RelationKind? Find(in RelFileLocator rel) => _kinds.TryGetValue(rel, out var kind) ? kind : null;
+
+    /// <summary>Also finds the catalogs of a database without connections, such as template0: initdb's numbers mean the same in all.</summary>
+    public RelationKind? FindAnywhere(RelFileLocator rel) => Find(rel) ?? (rel.RelNumber >= FirstNormalObjectId
+        ? null
+        : _kinds.Keys.Where(other => other.RelNumber == rel.RelNumber).Select(other => Find(other)).FirstOrDefault());
 
     private static async Task<List<string>> DatabasesAsync(Func<string, string> connectionString, CancellationToken cancel)
     {

@@ -180,7 +180,7 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
             return true;
         }
 
-        byte rmgr = key.Fork == Fork.VisibilityMap ? RmgrId.Generic : kinds.Find(key.Rel)?.Rmgr ?? RmgrId.Generic;
+        byte rmgr = key.Fork == Fork.VisibilityMap ? RmgrId.Generic : kinds.FindAnywhere(key.Rel)?.Rmgr ?? RmgrId.Generic;
         if (rmgr == RmgrId.Sequence)
         {
             // The log runs up to 32 values ahead of the page.
