@@ -332,6 +332,11 @@ struct abi_parse_state { void *before; const char *p_sourcetext; };
     F(USERMAPPINGOID, 81, 83)
 #define ABI_NEWEST_WITH_CACHES 18
 
+/* nodes/parsenodes.h: DropdbStmt, whose only option is FORCE. catalog/pg_database.h, miscadmin.h. */
+struct abi_drop_database { uint64_t before[3]; void *options; };
+#define ABI_DatabaseRelationId 1262
+#define ABI_SECURITY_LOCAL_USERID_CHANGE 1
+
 /* access/sysattr.h. */
 #define ABI_MinCommandIdAttributeNumber (-3)
 #define ABI_MaxCommandIdAttributeNumber (-5)
@@ -358,6 +363,8 @@ struct abi_running_query { uint64_t before[5]; struct abi_receiver *dest; };
 struct abi_port { int sock; };
 
 /* catalog/objectaccess.h, tcop/utility.h, access/transam.h, catalog/pg_type.h. */
+#define ABI_OAT_DROP 1
+#define ABI_OAT_POST_ALTER 2
 #define ABI_OAT_FUNCTION_EXECUTE 4
 #define ABI_PROCESS_UTILITY_TOPLEVEL 0
 #define ABI_FirstNormalObjectId 16384
@@ -369,6 +376,7 @@ struct abi_port { int sock; };
 #define ABI_Anum_pg_proc_provolatile 15
 #define ABI_Anum_pg_proc_proparallel 16
 #define ABI_Anum_pg_proc_prorettype 19
+#define ABI_Anum_pg_proc_prosrc 26
 #define ABI_Anum_pg_proc_probin 27
 #define ABI_FHET_START 0
 #define ABI_PROGRESS_WAITFOR_CURRENT_PID 5

@@ -249,6 +249,7 @@ static void define_parameters(void)
     *pg.post_parse_analyze_hook = after_analysis;
     pg.RegisterXactCallback(after_transaction, NULL);
     start_session_ids();
+    start_databases();
     start_unlogged();
     start_memory();
     start_pooling();

@@ -10,6 +10,7 @@
 #pragma GCC visibility push(hidden)
 
 typedef void (*analyze_hook)(void *parse_state, void *query, void *jumble);
+typedef void (*access_hook)(int access, uint32_t catalog, uint32_t object, int part, void *argument);
 typedef void (*run_hook)(void *query, int direction, uint64_t count, _Bool once_in_17);
 typedef void (*utility_hook)(void *statement, const char *text, _Bool read_only, int context, void *parameters, void *environment,
                              void *destination, void *completion);
@@ -19,6 +20,8 @@ extern struct session_api
 {
     void (**shmem_startup_hook)(void);
     analyze_hook *post_parse_analyze_hook;
+    access_hook *object_access_hook;
+    void (*ProcessInterrupts)(void);
     run_hook *ExecutorRun_hook, standard_ExecutorRun;
     utility_hook *ProcessUtility_hook, standard_ProcessUtility;
     _Bool (**needs_fmgr_hook)(uint32_t function);
@@ -103,6 +106,7 @@ extern struct session_api
     void *(*SearchSysCache1)(int cache, uintptr_t key), (*ReleaseSysCache)(void *row);
     uintptr_t (*SysCacheGetAttrNotNull)(int cache, void *row, int16_t column);
     char *(*get_language_name)(uint32_t language, _Bool missing_ok), *(*get_rel_name)(uint32_t relation), *(*text_to_cstring)(void *);
+    char *(*get_database_name)(uint32_t database);
     _Bool (*get_typisdefined)(uint32_t type);
 
     /* Memory, text and errors */
@@ -164,6 +168,11 @@ void amend_activity(uintptr_t *values, _Bool *nulls);
 void add_missing_activity(void *rows);
 /* Whether the session's last request has gone to a replica. */
 int is_elsewhere(int id);
+/* The IDs of the gateways' sessions in a database, and then a 0. */
+int *sessions_in(uint32_t database);
+
+/* session_databases.c */
+void start_databases(void);
 
 /* session_checks.c */
 int check_session_layouts(void);

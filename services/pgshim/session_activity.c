@@ -87,6 +87,21 @@ int is_elsewhere(int id)
     return list.count && list.sessions->is.is_elsewhere;
 }
 
+static uint32_t database_of(const struct session *session)
+{
+    return session->is.database ? session->is.database : pa.get_database_oid(session->strings[DATABASE], 1);
+}
+
+int *sessions_in(uint32_t database)
+{
+    struct list list = read_list(0);
+    int *ids = pg.palloc((list.count + 1) * sizeof *ids), *end = ids;
+    for (size_t i = 0; i < list.count; i++)
+        if (database_of(&list.sessions[i]) == database) *end++ = list.sessions[i].is.id;
+    *end = 0;
+    return ids;
+}
+
 static void forget_snapshot(void *argument)
 {
     (void)argument;
@@ -198,7 +213,7 @@ void add_missing_activity(void *rows)
         if (session->has_row || (wanted_id && wanted_id != session->is.id)) continue;
         uint32_t role = session->is.role ? session->is.role : pg.get_role_oid(session->strings[ROLE], 1);
         memset(nulls, 1, sizeof nulls);
-        set("datid", session->is.database ? session->is.database : pa.get_database_oid(session->strings[DATABASE], 1));
+        set("datid", database_of(session));
         set("pid", (uintptr_t) session->is.id), set("usesysid", role), set_string("application_name", session->strings[APPLICATION]);
         if (may_see(role))
         {

@@ -14,7 +14,7 @@ static struct
 {
     int *MyXactFlags, *max_prepared_xacts;
     uint64_t *XactLastRecEnd, (*GetXLogInsertRecPtr)(void);
-    _Bool (*IsLogicalWorker)(void), (*RecoveryInProgress)(void);
+    _Bool (*IsLogicalWorker)(void), (*RecoveryInProgress)(void), (*IsSubTransaction)(void);
     void (*RegisterResourceReleaseCallback)(void (*callback)(int phase, _Bool is_commit, _Bool is_top, void *), void *argument);
 } pc;
 
@@ -22,6 +22,7 @@ static uint64_t *marks, *own;
 static int mark_count;
 static _Bool stays_marked;
 static utility_hook next_utility;
+static access_hook next_access;
 
 static void mark(void)
 {
@@ -61,12 +62,25 @@ static void after_release(int phase, _Bool is_commit, _Bool is_top, void *argume
 }
 
 /* PostgreSQL logs an exclusive lock, but flushes it only with the commit. */
+static void note_locks(void)
+{
+    if (*pc.MyXactFlags & ABI_XACT_FLAGS_ACQUIREDACCESSEXCLUSIVELOCK) note_commit_end(*pc.XactLastRecEnd);
+}
+
+/* DDL changes the catalogs before it scans or rewrites a table. */
+static void on_access(int access, uint32_t catalog, uint32_t object, int part, void *argument)
+{
+    if (access <= ABI_OAT_POST_ALTER) note_locks();
+    if (next_access) next_access(access, catalog, object, part, argument);
+}
+
 static void run_utility(void *statement, const char *text, _Bool read_only, int context, void *values, void *environment,
                         void *destination, void *completion)
 {
-    if (!strcmp(pg.GetCommandTagName(pg.CreateCommandTag(statement)), "COMMIT PREPARED") && !pc.RecoveryInProgress()) mark();
+    const char *tag = pg.GetCommandTagName(pg.CreateCommandTag(statement));
+    if (!strcmp(tag, "COMMIT PREPARED") && !pc.RecoveryInProgress() && !pc.IsSubTransaction()) mark();
     next_utility(statement, text, read_only, context, values, environment, destination, completion);
-    if (*pc.MyXactFlags & ABI_XACT_FLAGS_ACQUIREDACCESSEXCLUSIVELOCK) note_commit_end(*pc.XactLastRecEnd);
+    note_locks();
 }
 
 #define FIND(name) check_symbol(POOLING, &pc.name, #name)
@@ -74,10 +88,11 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
 int start_commits(void)
 {
     if (!(FIND(MyXactFlags) && FIND(max_prepared_xacts) && FIND(XactLastRecEnd) && FIND(GetXLogInsertRecPtr) && FIND(IsLogicalWorker)
-          && FIND(RecoveryInProgress) && FIND(RegisterResourceReleaseCallback))) return 0;
+          && FIND(RecoveryInProgress) && FIND(IsSubTransaction) && FIND(RegisterResourceReleaseCallback))) return 0;
     pg.RegisterXactCallback(before_commit, NULL);
     pc.RegisterResourceReleaseCallback(after_release, NULL);
     next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
     *pg.ProcessUtility_hook = run_utility;
+    next_access = *pg.object_access_hook, *pg.object_access_hook = on_access;
     return 1;
 }

@@ -202,6 +202,7 @@ static void make_report(void)
     /* These leave traces that another session could see. */
     if (!has_told_private && (temporary_schema() || *px.NLocBuffer || has_used_dblink() || was_signalled() || is_worn_out()))
         has_told_private = 1, add_section(&out, 'R', NULL, 0);
+    report_meaning(&out);
     report_commit();
     report_numbers();
 }
@@ -265,7 +266,7 @@ static void take_generation(struct span line)
 /* The gateway sends D before S. */
 static void take_over(void)
 {
-    struct span section, defaults = { 0 }, sequences = { 0 }, reservations = { 0 }, modules = { 0 };
+    struct span section, defaults = { 0 }, sequences = { 0 }, reservations = { 0 }, modules = { 0 }, meaning = { 0 };
     char tag;
     int id = 0, has_other_settings = 0, is_newer = 0;
     uint64_t commit;
@@ -284,6 +285,7 @@ static void take_over(void)
         case 'Q': sequences = section; break;
         case 'U': unnamed = section; break;
         case 'W': is_newer = 1; break;
+        case 'F': meaning = section; break;
         case 'H': reservations = section; break;
         case 'M': modules = section; break;
         case 'Z': case 'L': case 'B': case 'l': case 'x': case 'm': take_library(tag, section); break;
@@ -298,6 +300,7 @@ static void take_over(void)
     take_sequences(sequences, reservations);
     end_transaction();
     take_modules(modules);
+    take_meaning(meaning);
     take_code(id != owner, has_other_settings, is_newer), owner = id;
     px.ReportChangedGUCOptions();
 }

@@ -103,11 +103,19 @@ const char *report_settings(struct abi_text *out);
 /* Returns whether anything differed. */
 int take_settings(struct span defaults, struct span settings);
 
+/* session_pool_meaning.c */
+void note_other_settings(void);
+void report_meaning(struct abi_text *out);
+void take_meaning(struct span digest);
+/* Whether the server's configuration has given the session, since the handover, what it had on its last server. */
+int has_sessions_meaning(void);
+
 /* session_pool_statements.c */
 int begin_statement_notes(void);
 void note_last_statement(void);
 /* Returns whether some are too large to report. */
 int report_statements(struct abi_text *out);
+int may_depend_on_time(const char *text);
 void drop_plans(void);
 void fill_unnamed(struct span definition);
 

@@ -90,11 +90,40 @@ static void on_catalog_change(uintptr_t cache, int id, uint32_t hash)
     outdate_code();
 }
 
-/* A function is compiled under the role and the settings of its first caller. */
+/* A plan may have an immutable function's result, whatever that has read, or the literals of an inlined one. */
+static int may_leave_value(uint32_t function)
+{
+    int cache = ABI_PROCOID(pg_major), may = 0;
+    void *row = pg.SearchSysCache1(cache, function);
+    if (!row) return 0;
+    uint32_t language = (uint32_t) pg.SysCacheGetAttrNotNull(cache, row, ABI_Anum_pg_proc_prolang);
+    if (language != ABI_ClanguageId && language != ABI_INTERNALlanguageId)
+        may = (char) pg.SysCacheGetAttrNotNull(cache, row, ABI_Anum_pg_proc_provolatile) == 'i';
+    if (language == ABI_SQLlanguageId && !may)
+    {
+        char *text = pg.text_to_cstring((void *) pg.SysCacheGetAttrNotNull(cache, row, ABI_Anum_pg_proc_prosrc));
+        may = may_depend_on_time(text);
+        pg.pfree(text);
+    }
+    pg.ReleaseSysCache(row);
+    return may;
+}
+
+/* A function is compiled under the role and the settings of its first caller. PostgreSQL changes the role too, as for a foreign key. */
+static void before_use(uint32_t function, int own_context)
+{
+    uint32_t role;
+    int context;
+    if (function < ABI_FirstNormalObjectId) return;
+    notice_reload();
+    px.GetUserIdAndSecContext(&role, &context);
+    if (depth || (context & ~own_context)) outdate_code();
+    is_private = is_private || may_leave_value(function);
+}
+
 static _Bool before_function(uint32_t function)
 {
-    notice_reload();
-    if (depth && function >= ABI_FirstNormalObjectId) outdate_code();
+    before_use(function, 0);
     return next_needs_hook && next_needs_hook(function);
 }
 
@@ -102,8 +131,7 @@ static void around_call(int event, struct abi_function_info *function, uintptr_t
 {
     if (event != ABI_FHET_START) depth--;
     if (next_call_hook) next_call_hook(event, function, argument);
-    notice_reload();
-    if (event == ABI_FHET_START && depth++) outdate_code();
+    if (event == ABI_FHET_START) before_use(function->fn_oid, ABI_SECURITY_LOCAL_USERID_CHANGE), depth++;
 }
 
 /* A login trigger runs under settings that no report shows. */

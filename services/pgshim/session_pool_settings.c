@@ -209,7 +209,7 @@ const char *report_settings(struct abi_text *out)
     if (has_text(&settings, scratch.data, scratch.len)) return obstacle;
 
     set_text(&settings, scratch.data, scratch.len);
-    outdate_code();
+    outdate_code(), note_other_settings();
     obstacle = count + placeholder_count > MAX_RECORDS || settings.len > MAX_BYTES ? "size" : NULL;
     for (int i = 0; i < count && !obstacle; i++)
     {
@@ -336,6 +336,7 @@ int take_settings(struct span wanted_defaults, struct span wanted)
     char roles[32];
     if (has_defaults && has_text(&settings, wanted.data, wanted.len)) return 0;
     need_transaction();
+    note_other_settings();
     if (!has_defaults) take_defaults(wanted_defaults);
     take_roles(wanted);
     for (struct span list = span_of(&settings); next_record(&list, &record);)

@@ -27,7 +27,7 @@ static struct { void *parse_state; struct note *note; int level; uint32_t subtra
 /* ---- analysis as of the preparation ---- */
 
 /* Whether a literal may be 'now', 'today', 'tomorrow' or 'yesterday'. A wrong yes only keeps sessions from sharing the plan. */
-static int may_depend_on_time(const char *text)
+int may_depend_on_time(const char *text)
 {
     static const char *const words[] = { "now", "today", "tomorrow", "yesterday" };
     for (const char *at = strpbrk(text, "'$"); at && (at = strpbrk(at + 1, "nNtTyY\\"));)

@@ -39,7 +39,6 @@ static struct { int64_t began; uint8_t outcome, level; uint64_t proof, replayed;
 /* PostgreSQL's variables and functions that only this file uses, by their own names. */
 static struct
 {
-    void (**object_access_hook)(int access, uint32_t catalog, uint32_t object, int part, void *argument);
     _Bool (**ExecutorCheckPerms_hook)(void *range_table, struct abi_list *permissions, _Bool raises);
     void (*DefineCustomEnumVariable)(const char *name, const char *summary, const char *details, int *value, int initial,
                                      const struct abi_enum_entry *, int context, int flags, void *check, void *assign, void *show);
@@ -61,7 +60,7 @@ static char *unused_value;
 static _Bool is_usable, has_begun, has_greeted, is_guarded, is_after_begin;
 static struct abi_comm_methods *plain, methods;
 static struct abi_text message;
-static __typeof__(*pr.object_access_hook) next_access;
+static access_hook next_access;
 static __typeof__(*pr.ExecutorCheckPerms_hook) next_permissions;
 static _Bool (*next_needs_hook)(uint32_t function);
 static run_hook next_run;
@@ -311,6 +310,7 @@ static int put_message(char type, const char *body, size_t length)
     if (is_guarded)
     {
         pr.disable_timeout(lock_timer, 0);
+        if (!has_sessions_meaning()) note_outcome(BEHIND);
 
         /* The primary does not have an open transaction's locks, and could not go on under its snapshot. */
         if (*body == 'T' && (!has_replica_transactions || *px.XactIsoLevel > ABI_XACT_READ_COMMITTED)) note_outcome(UNSUITABLE);
@@ -343,7 +343,7 @@ void begin_reads(void)
     *pg.ExecutorRun_hook = run;
     if (!is_reader) return;
     if (is_guarded) watch_locks();
-    next_access = *pr.object_access_hook, *pr.object_access_hook = on_access;
+    next_access = *pg.object_access_hook, *pg.object_access_hook = on_access;
     next_permissions = *pr.ExecutorCheckPerms_hook, *pr.ExecutorCheckPerms_hook = on_permissions;
     next_needs_hook = *pg.needs_fmgr_hook, *pg.needs_fmgr_hook = before_function;
     pg.RegisterXactCallback(after_transaction, NULL);
@@ -373,7 +373,7 @@ void start_reads(int can_pool)
                                 NULL, NULL);
     pg.DefineCustomStringVariable("redoubt.flush_commits", "Flushes all asynchronous commits when it is shown.", NULL, &unused_value, "",
                                   ABI_PGC_INTERNAL, hidden | ABI_GUC_DISALLOW_IN_FILE, NULL, NULL, flush_commits);
-    is_usable = can_pool && FIND(object_access_hook) && FIND(ExecutorCheckPerms_hook) && FIND(XactReadOnly)
+    is_usable = can_pool && FIND(ExecutorCheckPerms_hook) && FIND(XactReadOnly)
         && FIND(MyStartTimestamp) && FIND(GetXLogReplayRecPtr) && FIND(GetCurrentReplayRecPtr) && FIND(bms_is_member) && FIND(get_func_name)
         && FIND(my_wait_event_info) && FIND(RegisterTimeout) && FIND(enable_timeout_every) && FIND(disable_timeout)
         && FIND(GetCurrentTimestamp) && FIND(get_func_rettype)

@@ -21,6 +21,7 @@
 #include "catalog/objectaccess.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_control.h"
+#include "catalog/pg_database.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
@@ -375,6 +376,7 @@ CHECK(sizeof hash_get_num_entries(NULL) == sizeof (long));
 
 VALUE(GUC_IS_NAME); FIELD(abi_parse_state, ParseState, p_sourcetext); IS(MemoryContextMemAllocated, size_t (MemoryContext, bool));
 IS(IsAbortedTransactionBlockState, bool (void)); IS(load_external_function, void *(const char *, const char *, bool, void **));
+VALUE(Anum_pg_proc_prosrc); VALUE(SECURITY_LOCAL_USERID_CHANGE);
 IS(GetMockAuthenticationNonce, char *(void)); CHECK(MOCK_AUTH_NONCE_LEN >= 16);
 #if PG_MAJORVERSION_NUM == 17
 CHECK(ABI_COMPILED_AT(17) == sizeof (PLpgSQL_func_hashkey)); AT(FN_HASHKEY, PLpgSQL_function, fn_hashkey);
@@ -386,7 +388,8 @@ AT(FN_XMIN, CachedFunction, fn_xmin);
 #define CACHE(name, in_17, in_18) CHECK(EXPECTED_MAJOR > ABI_NEWEST_WITH_CACHES || name == (EXPECTED_MAJOR == 17 ? in_17 : in_18));
 ABI_CACHES(CACHE)
 
-/* session_commits.c, session_activity.c */
+/* session_commits.c, session_activity.c, session_databases.c */
+FIELD(abi_drop_database, DropdbStmt, options); VALUE(DatabaseRelationId); VALUE(OAT_DROP); VALUE(OAT_POST_ALTER);
 CHECK(ABI_WARNING == WARNING); IS(pg_detoast_datum_copy, struct varlena *(struct varlena *));
 VALUE(XACT_FLAGS_ACQUIREDACCESSEXCLUSIVELOCK); VALUE(RESOURCE_RELEASE_LOCKS); VALUE(ROLE_PG_READ_ALL_STATS); IS(MyXactFlags, int);
 IS(XactLastRecEnd, uint64); IS(RegisterResourceReleaseCallback, void (void (*)(ResourceReleasePhase, bool, bool, void *), void *));

@@ -9,6 +9,23 @@ namespace Redoubt.Cluster.Tests.Gateway;
 public sealed class SessionSignalTests
 {
     [Fact]
+    public async Task A_session_without_a_backend_keeps_its_database_until_that_is_dropped_by_force()
+    {
+        var (started, port) = await GatewayCluster.StartAsync();
+        await using var cluster = started;
+        await cluster.ExecuteAsync("create database used");
+        await using var client = new NpgsqlConnection($"Host=127.0.0.1;Port={port};Username=postgres;Database=used;Pooling=false");
+        await client.OpenAsync();
+        await cluster.SleepAsync();
+        using var administrator = await ConnectAsync(port);
+        Assert.Equal("55006 I", await administrator.AskAsync("drop database used"));
+        Assert.Equal("55006 I", await administrator.AskAsync("alter database used rename to other"));
+        Assert.Equal("I", await administrator.AskAsync("alter database used connection limit 9"));
+        Assert.Equal("I", await administrator.AskAsync("drop database used with (force)"));
+        await ReadsCluster.ExpectAsync(administrator, "0 I", $"select count(*) from pg_stat_activity where pid = {client.ProcessID}");
+    }
+
+    [Fact]
     public async Task A_session_without_a_backend_is_cancelled_and_terminated_by_those_who_may()
     {
         var (started, port) = await GatewayCluster.StartAsync();

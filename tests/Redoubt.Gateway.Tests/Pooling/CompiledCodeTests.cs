@@ -12,6 +12,13 @@ public abstract class CompiledCodeTests(ShimDatabases databases, int major) : Po
         create function g() returns numeric language plpgsql set search_path = @b, @ as 'begin return f(); end'
         """;
 
+    private const string Cascade = Rounded + """
+        ; create role @b superuser; create table parent (id int primary key); insert into parent values (1);
+        create table child (id int references parent on delete cascade); insert into child values (1); alter table child owner to @b;
+        create function calls() returns trigger language plpgsql as 'begin perform f(); return old; end';
+        create trigger calls before delete on child for each row execute function calls()
+        """;
+
     private const string Fits = "create or replace function fits(int) returns bool immutable return $1 > ";
 
     /// <summary>An @ stands for the schema of both sessions.</summary>
@@ -24,13 +31,22 @@ public abstract class CompiledCodeTests(ShimDatabases databases, int major) : Po
     [InlineData(
         "create function f() returns timestamptz language plpgsql as $$begin return 'now'::timestamptz; end$$",
         "select f()", "", "select f() = now()")]
+    [InlineData(
+        "create function g() returns timestamptz language sql as $$select 'now'::timestamptz$$;"
+        + "create function f() returns timestamptz language plpgsql as 'begin return g(); end'",
+        "select f()", "", "select f() = now()")]
+    [InlineData(
+        "create table rate as select 1 n; create function g() returns int immutable return (table rate);"
+        + "create function f() returns int language plpgsql as 'begin return g(); end'",
+        "select f()", "update rate set n = 2", "select f()")]
+    [InlineData(Cascade, "delete from parent", "", "select f()")]
     public async Task A_first_call_answers_as_on_a_backend_of_its_own(string schema, string first, string change, string second)
     {
         string name = $"code_{Guid.NewGuid():N}";
         string Named(string sql) => sql.Replace("@", name, StringComparison.Ordinal);
         await PoolAsync();
-        using var b = await TwinsAsync("postgres", false, "search_path", name);
-        using var a = await TwinsAsync("postgres", false, "search_path", name);
+        using var b = await TwinsAsync("postgres", false, "search_path", $"\"$user\",{name}");
+        using var a = await TwinsAsync("postgres", false, "search_path", $"\"$user\",{name}");
         await a.Direct.ScalarAsync(Named($"create schema @; {schema}"));
         await a.RunAsync("select");
         await b.RunAsync("select");

@@ -52,8 +52,8 @@ internal static class Sections
     /// <summary>Reports: the backend is of a later release than 0.3.0. Only such a one knows the next five.</summary>
     public const char Current = 'V';
 
-    /// <summary><see cref="Kept"/>, the numbers that sequences have reserved, and the loadable modules.</summary>
-    public const string AllKept = Kept + "HM";
+    /// <summary><see cref="Kept"/>, the numbers that sequences have reserved, the modules, and a digest of settings.</summary>
+    public const string AllKept = Kept + "HMF";
 
     /// <summary>Handovers: the session has logged in after the backend's last handover with this section.</summary>
     public const char Newer = 'W';

@@ -104,7 +104,8 @@ internal sealed class ReplicaAnswer
             AwaitsConfirmation &= tag != Sections.Confirmed;
             HasObstacle |= tag == Sections.Obstacles && !section.IsEmpty;
             HasTraces |= tag == Sections.Private;
-            if (tag is 'S' or 'Q' or 'H' or 'M' or Sections.Prepared or Sections.Deallocated or Sections.Unnamed or Sections.Options)
+            if (tag is 'S' or 'Q' or 'H' or 'M' or 'F'
+                or Sections.Prepared or Sections.Deallocated or Sections.Unnamed or Sections.Options)
             {
                 Changes.Add((tag, section.ToArray()));
             }

@@ -163,7 +163,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
 
         string? reason = Judge(answer);
-        if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014")
+        if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014"
+            && (_stop is not null || ErrorResponse.Field(error.Body, 'R') == "ProcessInterrupts"))
         {
             // A failed transaction belongs on the primary, which must not take as long again to get there.
             _stop = new Interruption(answer.Commands, IsTimeout: _stop is null);
