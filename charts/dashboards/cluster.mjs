@@ -24,6 +24,7 @@ const streamIs = (states) => `${pods("redoubt_stream_state", `state=~"${states}"
 const streamStates = [
   [streamIs("Stopped|Dropped"), 4],
   [streamIs("Starting|Waiting"), 3],
+  [`${pods("redoubt_stream_held_tables")} > 0`, 5],
   [streamIs("Snapshotting"), 2],
   [streamIs("Streaming"), 1],
   [`${operator("stream_ready")} or ${pods("up", 'stream!=""')}`, 0],
@@ -117,6 +118,7 @@ export default dashboard("cluster", "One cluster", variables, [
         2: ["Snapshotting", "blue"],
         3: ["Waiting", "orange"],
         4: ["Stopped", "red"],
+        5: ["Table held", "red"],
       },
       description: "A stream that is down has no lines, while its lag and its slot go on growing.",
     }),

@@ -56,6 +56,10 @@ const cases = {
     [operator({ verify_failed: 0, verify_last_success_timestamp_seconds: 1, verify_deadline_timestamp_seconds: 2 })],
     { "Test restore": "Overdue" },
   ],
+  "a stream that holds a table": [
+    [series("redoubt_stream_", 'redoubt_cluster="c",pod="s",stream="s",state="Streaming"', { state: 1, held_tables: 1 })],
+    { Streams: "Table held" },
+  ],
   "a stopped stream": [
     [series("redoubt_stream_", 'redoubt_cluster="c",pod="s",stream="s",state="Stopped"', { state: 1, lag_seconds: 0 })],
     { Streams: "Stopped", "Change stream lag": null },

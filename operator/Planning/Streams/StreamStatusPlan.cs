@@ -19,6 +19,9 @@ public static class StreamStatusPlan
     /// <summary>The condition <see cref="ConditionTypes.Ready"/>.</summary>
     public static V1Condition? Ready(ChangeStreamStatus? status) => Find(status, ConditionTypes.Ready);
 
+    /// <summary>Whether a stream in this phase sends events. With a held table it does, and is not ready.</summary>
+    public static bool Publishes(string? phase) => phase is StreamStates.Streaming or StreamStates.Snapshotting;
+
     /// <summary>Whether two statuses differ at most in figures, which may be written later.</summary>
     public static bool SayTheSame(ChangeStreamStatus one, ChangeStreamStatus other)
     {
@@ -45,6 +48,8 @@ public static class StreamStatusPlan
             ? (state, report.Reason ?? state, report.Message?.TrimEnd('.') ?? state)
             : (StreamStates.Starting, StreamStates.Starting, $"Starting Pod {draft.Pod?.Name()}"));
         bool isStuck = phase is StreamStates.Waiting or StreamStates.Stopped;
+        bool holdsTable = Publishes(phase) && !draft.IsDeleted && report?.Tables?.Any(t => t.State == StreamTableStates.Held) == true;
+        reason = holdsTable ? "TableHeld" : reason;
         if (draft.Pod is not null && old.Position is null && (report is null || reason == StreamReasons.DatabaseUnavailable)
             && draft.View.Cluster?.Spec.Images is { Storage: not null } or { Compute: not null })
         {
@@ -85,11 +90,11 @@ public static class StreamStatusPlan
             PodGeneration = draft.Generation > 0 ? draft.Generation : null,
             Conditions =
             [
-                conditions.Build(ConditionTypes.Ready, phase is StreamStates.Streaming or StreamStates.Snapshotting, reason, message),
+                conditions.Build(ConditionTypes.Ready, Publishes(phase) && !holdsTable, reason, message),
                 Slot(draft, conditions),
                 .. conditions.Build(phase switch
                 {
-                    StreamStates.Streaming or StreamStates.Snapshotting => null,
+                    StreamStates.Streaming or StreamStates.Snapshotting => holdsTable ? Shortfall.Stalled(reason, message) : null,
                     StreamStates.Stopped => Shortfall.Stalled(reason, message),
                     StreamStates.Waiting when draft.Obstacle is not null => Shortfall.Of(reason, message),
                     _ => Shortfall.Reconciling(reason, message),
@@ -97,7 +102,8 @@ public static class StreamStatusPlan
             ],
         };
         var again = draft.Pod is not null && phase is StreamStates.Starting or ChangeStreamStatus.Deleting && !isStuck ? Busy : Quiet;
-        return new StreamPlan(draft.Steps, status, [.. Events(old, status, isStuck)], again) { NeedsReferences = draft.NeedsReferences };
+        var events = Events(old, status, isStuck || holdsTable);
+        return new StreamPlan(draft.Steps, status, [.. events], again) { NeedsReferences = draft.NeedsReferences };
     }
 
     /// <summary>A slot that was at risk stays so while nobody measures it: it only grows then.</summary>

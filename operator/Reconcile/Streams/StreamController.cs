@@ -98,7 +98,7 @@ internal sealed class StreamController
             plan = StreamPlanner.Plan(await _observer.WithReferencesAsync(view, cancel));
         }
 
-        Measure(key, stream.Spec.Cluster, StreamStatusPlan.Ready(plan.Status)?.Status == "True");
+        Measure(key, stream.Spec.Cluster, StreamStatusPlan.Publishes(plan.Status?.Phase));
         try
         {
             var done = await _executor.DoAsync(stream, plan.Steps, cancel);

@@ -96,6 +96,17 @@ public sealed class StreamPlannerTests
     }
 
     [Fact]
+    public void A_stream_with_a_held_table_is_not_ready_and_warns()
+    {
+        var view = Running();
+        var plan = (view with { Report = Streaming with { Tables = [new() { Name = "t", State = StreamTableStates.Held }] } }).Reconcile();
+        Assert.Equal((StreamStates.Streaming, "False", "TableHeld"), (plan.Status!.Phase, plan.Ready().Status, plan.Ready().Reason));
+        Assert.Contains(plan.Status.Conditions!, c => c is { Type: "Stalled", Status: "True" });
+        Assert.Equal([(true, "TableHeld")], plan.Events.Select(e => (e.Warning, e.Reason)));
+        Assert.Equal("True", view.Reconcile().Ready().Status);
+    }
+
+    [Fact]
     public void Of_many_tables_the_status_has_those_that_do_not_stream()
     {
         var table = Streaming.Tables![0];
