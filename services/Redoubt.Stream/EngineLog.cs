@@ -32,6 +32,9 @@ internal static partial class EngineLog
     [LoggerMessage(LogLevel.Warning, "Table {Table} is held ({Reason}): {Message}")]
     public static partial void TableHeld(this ILogger logger, string table, string reason, string message);
 
+    [LoggerMessage(LogLevel.Warning, "Table {Table} was not published for a while; the snapshot at {Pin} replaces those changes")]
+    public static partial void GapReplaced(this ILogger logger, string table, Lsn pin);
+
     [LoggerMessage(LogLevel.Debug, "The replica identities on the primary are checked later: {Reason}")]
     public static partial void IdentityCheckFailed(this ILogger logger, string reason);
 

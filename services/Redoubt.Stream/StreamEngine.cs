@@ -124,7 +124,10 @@ internal sealed class StreamEngine
             }
             catch (StreamException e) when (e.Topic is not null)
             {
-                obstacle = e;
+                obstacle = MayHold(_status.State.Tables[e.Topic]) ? e : throw new StreamException(
+                    e.Reason,
+                    $"{e.Message} Or request a new snapshot of the table; its consumers then keep the rows that were deleted meanwhile.",
+                    e);
             }
             catch (Exception e) when (Failures.IsOfRow(e, _options.Definition))
             {
@@ -136,12 +139,18 @@ internal sealed class StreamEngine
         }
     }
 
-    /// <summary>Ends a topic's events. The present requests count as served, or their snapshot would fail again and again.</summary>
+    /// <summary>Without a truncate event, no snapshot makes up for the deletes that a hold discards. A stop keeps them.</summary>
+    private bool MayHold(TableState owner) =>
+        !_options.Definition.SkipTruncates || new SnapshotRequests(_options.Definition).IsDue(owner, owner.Ancestors);
+
+    /// <summary>Ends a topic's events. A pending request gets one try, as the row may be corrected by now.</summary>
     private StreamState Hold(StreamState state, TableState owner, StreamException failure)
     {
         var stream = _options.Definition;
-        var requests = new SnapshotRequests(stream).For(owner.Table, owner.Ancestors);
-        return state.Retire([owner], stream)
+
+        // A retired table has failed at its snapshot's truncate event, which would fail again and again.
+        var requests = owner.IsRetired ? new SnapshotRequests(stream).For(owner.Table, owner.Ancestors) : owner.Requests;
+        return state.Interrupt([owner], stream)
             .Change([owner], table => table with { Hold = TableHold.Of(failure, stream), Requests = requests });
     }
 

@@ -37,6 +37,9 @@ internal sealed class TableWatch(
     private Dictionary<string, Lsn> _stale = [];
     private List<CatalogTable> _catalog = [];
     private TableSelection? _selection;
+
+    /// <summary>The state that <see cref="_selection"/> was made for. Its tables can change without new WAL.</summary>
+    private StreamState? _selectedFor;
     private Lsn _replayed;
     private TimeSpan _readTime;
 
@@ -75,7 +78,7 @@ internal sealed class TableWatch(
         }
 
         var selection = await ReadAsync(decoder, cancellation);
-        await RetireAsync(selection.RemovedIn(destination.State), cancellation);
+        await RetireAsync(selection.RemovedIn(destination.State), isRemoved: true, cancellation);
         var refused = await RefusedAsync(selection.NewIn(destination.State, selection.StaleIn(destination.State)), cancellation);
         selection = refused.Count == 0 ? selection : new TableSelection(_stream, _catalog, destination.State, refused);
         await RetireEndedAsync(selection.EndedIn(destination.State), cancellation);
@@ -107,7 +110,13 @@ internal sealed class TableWatch(
             // The first reading fetches the catalog from storage.
             _readTime = _selection is null ? TimeSpan.Zero
                 : TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(began).Ticks, options.PollInterval.Ticks / 2));
-            (_selection, _replayed) = (new TableSelection(_stream, _catalog, destination.State), replayed);
+            (_selection, _replayed) = (null, replayed);
+        }
+
+        var state = destination.State;
+        if (_selection is null || state.Tables != _selectedFor?.Tables)
+        {
+            (_selection, _selectedFor) = (new TableSelection(_stream, _catalog, state), state);
         }
 
         return _selection;
@@ -146,14 +155,15 @@ internal sealed class TableWatch(
     private async Task RetireEndedAsync(List<TableState> ended, CancellationToken cancellation)
     {
         _ends = await EndsAsync(ended.ConvertAll(table => table.Id), _ends, cancellation);
-        await RetireAsync(ended.FindAll(table => destination.Position.Lsn >= _ends[table.Id]), cancellation);
+        await RetireAsync(ended.FindAll(table => destination.Position.Lsn >= _ends[table.Id]), isRemoved: false, cancellation);
     }
 
-    private async Task RetireAsync(List<TableState> tables, CancellationToken cancellation)
+    private async Task RetireAsync(List<TableState> tables, bool isRemoved, CancellationToken cancellation)
     {
         if (tables.Count > 0)
         {
-            await destination.CommitAsync(null, state => state.Retire(tables, _stream), cancellation);
+            await destination.CommitAsync(
+                null, state => isRemoved ? state.Retire(tables, _stream) : state.Interrupt(tables, _stream), cancellation);
             tables.ForEach(table => logger.TableRetired(UserText.Quote(table.Table.ToString()), table.Topic));
         }
     }

@@ -75,6 +75,10 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
             .Change(owners, table => table with { IsRetired = true, Ranges = [] });
     }
 
+    /// <summary>Retires tables that the user has not removed from the stream.</summary>
+    public StreamState Interrupt(IReadOnlyList<TableState> tables, StreamDefinition stream) =>
+        Retire(tables, stream).Change(tables, table => table with { HasGap = true });
+
     /// <summary>Adds tables whose snapshot begins. The owner of a topic replaces all of that topic's entries.</summary>
     public StreamState Plan(IReadOnlyList<TableState> tables) =>
         WithoutPartitionsOf(tables.Where(table => table.Root is null)).With(tables);

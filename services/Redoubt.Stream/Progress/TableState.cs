@@ -47,6 +47,10 @@ internal sealed record TableState
     /// <summary>Nothing more is sent of it. The entry stays, since the topic's next table must begin with a truncate event.</summary>
     public bool IsRetired { get; init; }
 
+    /// <summary>It was retired although the stream's definition still meant it, so its later changes have no events.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasGap { get; init; }
+
     /// <summary>Why it was retired, and gets no snapshot until one is requested; null: it gets one when the catalog allows.</summary>
     public TableHold? Hold { get; init; }
 

@@ -151,6 +151,8 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
             await reader.RequireHistoryAsync(destination.Position, cancellation);
         }
 
+        var before = destination.State.Tables;
+
         // Without another table, nothing before the pin is of interest.
         await destination.CommitAsync(
             truncates,
@@ -162,6 +164,10 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         foreach (var table in planned)
         {
             logger.TablePlanned(UserText.Quote(table.Table.ToString()), table.Topic, pin, table.Blocks);
+            if (before.GetValueOrDefault(table.Id) is ({ HasGap: true } or { Until: not null }) and var earlier && earlier.Oid == table.Oid)
+            {
+                logger.GapReplaced(UserText.Quote(table.Table.ToString()), pin);
+            }
         }
     }
 }

@@ -50,8 +50,9 @@ internal sealed class TableSelection
                 .Where(members => Accept(members, published.Contains(members[0].Table.Name))),
         ];
         var chosen = TopicChoice.For(stream, state, topics.ConvertAll(members => members[0].Table.Name));
-        foreach (var owner in topics.Select(members => members[0]))
+        foreach (var members in topics)
         {
+            var owner = members[0];
             string topic = chosen[owner.Table.Name];
             if (refused?.GetValueOrDefault(topic) is { } refusal)
             {
@@ -61,6 +62,14 @@ internal sealed class TableSelection
                 && !_requests.IsDue(entry, entry.Ancestors))
             {
                 _held.Add(new(owner.Table.Name, hold.Reason, $"{hold.Message} If it stays held, request a new snapshot of the table."));
+            }
+            else if (stream.SkipTruncates && HasUnacceptedGap(members, topic, state))
+            {
+                _held.Add(new(
+                    owner.Table.Name,
+                    HeldTable.ChangesMissed,
+                    $"The table {Show(owner.Table.Name)} was not published for a while, and without a truncate event its consumers keep "
+                    + "the rows that were deleted then; empty their copy and request a new snapshot of it, or stop skipping truncates."));
             }
         }
 
@@ -119,7 +128,7 @@ internal sealed class TableSelection
     public List<TableState> EndedIn(StreamState state)
     {
         var continued = _wanted.Select(wanted => wanted.EntryIn(state)?.Id).ToHashSet(StringComparer.Ordinal);
-        return [.. state.Live.Where(table => !continued.Contains(table.Id))];
+        return [.. state.Live.Where(table => !continued.Contains(table.Id) && !AwaitsItsName(table))];
     }
 
     /// <summary>Tables that the user has taken out of the definition. Nothing more is sent of them.</summary>
@@ -163,6 +172,27 @@ internal sealed class TableSelection
 
     private bool IsNamed(SqlTableName name, IEnumerable<SqlTableName> ancestors) =>
         _names.Count == 0 || _names.Contains(name) || ancestors.Any(_names.Contains);
+
+    /// <summary>A named table that was renamed misses nothing until its rows change, so it can return without a snapshot.</summary>
+    private bool AwaitsItsName(TableState entry) =>
+        entry is { IsLeaving: false, Root: null, Membership: not 0 }
+        && _held.Exists(held => held.Name == entry.Table && held.Reason == StreamReasons.TableMissing)
+        && _catalog.Any(table => (table.Oid, table.Membership) == (entry.Oid, entry.Membership))
+        && !_wanted.Exists(wanted => wanted.Table.Oid == entry.Oid);
+
+    /// <summary>
+    /// Whether a topic lacks changes of its table, and no snapshot is requested. Another table of the same name counts as a TRUNCATE.
+    /// </summary>
+    private bool HasUnacceptedGap(List<WantedTable> members, string topic, StreamState state)
+    {
+        return state.Tables.GetValueOrDefault(topic) is { } owner && owner.Oid == members[0].Table.Oid
+            && (owner.HasGap || owner.Until is not null || members.Exists(WasUnpublished))
+            && !_requests.IsDue(owner, members[0].Ancestors);
+
+        bool WasUnpublished(WantedTable member) =>
+            state.Tables.GetValueOrDefault(TableState.IdOf(topic, member.Root, member.Table.Oid)) is { IsRetired: false } entry
+            && entry.Membership != member.Table.Membership;
+    }
 
     /// <returns>Without a topic yet; null if the definition does not mean it.</returns>
     private WantedTable? Named(CatalogTable table, Dictionary<uint, CatalogTable> byOid)

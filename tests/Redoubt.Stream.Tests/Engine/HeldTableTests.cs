@@ -1,4 +1,5 @@
 using Redoubt.Control.Streams;
+using Redoubt.Streaming.Tables;
 
 namespace Redoubt.Streaming.Tests.Engine;
 
@@ -7,6 +8,9 @@ namespace Redoubt.Streaming.Tests.Engine;
 [Collection(nameof(EngineCluster))]
 public sealed class HeldTableTests(EngineCluster cluster)
 {
+    /// <summary>JSON takes six bytes for each of these characters.</summary>
+    private const string LargeRow = "INSERT INTO hit VALUES (3, 0, repeat(chr(1), 1000))";
+
     [Theory]
     [InlineData("SQL_ASCII")]
     [InlineData("WIN1252")]
@@ -87,6 +91,73 @@ public sealed class HeldTableTests(EngineCluster cluster)
 
         await using var engine = stream.Start();
         await RepairAsync(stream, engine, "UPDATE other SET v = v + 1");
+    }
+
+    [Fact]
+    public async Task Without_truncate_events_a_large_event_and_an_undone_rename_lose_no_change()
+    {
+        await using var stream = await CreateAsync();
+        stream.Definition = stream.Definition with { SkipTruncates = true };
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "hit", "other");
+            await stream.ExecuteAsync("ALTER TABLE hit RENAME TO away");
+            await engine.HeldAsync(StreamReasons.TableMissing);
+            await stream.CatchUpAsync(engine, "other");
+            await RepairAsync(stream, engine, "ALTER TABLE away RENAME TO hit");
+            await stream.ExecuteAsync($"{LargeRow}; DELETE FROM hit WHERE id <> 2");
+            await engine.StoppedAsync(StreamReasons.EventTooLarge);
+        }
+
+        stream.Definition = stream.Definition with { Kafka = stream.Definition.Kafka! with { MaxEventBytes = 8192 } };
+        await using var later = stream.Start();
+        await stream.VerifyAsync(later, "hit", "other");
+        Assert.Equal("rrcdd", stream.Operations("hit"));
+    }
+
+    [Theory]
+    [InlineData(false, "rrtrr")]
+    [InlineData(true, "rrrr")]
+    public async Task A_pending_request_gets_the_stream_past_an_event_that_fails(bool skips, string operations)
+    {
+        await using var stream = await CreateAsync();
+        stream.Definition = stream.Definition with { SkipTruncates = skips };
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "hit", "other");
+        }
+
+        await stream.ExecuteAsync($"{LargeRow}; DELETE FROM hit WHERE id = 3");
+        stream.Definition = stream.Definition with { SnapshotRequests = SnapshotRequest.For(["hit"]) };
+        await using var later = stream.Start();
+        await stream.CatchUpAsync(later, "hit", "other");
+        Assert.Equal(operations, stream.Operations("hit"));
+    }
+
+    [Theory]
+    [InlineData("ALTER TABLE hit RENAME TO away; DELETE FROM away WHERE id = 1; ALTER TABLE away RENAME TO hit", true, "rrr")]
+    [InlineData("ALTER PUBLICATION SLOT DROP TABLE hit; DELETE FROM hit WHERE id = 1", false, "rrtr")]
+    public async Task Without_truncate_events_a_table_that_has_missed_changes_waits_for_its_user(string gap, bool asks, string operations)
+    {
+        await using var stream = await CreateAsync();
+        stream.Definition = stream.Definition with { SkipTruncates = true };
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "hit", "other");
+            await HoldAsync(stream, engine, gap.Replace("SLOT", stream.Definition.Slot, StringComparison.Ordinal), HeldTable.ChangesMissed);
+            await engine.UntilAsync("the table's end", _ => engine.Lines.Contains("no longer goes", StringComparison.Ordinal));
+        }
+
+        await using (var restarted = stream.Start())
+        {
+            await restarted.HeldAsync(HeldTable.ChangesMissed);
+        }
+
+        stream.Definition = stream.Definition with { SkipTruncates = asks, SnapshotRequests = asks ? SnapshotRequest.For(["hit"]) : null };
+        await using var later = stream.Start();
+        await stream.CatchUpAsync(later, "hit", "other");
+        Assert.Equal(operations, stream.Operations("hit"));
+        Assert.Contains("replaces those changes", later.Lines, StringComparison.Ordinal);
     }
 
     /// <summary>A question mark stands for the byte 0x81.</summary>

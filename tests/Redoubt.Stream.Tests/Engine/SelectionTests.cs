@@ -115,6 +115,10 @@ public sealed class SelectionTests(EventServers servers)
         Assert.Empty(after.ChangesSince(state)["table.s.public.sales/4"]);
         Assert.Equal(again, string.Join(' ', dropped.NewIn(after, dropped.StaleIn(after)).Select(wanted => wanted.Table.Name.Name)));
 
+        var unpublished = new TableSelection(stream, [.. catalog[..^1], catalog[^1] with { Membership = 0 }], state);
+        var later = new TableSelection(stream, catalog, state.Interrupt(unpublished.EndedIn(state), stream));
+        Assert.Equal(skips ? HeldTable.ChangesMissed : null, later.Held.SingleOrDefault()?.Reason);
+
         var otherKey = new TableSelection(stream, [root, Leaf(3, "two") with { Key = "code" }], state).Held.Single();
         Assert.Contains("'public.two' has another key", otherKey.Message, StringComparison.Ordinal);
 
