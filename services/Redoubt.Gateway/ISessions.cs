@@ -45,8 +45,8 @@ internal interface ISessions : IAsyncDisposable
     Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation);
 
     /// <summary>Has a pool give up a backend for a login, and waits a while for that. A name of null stands for any.</summary>
-    /// <returns>False when no pool has such a backend.</returns>
-    Task<bool> ShedAsync(Route route, string? role, string? database, CancellationToken cancellation);
+    /// <returns>False when no pool has such a backend, or when the login is for a pool that has one itself.</returns>
+    Task<bool> ShedAsync(BackendConnector wanting, string? role, string? database, CancellationToken cancellation);
 
     /// <summary>Describes the pools. It never completes once the sessions are disposed.</summary>
     Task<PoolStatus> GetPoolsAsync();

@@ -17,7 +17,8 @@ struct note
     char *columns;     /* not NULL while they are missing from the source */
     uint64_t bound_at;
     int64_t began;
-    char name[ABI_NAMEDATALEN], settings[];
+    char name[ABI_NAMEDATALEN];
+    struct span settings;
 };
 
 extern struct notes

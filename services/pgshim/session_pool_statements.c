@@ -55,13 +55,42 @@ static int adopt_settings(const char *values)
 
 static void set_time(int64_t began) { px.SetParallelStartTimestamps(began, pg.GetCurrentStatementStartTimestamp()); }
 
+static struct span present_settings(void)
+{
+    clear_text(&scratch);
+    for (int i = 0; i < LITERAL_SETTINGS; i++) add_string(&scratch, pg.ShowGUCOption(parse_settings[i], 0));
+    return span_of(&scratch);
+}
+
+static void keep_settings(struct note *note, struct span settings)
+{
+    char *copy = px.MemoryContextAllocZero(MEMBER(void *, note->source, CONTEXT), (size_t) settings.len);
+    if (note->settings.data) pg.pfree(note->settings.data);
+    note->settings = (struct span) { memcpy(copy, settings.data, (size_t) settings.len), settings.len };
+}
+
+/* PostgreSQL analyzes it again by itself. If that may give its literals another meaning, it is reported as a new statement. */
+static void redefine(struct note *note)
+{
+    struct span settings = present_settings();
+    if (!note->began && has_text(&scratch, note->settings.data, note->settings.len)) return;
+    keep_settings(note, settings);
+    if (note->began) note->began = px.GetCurrentTransactionStartTimestamp();
+    if (note->place) *note->place = NULL, note->place = NULL;
+    if (note->use == NAMED && note->size) report_removal(note->name);
+    is_unnamed_gone |= note->use == UNNAMED;
+    unbind_note(note);
+    note->use = FRESH, has_fresh = 1;
+}
+
 static void begin_analysis(void *parse_state, void *argument)
 {
     struct note *note = argument;
     int count = MEMBER(int, note->source, NUM_PARAMS);
     if (count) px.setup_parse_fixed_parameters(parse_state, MEMBER(uint32_t *, note->source, PARAM_TYPES), count);
+    if (!note->is_deferred) redefine(note);
     if (!note->is_deferred || analysis.parse_state) return;
-    analysis.level = adopt_settings(note->settings);
+    analysis.level = adopt_settings(note->settings.data);
     analysis.parse_state = parse_state, analysis.note = note;
     analysis.began = px.GetCurrentTransactionStartTimestamp(), analysis.subtransaction = px.GetCurrentSubTransactionId();
     if (note->began) set_time(note->began);
@@ -139,9 +168,9 @@ struct note *note_of(struct abi_plan_source *source)
 static struct note *attach(struct abi_plan_source *source, struct span settings, int64_t began)
 {
     void *context = MEMBER(void *, source, CONTEXT);
-    struct note *note = px.MemoryContextAllocZero(context, sizeof *note + (size_t) settings.len);
+    struct note *note = px.MemoryContextAllocZero(context, sizeof *note);
     *note = (struct note) { .callback = { forget, note }, .older = notes.newest, .source = source, .began = began };
-    memcpy(note->settings, settings.data, (size_t) settings.len);
+    keep_settings(note, settings);
     if (notes.newest) notes.newest->newer = note;
     px.MemoryContextRegisterResetCallback(context, &note->callback);
     MEMBER(void *, source, PARSER_SETUP) = begin_analysis, MEMBER(void *, source, PARSER_SETUP_ARG) = note;
@@ -151,10 +180,8 @@ static struct note *attach(struct abi_plan_source *source, struct span settings,
 
 static struct note *note_now(struct abi_plan_source *source)
 {
-    clear_text(&scratch);
-    for (int i = 0; i < LITERAL_SETTINGS; i++) add_string(&scratch, pg.ShowGUCOption(parse_settings[i], 0));
     has_fresh = 1;
-    return attach(source, span_of(&scratch),
+    return attach(source, present_settings(),
                   may_depend_on_time(MEMBER(char *, source, QUERY_STRING)) ? px.GetCurrentTransactionStartTimestamp() : 0);
 }
 
@@ -195,7 +222,7 @@ static void add_definition(struct abi_text *out, struct note *note, _Bool from_s
 {
     struct abi_plan_source *source = note->source;
     const struct abi_raw_statement *raw = source->raw_parse_tree;
-    const char *value = note->settings;
+    const char *value = note->settings.data;
     add_string(out, MEMBER(char *, source, QUERY_STRING));
     if (from_sql) pg.appendStringInfo(out, "q %d %d", raw->stmt_location > 0 ? raw->stmt_location : 0, raw->stmt_len);
     add_string(out, from_sql ? "" : "p");
@@ -270,6 +297,11 @@ static struct abi_raw_statement *parse(const char *text, char *place, const char
     memset(own, ' ', (size_t) location);
     if (length) own[location + length] = 0;
     int level = adopt_settings(settings);
+
+    /* The text was accepted under the client_encoding of its own time. */
+    if (strchr(text, '\\'))
+        pg.set_config_option_ext("backslash_quote", "on", ABI_PGC_USERSET, ABI_PGC_S_SESSION, pg.GetOuterUserId(), ABI_GUC_ACTION_SAVE, 1,
+                                 ABI_ERROR, 0);
     struct abi_list *commands = pg.pg_parse_query(own);
     px.AtEOXact_GUC(1, level);
     if (!commands && !from_sql) return NULL;

@@ -95,7 +95,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
             authenticated();
         }
 
-        if (decision.Method == LoginMethod.Relayed || !MayQueue || !route.LoginQueues.Has(startup.User))
+        if (decision.Method == LoginMethod.Relayed || !MayQueue || !route.LoginQueues.Has(new(startup.User, startup.Database)))
         {
             try
             {
@@ -114,7 +114,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     private async Task<Backend> QueueAsync(ClientPrompt prompt, CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();
-        using var turn = route.LoginQueues.Join(startup.User);
+        using var turn = route.LoginQueues.Join(new(startup.User, startup.Database));
         await turn.WaitAsync(cancellation);
         while (true)
         {
@@ -126,8 +126,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
             }
             catch (RefusedException e) when (e.SqlState == SqlStates.TooManyConnections && MayQueue && waited.Elapsed < options.WaitTimeout)
             {
-                string? role = e.Routine == RoleLimit ? startup.User : null;
-                if (await sessions.ShedAsync(route, role, e.Routine == DatabaseLimit ? startup.Database : null, cancellation))
+                if (await ShedAsync(e, cancellation))
                 {
                     turn.NoteProgress();
                 }
@@ -142,6 +141,9 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
             }
         }
     }
+
+    private Task<bool> ShedAsync(RefusedException limit, CancellationToken cancellation) => sessions.ShedAsync(
+        this, limit.Routine == RoleLimit ? startup.User : null, limit.Routine == DatabaseLimit ? startup.Database : null, cancellation);
 
     private async Task<(RoleLogin Login, Primary? Source)> AskAsync(CancellationToken cancellation)
     {
@@ -194,6 +196,11 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
                 if (serverIsFull && waited.Elapsed < options.WaitTimeout && await sessions.MakeRoomAsync(route, cancellation))
                 {
                     fullSince = null;
+                    continue;
+                }
+
+                if (prompt is null && MayQueue && waited.Elapsed < options.WaitTimeout && await ShedAsync(e, cancellation))
+                {
                     continue;
                 }
 

@@ -2,37 +2,39 @@ using System.Diagnostics;
 
 namespace Redoubt.Gateway.Routing;
 
-/// <summary>Pooled logins that have met a connection limit. Those of one role try one at a time, in order. Thread-safe.</summary>
+/// <summary>Pooled logins that have met a connection limit. Those of one role and database try in turn. Thread-safe.</summary>
 internal sealed class LoginQueues
 {
-    private readonly Dictionary<string, Turn> _last = new(StringComparer.Ordinal);
+    private readonly Dictionary<Key, Turn> _last = [];
 
-    public bool Has(string role)
+    public bool Has(Key login)
     {
         lock (_last)
         {
-            return _last.ContainsKey(role);
+            return _last.ContainsKey(login);
         }
     }
 
-    public Turn Join(string role)
+    public Turn Join(Key login)
     {
         lock (_last)
         {
-            return _last[role] = new Turn(this, role, _last.GetValueOrDefault(role)?.Ended ?? Task.FromResult(0L));
+            return _last[login] = new Turn(this, login, _last.GetValueOrDefault(login)?.Ended ?? Task.FromResult(0L));
         }
     }
 
-    private void Leave(string role, Turn turn)
+    private void Leave(Key login, Turn turn)
     {
         lock (_last)
         {
-            _ = _last.GetValueOrDefault(role) == turn && _last.Remove(role);
+            _ = _last.GetValueOrDefault(login) == turn && _last.Remove(login);
         }
     }
+
+    internal readonly record struct Key(string Role, string Database);
 
     /// <summary>One login's place. Each tells the next when the queue last made progress.</summary>
-    internal sealed class Turn(LoginQueues queues, string role, Task<long> previous) : IDisposable
+    internal sealed class Turn(LoginQueues queues, Key login, Task<long> previous) : IDisposable
     {
         private readonly TaskCompletionSource<long> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private long _progressAt = Stopwatch.GetTimestamp();
@@ -49,7 +51,7 @@ internal sealed class LoginQueues
 
         public void Dispose()
         {
-            queues.Leave(role, this);
+            queues.Leave(login, this);
             _ended.TrySetResult(_progressAt);
         }
     }

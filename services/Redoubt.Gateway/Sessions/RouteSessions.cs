@@ -179,18 +179,20 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     }
 
     /// <inheritdoc cref="ISessions.ShedAsync"/>
-    public async Task<bool> ShedAsync(string? role, string? database, CancellationToken cancellation)
+    public async Task<bool> ShedAsync(Login.BackendConnector wanting, string? role, string? database, CancellationToken cancellation)
     {
         var holders = _withBackend.Where(session => session.Member is { IsCounted: true, Pool.Key: var key }
             && key.Role == (role ?? key.Role) && key.Database == (database ?? key.Database));
-        if (holders.MaxBy(session => session.LastActive)?.Member is not { Backend: { } backend } member)
+        var own = _sessions.FirstOrDefault(session => session.Connector == wanting)?.Member?.Pool;
+        if (holders.Any(session => session.Member!.Pool == own)
+            || holders.MaxBy(session => session.LastActive)?.Member is not { Backend: { } backend } member)
         {
             return false;
         }
 
         for (long end = host.Loop.Now + ShedWaitMs; member.Backend == backend && host.Loop.Now < end;)
         {
-            if (holders.Where(session => session.MayRelease).MinBy(session => session.LastActive) is { } idle && await ReleaseAsync(idle))
+            if (holders.Where(s => s.MayRelease && s.Member!.Pool != own).MinBy(s => s.LastActive) is { } idle && await ReleaseAsync(idle))
             {
                 break;
             }

@@ -85,8 +85,8 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
     public Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation) =>
         Loop.RunAsync(() => Of(route).MakeRoomAsync(cancellation));
 
-    public Task<bool> ShedAsync(Route route, string? role, string? database, CancellationToken cancellation) =>
-        Loop.RunAsync(() => Of(route).ShedAsync(role, database, cancellation));
+    public Task<bool> ShedAsync(BackendConnector wanting, string? role, string? database, CancellationToken cancellation) =>
+        Loop.RunAsync(() => Of(wanting.Route).ShedAsync(wanting, role, database, cancellation));
 
     public Task<PoolStatus> GetPoolsAsync() => Loop.RunAsync(() =>
     {

@@ -101,6 +101,27 @@ public sealed class HandoverTests(ShimDatabases databases) : PoolTestBase(databa
     }
 
     [Fact]
+    public async Task Two_pools_take_turns_at_one_connection_limit()
+    {
+        await AdministerAsync($"create role pool_single login password '{TestDatabase.Password}' connection limit 1");
+        await PoolAsync();
+        var (plain, secure) = (await LogInAsync("pool_single"), await LogInAsync("pool_single", tls: true));
+        Assert.Equal(("1", "2"), (await plain.ScalarAsync("select 1"), await secure.ScalarAsync("select 2")));
+    }
+
+    [Fact]
+    public async Task A_statement_keeps_the_meaning_of_its_last_analysis()
+    {
+        await PoolAsync();
+        var other = await LogInAsync();
+        using var twins = await TwinsAsync();
+        await twins.RunAsync(@"prepare p as select timestamptz '2020-01-01', E'a\'b'");
+        await twins.RunAsync("set timezone = 'Asia/Tokyo'; set client_encoding = SJIS; discard plans; execute p");
+        await other.ScalarAsync("select 1");
+        await twins.RunAsync("execute p");
+    }
+
+    [Fact]
     public async Task A_custom_parameter_has_the_spelling_of_its_own_session()
     {
         await PoolAsync();
