@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Sessions.Pooling;
@@ -24,6 +25,7 @@ internal sealed class RouteSessions(SessionHost host, Route route)
 
     private readonly HashSet<Session> _sessions = [];
     private readonly HashSet<Session> _withBackend = [];
+    private readonly Dictionary<(string? Role, string? Database), (PooledBackend Backend, long At)> _shed = [];
     private bool _isSweeping;
     private int _releasing;
 
@@ -179,26 +181,30 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     }
 
     /// <inheritdoc cref="ISessions.ShedAsync"/>
+    /// <remarks>
+    /// The limit may be 0, and a pool could then not replace what it gives up. So a login never takes a pool's last backend, and the pools
+    /// under one limit give up another only after they have gained one.
+    /// </remarks>
     public async Task<bool> ShedAsync(Login.BackendConnector wanting, string? role, string? database, CancellationToken cancellation)
     {
-        var holders = _withBackend.Where(session => session.Member is { IsCounted: true, Pool.Key: var key }
-            && key.Role == (role ?? key.Role) && key.Database == (database ?? key.Database));
         var own = _sessions.FirstOrDefault(session => session.Connector == wanting)?.Member?.Pool;
-        if (holders.Any(session => session.Member!.Pool == own)
-            || holders.MaxBy(session => session.LastActive)?.Member is not { Backend: { } backend } member)
+        var holders = _withBackend.Where(session => session.Member is { IsCounted: true, Pool.Key: var key }
+            && key.Role == (role ?? key.Role) && key.Database == (database ?? key.Database)).ToList();
+        var last = _shed.GetValueOrDefault((role, database));
+        bool hasGained = holders.Exists(session => session.Member!.Pool.GainedAt > last.At);
+        var giver = holders.Find(session => session.Member!.Backend == last.Backend)
+            ?? holders.Where(session => hasGained && (session.Member!.Pool.Backends > 1 || own is not null))
+                .MaxBy(session => (session.Member!.Pool.Backends > 1, session.MayRelease, session.LastActive));
+        if (own?.Backends > 0 || giver?.Member is not { Backend: { } backend } member)
         {
             return false;
         }
 
+        _shed[(role, database)] = (backend, Stopwatch.GetTimestamp());
         for (long end = host.Loop.Now + ShedWaitMs; member.Backend == backend && host.Loop.Now < end;)
         {
-            if (holders.Where(s => s.MayRelease && s.Member!.Pool != own).MinBy(s => s.LastActive) is { } idle && await ReleaseAsync(idle))
-            {
-                break;
-            }
-
             member.Pool.Shed(backend);
-            await Task.Delay(DrainPollMs, cancellation);
+            await (giver.MayRelease ? ReleaseAsync(giver) : Task.Delay(DrainPollMs, cancellation));
         }
 
         return true;

@@ -84,28 +84,34 @@ public sealed class HandoverTests(ShimDatabases databases) : PoolTestBase(databa
     }
 
     [Theory]
-    [InlineData(1)]
+    [InlineData(2)]
     [InlineData(5)]
     public async Task Logins_queue_at_a_connection_limit(int limit)
     {
         await AdministerAsync($"create role pool_limit{limit} login password '{TestDatabase.Password}' connection limit {limit}");
         await PoolAsync(size: 2);
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(async _ =>
+        var clients = await Task.WhenAll(Enumerable.Range(0, 20).Select(async _ =>
         {
-            using var client = await PooledServer.LogInAsync(Gateway.Port, $"pool_limit{limit}", "postgres", []);
+            var client = await PooledServer.LogInAsync(Gateway.Port, $"pool_limit{limit}", "postgres", []);
             Assert.Equal("1", await client.ScalarAsync("select 1 from pg_sleep(0.01)"));
+            return client;
         }));
         await AdministerAsync($"alter role pool_limit{limit} connection limit 0");
         using var late = await RawClient.ConnectAsync(Gateway.Port);
         Assert.Equal("53300", await late.LogInAsync(RawClient.Startup($"pool_limit{limit}")));
+        Assert.Equal("1", await clients[0].ScalarAsync("select 1"));
+        Array.ForEach(clients, client => client.Dispose());
     }
 
     [Fact]
     public async Task Two_pools_take_turns_at_one_connection_limit()
     {
-        await AdministerAsync($"create role pool_single login password '{TestDatabase.Password}' connection limit 1");
+        await AdministerAsync($"create role pool_single login password '{TestDatabase.Password}'");
         await PoolAsync();
         var (plain, secure) = (await LogInAsync("pool_single"), await LogInAsync("pool_single", tls: true));
+        await AdministerAsync("alter role pool_single connection limit 1");
+        await Agent.DrainAsync();
+        await Agent.ReadyAsync();
         Assert.Equal(("1", "2"), (await plain.ScalarAsync("select 1"), await secure.ScalarAsync("select 2")));
     }
 

@@ -31,7 +31,7 @@ public sealed class PoolLifeTests(ShimDatabases databases) : PoolTestBase(databa
         Assert.Equal("6MB7strue", await secure.ScalarAsync(Look));
 
         (string Change, string Error)[] refusals =
-            [("connection limit 0", "53300"), ("connection limit -1 nologin", "28P01"), ("login valid until '2001-01-01'", "28P01")];
+            [("connection limit 1", "53300"), ("connection limit -1 nologin", "28P01"), ("login valid until '2001-01-01'", "28P01")];
         foreach (var (change, error) in refusals)
         {
             await AdministerAsync($"alter role pool_user {change}");

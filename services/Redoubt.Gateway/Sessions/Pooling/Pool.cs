@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Sessions.State;
@@ -35,6 +36,12 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
 
     public long Now => Shared.Loop.Now;
 
+    /// <summary>Those that count towards the size.</summary>
+    public int Backends => _backends;
+
+    /// <summary>When PostgreSQL last admitted a backend for it, as a <see cref="Stopwatch"/> timestamp.</summary>
+    public long GainedAt { get; private set; }
+
     public int Waiting => _queue.Count;
 
     /// <summary>Backends that are being opened.</summary>
@@ -49,6 +56,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     {
         (member.Pool, member.Backend, member.HasHadTurn) = (this, backend, false);
         _members++;
+        GainedAt = Stopwatch.GetTimestamp();
         Recount(member);
     }
 
@@ -312,6 +320,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         var backend = new PooledBackend(Shared.Loop, opened, lender.Session.Connector.Startup, lender.Session);
         if (backend.Key == key && (_queue.First?.Value ?? _parked.LastOrDefault(member => member.Session.IsAtRest)) is { } next)
         {
+            GainedAt = Stopwatch.GetTimestamp();
             Give(next, backend);
             backend.Socket.Start();
         }
