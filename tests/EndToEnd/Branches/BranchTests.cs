@@ -76,6 +76,14 @@ public sealed class BranchTests(InstalledFixture installed)
         Assert.Equal(
             PostgresErrorCodes.InvalidPassword, (await Assert.ThrowsAsync<PostgresException>(() => AskAsync(unnamed, Emails))).SqlState);
 
+        // A port-forward would not follow the Service's named port.
+        if (Target is LocalCluster && await Target.ReachAsync(shop.Namespace, "shop-branches") is var (host, _))
+        {
+            branch.Host = unnamed.Host = host;
+            Assert.Equal("masked1,mine", await AskAsync(branch, Emails));
+            Assert.Equal("08004", (await Assert.ThrowsAsync<PostgresException>(() => AskAsync(unnamed, Emails))).SqlState);
+        }
+
         await shop.PluginAsync("branch", "create", "child", "--from", "pr-1");
         await shop.PluginAsync("branch", "reset", "pr-1");
         Assert.Equal("masked1,masked2", await AskAsync(branch, Emails));

@@ -136,7 +136,7 @@ public sealed class GatewayCommandTests
             "bench", "gateway", "--copies", "1", "--seconds", "1", "--wakes", "2", "--connections", "300", "-o", "json");
 
         var rows = report.GetProperty("rows").EnumerateArray().ToList();
-        Assert.Equal(32, rows.Count);
+        Assert.Equal(35, rows.Count);
         Assert.All(
             rows.Where(row => row.GetProperty("unit").GetString() is "ms" or "tps" or "MiB"),
             row => Assert.True(row.GetProperty("redoubt").GetDouble() > 0, row.ToString()));

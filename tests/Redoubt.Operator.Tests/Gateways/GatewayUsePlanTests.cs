@@ -79,7 +79,7 @@ public sealed class GatewayUsePlanTests
 
         seen = seen with { Options = seen.Options with { StorageImage = "redoubt:2" } };
         status = Reporting(report, new GatewayReport { Primary = Primary });
-        const string Notice = " is not in force yet at 1 gateway: run kubectl redoubt restart-gateways demo";
+        const string Notice = " is not in force yet at 1 gateway: run kubectl redoubt restart-gateways demo -n default";
         Assert.Equal("spec.gateway.pool" + Notice, status.Pooling!.Message);
         Assert.EndsWith("spec.gateway.reads" + Notice, status.Reads!.Message, StringComparison.Ordinal);
 

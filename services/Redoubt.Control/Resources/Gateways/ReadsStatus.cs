@@ -19,7 +19,7 @@ public sealed record ReadsStatus
     [JsonPropertyName("onPrimary")] public long OnPrimary { get; init; }
 
     /// <summary>Those by the reason why they stayed there; null without any.</summary>
-    [JsonPropertyName("reasons")] public IReadOnlyDictionary<string, long>? Reasons { get; init; }
+    [JsonPropertyName("reasons")] public IDictionary<string, long>? Reasons { get; init; }
 
     /// <summary>Where reads go, as a sentence without its full stop.</summary>
     [JsonPropertyName("message")] public string? Message { get; init; }
