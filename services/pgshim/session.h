@@ -169,7 +169,7 @@ void add_missing_activity(void *rows);
 /* Whether the session's last request has gone to a replica. */
 int is_elsewhere(int id);
 /* The IDs of the gateways' sessions in a database, and then a 0. */
-int *sessions_in(uint32_t database);
+int *sessions_in(uint32_t database, _Bool *is_complete);
 
 /* session_databases.c */
 void start_databases(void);

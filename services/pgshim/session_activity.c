@@ -92,9 +92,10 @@ static uint32_t database_of(const struct session *session)
     return session->is.database ? session->is.database : pa.get_database_oid(session->strings[DATABASE], 1);
 }
 
-int *sessions_in(uint32_t database)
+int *sessions_in(uint32_t database, _Bool *is_complete)
 {
     struct list list = read_list(0);
+    if (is_complete) *is_complete = list.is_complete;
     int *ids = pg.palloc((list.count + 1) * sizeof *ids), *end = ids;
     for (size_t i = 0; i < list.count; i++)
         if (database_of(&list.sessions[i]) == database) *end++ = list.sessions[i].is.id;

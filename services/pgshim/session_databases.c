@@ -15,9 +15,13 @@ static access_hook next_access;
 
 static void require_unused(uint32_t database)
 {
-    for (int tries = 0; *sessions_in(database); tries++, usleep(PAUSE_US), pg.ProcessInterrupts())
+    _Bool is_complete;
+    for (int tries = 0; *sessions_in(database, &is_complete); tries++, usleep(PAUSE_US), pg.ProcessInterrupts())
         if (tries == TRIES)
             raise_error(ABI_ERROR, "55006", "database \"%s\" is being accessed by other users", pg.get_database_name(database));
+    if (!is_complete)
+        raise_error(ABI_ERROR, "55006", "database \"%s\" may be in use, because a gateway has not listed its sessions",
+                    pg.get_database_name(database));
 }
 
 /* The caller is the database's owner, and has a lock that keeps new sessions out. */
@@ -27,7 +31,7 @@ static void on_access(int access, uint32_t catalog, uint32_t object, int part, v
     if (catalog != ABI_DatabaseRelationId || object == *pg.MyDatabaseId) return;
     if ((access == ABI_OAT_DROP && command == DROP) || (access == ABI_OAT_POST_ALTER && command == RENAME)) require_unused(object);
     if (access != ABI_OAT_DROP || command != FORCE) return;
-    for (const int *id = doomed = sessions_in(object); *id; id++) signal_at_gateway(*id, NO_SIGNAL); /* checks the privilege */
+    for (const int *id = doomed = sessions_in(object, NULL); *id; id++) signal_at_gateway(*id, NO_SIGNAL); /* checks the privilege */
 }
 
 /* A node begins with its type. */

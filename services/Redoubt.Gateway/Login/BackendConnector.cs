@@ -110,7 +110,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
         return await QueueAsync(prompt, cancellation);
     }
 
-    /// <summary>It is refused only when the connections stay with others than this gateway's pools, or after the wait timeout.</summary>
+    /// <summary>It is refused when this gateway's pools can give up no backend, or after the wait timeout.</summary>
     private async Task<Backend> QueueAsync(ClientPrompt prompt, CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();

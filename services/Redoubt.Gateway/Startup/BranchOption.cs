@@ -58,7 +58,7 @@ internal static class BranchOption
             throw Mistyped($"unrecognized option {UserText.Quote(name)}");
         }
 
-        if (value.Contains(Name + '=', StringComparison.OrdinalIgnoreCase))
+        if (Uri.UnescapeDataString(value).Contains(Name + '=', StringComparison.OrdinalIgnoreCase))
         {
             throw Mistyped($"{Name} is part of the value of {UserText.Quote(name)}");
         }

@@ -194,7 +194,8 @@ internal sealed class TableWatch(
                 await setup.UnpublishAsync(surplus, cancellation);
             }
 
-            return added.Count > 0 && await setup.AdmitAsync(added, cancellation) is { Tables.Count: > 0 } admission ? admission : null;
+            return added.Count > 0 && await setup.AdmitAsync(added, cancellation, skipsLocked: true) is { Tables.Count: > 0 } admission
+                ? admission : null;
         }
         catch (Exception e) when (Failures.Of(e, _stream) is { IsTransient: true } failure)
         {

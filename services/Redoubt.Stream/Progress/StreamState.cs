@@ -76,12 +76,23 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
     }
 
     /// <summary>Retires tables that the user has not removed from the stream.</summary>
-    public StreamState Interrupt(IReadOnlyList<TableState> tables, StreamDefinition stream) =>
-        Retire(tables, stream).Change(tables, table => table with { HasGap = true });
+    public StreamState Interrupt(IReadOnlyList<TableState> tables, StreamDefinition stream)
+    {
+        var left = tables.Where(_ => stream.SkipTruncates).ToLookup(table => table.Topic, table => table.Oid);
+        return Retire(tables, stream).Change(tables, table => table with { HasGap = true }).Change(
+            left.Select(topic => Tables[topic.Key]), owner => owner with { Former = [.. left[owner.Topic].Union(owner.Former ?? [])] });
+    }
 
     /// <summary>Adds tables whose snapshot begins. The owner of a topic replaces all of that topic's entries.</summary>
-    public StreamState Plan(IReadOnlyList<TableState> tables) =>
-        WithoutPartitionsOf(tables.Where(table => table.Root is null)).With(tables);
+    public StreamState Plan(IReadOnlyList<TableState> tables)
+    {
+        var owners = tables.Where(table => table.Root is null).ToList();
+        return WithoutPartitionsOf(owners).With(tables).Change(owners, owner => owner with
+        {
+            Former = Tables.GetValueOrDefault(owner.Id)?.Former?
+                .Except(tables.Where(table => table.Topic == owner.Topic).Select(table => table.Oid)).ToList(),
+        });
+    }
 
     /// <summary>The keys to write so that <paramref name="before"/> becomes this; an empty value removes its key.</summary>
     public Dictionary<string, byte[]> ChangesSince(StreamState before)

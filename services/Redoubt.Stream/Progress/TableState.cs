@@ -51,6 +51,9 @@ internal sealed record TableState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasGap { get; init; }
 
+    /// <summary>OIDs of the tables that have left its topic without a truncate event. If one returns, it has a gap. Null: none.</summary>
+    public IReadOnlyList<uint>? Former { get; init; }
+
     /// <summary>Why it was retired, and gets no snapshot until one is requested; null: it gets one when the catalog allows.</summary>
     public TableHold? Hold { get; init; }
 

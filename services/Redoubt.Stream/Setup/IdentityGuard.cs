@@ -24,8 +24,7 @@ internal sealed class IdentityGuard(StreamOptions options, PrimaryServer primary
                 // Without new WAL no table has changed, and a session would keep the cluster awake.
                 if (status.UnwatchedEnd is { } end && end != seen)
                 {
-                    await CheckAsync(cancellation);
-                    seen = end;
+                    seen = await CheckAsync(cancellation) ? end : seen;
                 }
             }
             catch (Exception e) when (e is StreamException or OperationCanceledException || Failures.IsOfConnection(e))
@@ -35,7 +34,8 @@ internal sealed class IdentityGuard(StreamOptions options, PrimaryServer primary
         }
     }
 
-    private async Task CheckAsync(CancellationToken cancellation)
+    /// <returns>False if it has found a table, which may have been locked.</returns>
+    private async Task<bool> CheckAsync(CancellationToken cancellation)
     {
         List<CatalogTable> tables;
         await using (var connection = await primary.OpenIfAwakeAsync(cancellation))
@@ -46,6 +46,9 @@ internal sealed class IdentityGuard(StreamOptions options, PrimaryServer primary
         if (tables.FindAll(table => table is { Membership: not 0, IsUnsafe: true }) is [_, ..] keyless)
         {
             await setup.UnpublishAsync(keyless, cancellation);
+            return false;
         }
+
+        return true;
     }
 }

@@ -74,34 +74,37 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     }
 
     /// <summary>Adds tables to the publication, and waits until no transaction is left that may have changed them unpublished.</summary>
-    public async Task<Admission> AdmitAsync(IReadOnlyList<WantedTable> tables, CancellationToken cancellation)
+    /// <param name="tables">Whole topics, or new partitions.</param>
+    /// <param name="cancellation">Ends the waits.</param>
+    /// <param name="skipsLocked">A topic with a locked table is left for later, and does not keep the others waiting.</param>
+    public async Task<Admission> AdmitAsync(IReadOnlyList<WantedTable> tables, CancellationToken cancellation, bool skipsLocked = false)
     {
-        var admitted = new List<WantedTable>();
-        for (var left = tables.ToList(); left.Count > 0;)
+        var members = new Dictionary<uint, CatalogTable?>();
+        var left = tables.ToList();
+        do
         {
             await using (var connection = await primary.OpenAsync(cancellation))
             {
-                int done = 0;
-                try
+                foreach (var table in left.Select(wanted => wanted.Table))
                 {
-                    for (; done < left.Count; done++)
-                    {
-                        if (await PublishAsync(connection, left[done].Table, cancellation) is { } member)
-                        {
-                            admitted.Add(left[done] with { Table = member });
-                        }
-                    }
+                    await UnlessLockedAsync(
+                        table, "publish", async () => members[table.Oid] = await PublishAsync(connection, table, cancellation));
                 }
-                catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected)
-                {
-                    status.WaitFor(
-                        $"The stream waits for a lock on table {UserText.Quote(left[done].Table.Name.ToString())} to publish it.");
-                }
-
-                left.RemoveRange(0, done);
             }
 
+            left.RemoveAll(wanted => members.ContainsKey(wanted.Table.Oid));
             await Task.Delay(left.Count > 0 ? options.PollInterval : TimeSpan.Zero, cancellation);
+        }
+        while (left.Count > 0 && !skipsLocked);
+
+        List<WantedTable> admitted =
+        [
+            .. tables.Where(wanted => !left.Exists(locked => locked.Topic == wanted.Topic) && members[wanted.Table.Oid] is not null)
+                .Select(wanted => wanted with { Table = members[wanted.Table.Oid]! }),
+        ];
+        if (left.Count > 0 && admitted.Count == 0)
+        {
+            return new Admission(admitted, default);
         }
 
         await _transactions.WaitAsync(inAllDatabases: false, cancellation);
@@ -114,16 +117,22 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         return new Admission(admitted, from);
     }
 
+    /// <summary>A locked table is left for the next call.</summary>
     public async Task UnpublishAsync(IReadOnlyList<CatalogTable> tables, CancellationToken cancellation)
     {
         await using var connection = await primary.OpenAsync(cancellation);
         foreach (var table in tables.OrderByDescending(table => table.IsUnsafe))
         {
+            await UnlessLockedAsync(table, "unpublish", () => DropTableAsync(table));
+        }
+
+        async Task DropTableAsync(CatalogTable table)
+        {
             await using var transaction = await connection.BeginTransactionAsync(cancellation);
             await connection.QueryAsync(LockTimeout, cancellation);
             if (await FindAsync(connection, table.Oid, cancellation) is not { Membership: not 0 } member)
             {
-                continue;
+                return;
             }
 
             string drop = $"ALTER PUBLICATION {_name} DROP TABLE ONLY ";
@@ -207,6 +216,18 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         }
 
         return (publication, Lsn.Parse(await SlotAsync(connection, _name, "confirmed_flush_lsn", cancellation)));
+    }
+
+    private async Task UnlessLockedAsync(CatalogTable table, string verb, Func<Task> change)
+    {
+        try
+        {
+            await change();
+        }
+        catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected)
+        {
+            status.WaitFor($"The stream waits for a lock on table {UserText.Quote(table.Name.ToString())} to {verb} it.");
+        }
     }
 
     private async Task<string> RequirePublicationAsync(NpgsqlConnection connection, CancellationToken cancellation) =>

@@ -185,13 +185,13 @@ internal sealed class TableSelection
     /// </summary>
     private bool HasUnacceptedGap(List<WantedTable> members, string topic, StreamState state)
     {
-        return state.Tables.GetValueOrDefault(topic) is { } owner && owner.Oid == members[0].Table.Oid
-            && (owner.HasGap || owner.Until is not null || members.Exists(WasUnpublished))
-            && !_requests.IsDue(owner, members[0].Ancestors);
+        return state.Tables.GetValueOrDefault(topic) is { } owner && !_requests.IsDue(owner, members[0].Ancestors)
+            && members.Exists(member => owner.Former?.Contains(member.Table.Oid) == true || HasGap(member));
 
-        bool WasUnpublished(WantedTable member) =>
-            state.Tables.GetValueOrDefault(TableState.IdOf(topic, member.Root, member.Table.Oid)) is { IsRetired: false } entry
-            && entry.Membership != member.Table.Membership;
+        bool HasGap(WantedTable member) =>
+            state.Tables.GetValueOrDefault(TableState.IdOf(topic, member.Root, member.Table.Oid)) is { } entry
+            && entry.Oid == member.Table.Oid
+            && (entry.HasGap || entry.Until is not null || (!entry.IsRetired && entry.Membership != member.Table.Membership));
     }
 
     /// <returns>Without a topic yet; null if the definition does not mean it.</returns>

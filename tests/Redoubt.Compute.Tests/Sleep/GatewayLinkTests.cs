@@ -83,6 +83,11 @@ public sealed class GatewayLinkTests
         await ReloadAsync(agent);
         await Wait.ForAsync("the new rules", () => gateway.LoginAsync("alice"), login => Admits(login!, "postgres"));
 
+        // This gateway lists no sessions, so it may have one in any database.
+        var refused = await Assert.ThrowsAsync<Npgsql.PostgresException>(() => agent.AskAsync("DROP DATABASE postgres", "postgres"));
+        Assert.Contains("has not listed its sessions", refused.MessageText, StringComparison.Ordinal);
+        gateway.Activity = gateway.Activity with { Sessions = [] };
+
         // The kept connection leaves the clients all their slots, and lets its database go.
         await agent.AskAsync("DROP DATABASE postgres", "postgres");
         Assert.True((await gateway.LoginAsync("alice"))!.CanLogIn);

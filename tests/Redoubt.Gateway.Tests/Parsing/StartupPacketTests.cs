@@ -38,6 +38,7 @@ public sealed class StartupPacketTests
     [InlineData("22023", "options", @"-c a=\ -credoubt.branch=dev")]
     [InlineData("22023", "options", "-c search_path=app,redoubt.branch=dev")]
     [InlineData("22023", "application_name", "shop?options=-c redoubt.branch=dev")]
+    [InlineData("22023", "application_name", "a%20-c%20redoubt.branch%3Ddev")]
     [InlineData("22023", "redout.branch", "dev")]
     [InlineData("22023", "_pq_.redoubt.branch", "dev")]
     [InlineData("22023", "replication", "o")]

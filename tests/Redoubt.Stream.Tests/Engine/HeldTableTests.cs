@@ -160,6 +160,27 @@ public sealed class HeldTableTests(EngineCluster cluster)
         Assert.Contains("replaces those changes", later.Lines, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_locked_table_keeps_no_other_from_joining_or_leaving_the_publication()
+    {
+        await using var stream = await CreateAsync();
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "hit", "other");
+        }
+
+        await stream.ExecuteAsync("""
+            ALTER TABLE hit REPLICA IDENTITY NOTHING; CREATE TABLE busy (id int PRIMARY KEY);
+            CREATE TABLE fresh (id int PRIMARY KEY); INSERT INTO fresh VALUES (1)
+            """);
+        await using var locker = await stream.ConnectAsync();
+        await using var locking = new Npgsql.NpgsqlCommand("BEGIN; LOCK hit, busy IN SHARE UPDATE EXCLUSIVE MODE", locker);
+        await locking.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        stream.Definition = stream.Definition with { Tables = [] };
+        await using var later = stream.Start();
+        await later.UntilAsync("the new table's row", _ => stream.Operations("fresh") == "r");
+    }
+
     /// <summary>A question mark stands for the byte 0x81.</summary>
     private static Task ExecuteAsync(TestStream stream, string sql) =>
         stream.ExecuteAsync($"DO $do$BEGIN EXECUTE replace($sql${sql}$sql$, '?', chr(129)); END$do$");

@@ -119,6 +119,9 @@ public sealed class SelectionTests(EventServers servers)
         var later = new TableSelection(stream, catalog, state.Interrupt(unpublished.EndedIn(state), stream));
         Assert.Equal(skips ? HeldTable.ChangesMissed : null, later.Held.SingleOrDefault()?.Reason);
 
+        var returned = new TableSelection(stream, catalog, state.Interrupt(dropped.EndedIn(state), stream));
+        Assert.Equal(skips ? HeldTable.ChangesMissed : null, returned.Held.SingleOrDefault()?.Reason);
+
         var otherKey = new TableSelection(stream, [root, Leaf(3, "two") with { Key = "code" }], state).Held.Single();
         Assert.Contains("'public.two' has another key", otherKey.Message, StringComparison.Ordinal);
 
