@@ -982,7 +982,7 @@ spec:
                       required: [secretName]
                       properties:
                         secretName:
-                          description: Secret whose entry "uri" is the source, as postgresql://user:password@host:5432/database. Its entries are files in /etc/redoubt/import, for sslrootcert. Another name replaces the compute pods.
+                          description: Secret whose entry "uri" is the source, as postgresql://user:password@host:5432/database or as keyword=value. Its entries are files in /etc/redoubt/import, for sslrootcert, sslcert and sslkey. Another name replaces the compute pods.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -1000,6 +1000,14 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 63
+                        skip:
+                          description: Objects to leave out, as status.import.findings names them. Once the copy has begun, removing a name does not bring its object back.
+                          type: array
+                          maxItems: 1000
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 2000
                         goal:
                           description: How far to go. Check only reports obstacles. Follow (the default) copies and follows. Cutover moves the writers to the target. Rollback moves them back after a cutover with reverse. Cancel removes slots and publications, and before the cutover also the copied databases.
                           type: string
@@ -1019,7 +1027,7 @@ spec:
                           maxLength: 63
                           pattern: ^[-A-Za-z0-9_.:]+$
                         request:
-                          description: A new value repeats a check, or a cutover that was refused.
+                          description: A new value repeats a check or a refused cutover, and resumes after a failure.
                           type: string
                           minLength: 1
                           maxLength: 63
@@ -1035,6 +1043,8 @@ spec:
                           message: spec.bootstrap.import.databases cannot change under the same id; write another id too, which begins anew
                         - rule: "!has(self.method) || self.method != 'Physical' || !(has(self.databases) || (has(self.reverse) && self.reverse))"
                           message: a physical import copies all databases and has no reverse replication; remove databases and reverse, or method
+                        - rule: "!has(self.method) || self.method != 'Physical' || !has(self.skip)"
+                          message: a physical import leaves nothing out; remove skip, or method
                     branch:
                       description: Detach a DatabaseBranch into this cluster. The branch stops and refuses clients while this cluster exists. Delete the branch when its phase is Detached.
                       type: object
@@ -1132,7 +1142,7 @@ spec:
                   required: [secretName]
                   properties:
                     secretName:
-                      description: Secret whose entry "uri" is the target, as postgresql://user:password@host:5432/database. Its entries are files in /etc/redoubt/import, for sslrootcert. Another name replaces the compute pods.
+                      description: Secret whose entry "uri" is the target, as postgresql://user:password@host:5432/database or as keyword=value. Its entries are files in /etc/redoubt/import, for sslrootcert, sslcert and sslkey. Another name replaces the compute pods.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -1150,6 +1160,14 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
+                    skip:
+                      description: Objects to leave out, as status.import.findings names them. Once the copy has begun, removing a name does not bring its object back.
+                      type: array
+                      maxItems: 1000
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 2000
                     goal:
                       description: How far to go. Check only reports obstacles. Follow (the default) copies and follows. Cutover moves the writers to the target. Rollback moves them back after a cutover with reverse. Cancel removes slots and publications, and before the cutover also the copied databases.
                       type: string
@@ -1169,7 +1187,7 @@ spec:
                       maxLength: 63
                       pattern: ^[-A-Za-z0-9_.:]+$
                     request:
-                      description: A new value repeats a check, or a cutover that was refused.
+                      description: A new value repeats a check or a refused cutover, and resumes after a failure.
                       type: string
                       minLength: 1
                       maxLength: 63
@@ -1238,7 +1256,7 @@ spec:
                       x-kubernetes-list-type: set
                       items:
                         type: string
-                        enum: [Branches, Streams, Standbys, PointInTimeReplicas, Slots, StoredText, LongPause]
+                        enum: [Branches, Streams, Standbys, PointInTimeReplicas, Slots, StoredText, Unlogged, LongPause]
                     attempt:
                       description: Any text. A new value retries an upgrade that has failed, or restarts one that has not switched.
                       type: string
@@ -2036,6 +2054,9 @@ spec:
                       items:
                         type: object
                         properties:
+                          skip:
+                            description: The entry for the spec's skip that removes the obstacle.
+                            type: string
                           blocks:
                             description: True for an obstacle, false for a warning.
                             type: boolean

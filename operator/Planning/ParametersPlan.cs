@@ -19,7 +19,7 @@ internal static class ParametersPlan
     public static void Plan(PlanDraft draft)
     {
         bool isLogical = StreamHostPlan.NeedsLogical(draft);
-        var config = PostgresConfigBuilder.Build(draft.Cluster, isLogical || draft.Import.NeedsLogical);
+        var config = PostgresConfigBuilder.Build(draft.Cluster, isLogical, draft.Import.NeedsLogical);
         config.Metadata.Annotations = isLogical ? new Dictionary<string, string> { [StreamNames.LogicalAnnotation] = "yes" } : null;
         draft.ConfigHash = PostgresConfigBuilder.HashOf(config);
         draft.ParametersFileHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(config.Data[PostgresConfigBuilder.ParametersKey])));

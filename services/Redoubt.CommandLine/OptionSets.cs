@@ -113,4 +113,11 @@ internal static class OptionSets
             return names.Length > 0 ? names : null;
         });
     }
+
+    /// <summary>What an import or export leaves out; null: nothing.</summary>
+    public static OptionSet<string[]?> Skip()
+    {
+        var skip = Value<string[]>("--skip", "OBJECT", "Leave this out, named as the check prints it. Repeat it for several.");
+        return new([skip], parsed => parsed.GetValue(skip) is [_, ..] names ? names : null);
+    }
 }

@@ -10,6 +10,8 @@ public sealed class ServerUriTests
     [InlineData("postgresql://a%40b:s3cret%2F%3B'%20:x@[::1]:6/a%20b?sslmode=verify-full", "::1", 6, "a@b", "s3cret/;' :x", "a b")]
     [InlineData("postgresql:///?host=%2Frun%2Fpg&user=a@b&password=s3cret", "/run/pg", 5432, "a@b", "s3cret", "postgres")]
     [InlineData("postgresql://postgres:s3cret@old-rw.shop:5432/*", "old-rw.shop", 5432, "postgres", "s3cret", "postgres")]
+    [InlineData("postgres://ann:s3cret?x@db?require_auth=md5,scram-sha-256&keepalives=0", "db", 5432, "ann", "s3cret?x", "postgres")]
+    [InlineData(@"host = db port=6 user=a\ b password='s3cret \'=' dbname='' connect_timeout=3", "db", 6, "a b", "s3cret '=", "postgres")]
     public void Npgsql_gets_every_part_and_nothing_else_shows_the_password(
         string text, string host, int port, string user, string password, string database)
     {
@@ -24,6 +26,32 @@ public sealed class ServerUriTests
     }
 
     [Fact]
+    public void The_string_outranks_its_service_which_outranks_the_variables()
+    {
+        var home = Directory.CreateTempSubdirectory("redoubt-home-");
+        try
+        {
+            File.WriteAllText(Path.Combine(home.FullName, ".pg_service.conf"), "[a]\nhost=no\n[old]\n#\nhost=db\nport=1\n[z]\nuser=no");
+            File.WriteAllText(Path.Combine(home.FullName, ".pgpass"), "db:2:*:ann:s3cret");
+            File.WriteAllText(Path.Combine(home.CreateSubdirectory(".postgresql").FullName, "root.crt"), "");
+            Dictionary<string, string> variables =
+                new() { ["HOME"] = home.FullName, ["PGHOST"] = "no", ["PGUSER"] = "ann", ["PGSSLMODE"] = "require" };
+            var uri = ServerUri.Parse(UriArgument.Read("service=old port=2", variables.GetValueOrDefault));
+
+            Assert.Equal(("postgresql://ann@db:2/postgres", "s3cret"), (uri.ToString(), uri.Password));
+            Assert.Equal(SslMode.VerifyCA, new NpgsqlConnectionStringBuilder(uri.ToConnectionString()).SslMode);
+            Assert.Throws<FormatException>(() => UriArgument.Read("service=absent", variables.GetValueOrDefault));
+            variables["PGSSLCRL"] = "revoked.pem";
+            var refusal = Assert.Throws<FormatException>(() => UriArgument.Read("service=old", variables.GetValueOrDefault));
+            Assert.Contains("PGSSLCRL", refusal.Message, StringComparison.Ordinal);
+        }
+        finally
+        {
+            home.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
     public void A_relative_CA_file_is_found_from_another_folder()
     {
         var uri = ServerUri.Parse(ServerUri.WithFullPaths("postgresql://ann@db/shop?sslrootcert=./ca.pem&sslmode=verify-full"));
@@ -32,9 +60,12 @@ public sealed class ServerUriTests
     }
 
     [Theory]
-    [InlineData("host=db password=s3cret", "does not begin")]
+    [InlineData("host=db password=a s3cret", "no list of keyword=value")]
+    [InlineData("host=db user=ann password='s3cret", "no list of keyword=value")]
+    [InlineData("host=db user=ann sslpassword=s3cret", "has sslpassword, which is not supported")]
+    [InlineData("postgresql://ann@db?schema=s3cret", "has schema, which is not supported")]
+    [InlineData("postgresql://ann@db?target_session_attrs=standby", "target_session_attrs")]
     [InlineData("postgresql://ann:s3cret/x@db", "special character")]
-    [InlineData("postgresql://ann:s3cret?x@db", "special character")]
     [InlineData("postgresql://ann:x@s3cret@db", "special character")]
     [InlineData("postgresql://ann:s3cret", "no user")]
     [InlineData("postgresql://ann:s3cret@", "no host")]

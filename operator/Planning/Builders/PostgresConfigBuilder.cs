@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Gateway;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 
@@ -40,11 +41,12 @@ public static class PostgresConfigBuilder
 
     /// <param name="cluster">The cluster.</param>
     /// <param name="isLogical">Whether a change stream needs <c>wal_level = logical</c>.</param>
-    public static V1ConfigMap Build(DatabaseCluster cluster, bool isLogical = false)
+    /// <param name="imports">Whether an import or export needs that, and room for its databases.</param>
+    public static V1ConfigMap Build(DatabaseCluster cluster, bool isLogical = false, bool imports = false)
     {
         var data = new Dictionary<string, string>
         {
-            [ParametersKey] = Parameters(cluster.Spec, isLogical),
+            [ParametersKey] = Parameters(cluster.Spec, isLogical || imports, imports),
             [CacheSizeKey] = Math.Max(LeastCacheMb, CacheMb(cluster.Spec)).ToString(CultureInfo.InvariantCulture),
             [HbaKey] = OwnFirst + string.Concat((cluster.Spec.Postgres.PgHba ?? []).Select(l => l + "\n")) + OwnLast,
         };
@@ -79,7 +81,7 @@ public static class PostgresConfigBuilder
     /// <summary>A hash of all that is in it.</summary>
     public static string HashOf(V1ConfigMap config) => PodParts.Hash(string.Join('\0', config.Data.OrderBy(d => d.Key, StringComparer.Ordinal).Select(d => d.Key + '\0' + d.Value)));
 
-    private static string Parameters(DatabaseClusterSpec spec, bool isLogical)
+    private static string Parameters(DatabaseClusterSpec spec, bool isLogical, bool imports)
     {
         var parameters = new SortedDictionary<string, string>(StringComparer.Ordinal) { ["password_encryption"] = "scram-sha-256" };
         if (spec.Compute.Resources?.Limits is { } limits && limits.TryGetValue("memory", out var memory))
@@ -102,6 +104,11 @@ public static class PostgresConfigBuilder
         if (isLogical)
         {
             parameters["wal_level"] = "logical";
+        }
+
+        if (imports)
+        {
+            ImportParameters.Raise(parameters, spec.Postgres.Version);
         }
 
         return ParametersFile.Write(parameters);

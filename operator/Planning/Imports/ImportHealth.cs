@@ -64,7 +64,8 @@ internal static class ImportHealth
         {
             { Phase: ImportPhases.Refused } when goal != ImportGoal.Cancel => new Problem(Refused, Line(status.Failure())),
             { Phase: ImportPhases.Failed, IsPhysical: true } => new Problem(Failed, Line(status.Failure())),
-            { Phase: ImportPhases.Failed } => new Problem(Failed, $"{Line(status.Failure())}; change {field}.id to begin anew"),
+            { Phase: ImportPhases.Failed } =>
+                new Problem(Failed, $"{Line(status.Failure())}; change {field}.id to begin anew, or {field}.request to try again"),
             { Phase: ImportPhases.Cancelled } when goal != ImportGoal.Cancel =>
                 new Problem(Failed, $"The {status.Noun()} was cancelled; change {field}.id to begin anew, or remove {field}"),
             { IsAnswered: true, Refusal: { } refusal } =>

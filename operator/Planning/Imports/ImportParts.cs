@@ -14,7 +14,7 @@ internal static class ImportParts
     /// <summary>On a pod: the hash of its order.</summary>
     public const string OrderAnnotation = "redoubt.dev/import-hash";
 
-    private const string Volume = "redoubt-import", Folder = "/etc/redoubt/import";
+    private const string Volume = "redoubt-import", Folder = ImportSpec.SecretFolder;
 
     /// <param name="pod">A compute pod.</param>
     /// <param name="secret">Null: any.</param>

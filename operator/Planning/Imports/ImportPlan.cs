@@ -155,6 +155,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
             Order = plan.Order! with
             {
                 Databases = spec.Databases?.ToList(),
+                Skip = spec.Skip?.ToList(),
                 Reverse = spec.Reverse == true,
                 RefusedRequest = plan.Status!.RefusedRequest,
                 ClusterAddress = spec.Address ?? own,

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
@@ -23,10 +24,13 @@ internal static class StreamHostPlan
     public static bool NeedsLogical(PlanDraft draft) => draft.Snapshot.WasLogicalForUnlistedStreams
         || (!IsStandby(draft.Cluster) && draft.Snapshot.Streams.Any(s => s.HasBegun() || !IsReplicaLevel(draft.Spec)));
 
-    /// <summary>Whether all that waits for a restart is the level that a stream or an import has left. It can wait.</summary>
-    public static bool IsOnlyLeftOver(PlanDraft draft, V1Pod pod, IReadOnlyList<string> pending) => pending is [WalLevel]
-        && (draft.Snapshot.HadStreams || Imports.ImportParts.IsMounted(pod)) && !draft.Import.NeedsLogical
-        && !NeedsLogical(draft) && !ParameterText.Of(draft.Spec.Postgres).Good.ContainsKey(WalLevel);
+    /// <summary>Whether all that waits for a restart is what a stream or an import has left. It can wait.</summary>
+    public static bool IsOnlyLeftOver(PlanDraft draft, V1Pod pod, IReadOnlyList<string> pending)
+    {
+        bool hadImport = Imports.ImportParts.IsMounted(pod), isLevelLeft = (draft.Snapshot.HadStreams || hadImport) && !NeedsLogical(draft);
+        return !draft.Import.NeedsLogical && !pending.Any(ParameterText.Of(draft.Spec.Postgres).Good.ContainsKey)
+            && pending.All(name => name == WalLevel ? isLevelLeft : hadImport && ImportParameters.Least(name) > 0);
+    }
 
     /// <summary>The ways of the streams' pods to storage, and to them. PostgreSQL and the gateways admit everybody.</summary>
     public static void Plan(PlanDraft draft)

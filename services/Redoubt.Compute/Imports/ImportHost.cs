@@ -2,8 +2,11 @@ using System.Text;
 using Npgsql;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Upgrades;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Logical;
+using Redoubt.Migration.Servers;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Imports;
 
@@ -11,7 +14,8 @@ namespace Redoubt.Compute.Imports;
 /// <param name="options">Names the order's files.</param>
 /// <param name="login">Its own: the import drops and creates the databases that a login remembers.</param>
 /// <param name="directory">PostgreSQL's.</param>
-/// <param name="programs">Runs <c>pg_dump</c>.</param>
+/// <param name="account">Runs <c>pg_dump</c> and the scratch server.</param>
+/// <param name="parameters">The user's that are in force.</param>
 /// <param name="output">Knows why workers fail.</param>
 /// <param name="publish">Puts a report into the status.</param>
 /// <param name="logger">Gets each phase and problem.</param>
@@ -19,11 +23,15 @@ internal sealed partial class ImportHost(
     ComputeOptions options,
     AgentLogin login,
     DataDirectory directory,
-    ServerProgram programs,
+    OsAccount account,
+    IReadOnlyDictionary<string, string> parameters,
     ServerOutput output,
     Action<ImportReport?> publish,
     ILogger logger) : IImportHost
 {
+    /// <summary>How many tables of one database the scratch server can dump.</summary>
+    private const int ScratchRelations = 20_000;
+
     private ImportReport? _logged;
 
     public string ConnectionString => login.ConnectionString(login.Role, login.Database);
@@ -39,8 +47,32 @@ internal sealed partial class ImportHost(
     public async Task<(int Status, string Error, string Output)> DumpAsync(
         IEnumerable<string> arguments, string? password, CancellationToken cancellation) =>
         !File.Exists(Path.Combine(options.PgBin, "pg_dump")) ? (127, "pg_dump is missing", "")
-        : await programs.RunAsync("pg_dump",
+        : await new ServerProgram(options, account) { Folder = directory.Root }.RunAsync("pg_dump",
             arguments, "", new Dictionary<string, string> { ["PGPASSWORD"] = password ?? "" }, cancellation);
+
+    public async Task InScratchServerAsync(Func<string?, Task> work, CancellationToken cancellation)
+    {
+        const string Superuser = "postgres";
+        var scratch = new ScratchFolder(options, account, "rehearsal");
+        scratch.Create();
+        try
+        {
+            await using var guard = new OrphanGuard(scratch, cancellation);
+            await scratch.InitializeAsync(Superuser, cancellation);
+            var files = new DataDirectory(scratch.New, options.PgVersion, account);
+            new ScratchSettings(parameters, ScratchRelations).Write(files, options.PgVersion, isNew: false, origins: 0);
+            var server = new ScratchServer(scratch, Superuser) { IsUpgraded = false };
+            await server.RunAsync(() => work(server.ConnectionString("template1")), cancellation);
+        }
+        catch (UpgradeFailedException e)
+        {
+            throw new MigrationException(e.Message, e);
+        }
+        finally
+        {
+            scratch.Delete();
+        }
+    }
 
     public void WritePrivateFile(string path, string text)
     {

@@ -751,7 +751,7 @@ internal sealed class PrimaryLife(
             var collationsAfter = options.Branch is not null || (_isResumed && status.CollationMismatches is not null) ? CollationsAfterWake
                 : _promoted is null ? TimeSpan.Zero : CollationsAfterPromotion;
             var import = options.Import.OrderFile is null ? null : new ImportRunner(new ImportHost(
-                options, new AgentLogin(_files, options.Port, _names!), _directory, new ServerProgram(options, account), _server.Output,
+                options, new AgentLogin(_files, options.Port, _names!), _directory, account, settings.InForce, _server.Output,
                 report => status.Import = report, logger));
 
             // A branch does not copy the statistics pages of an upgrade that its parent went through.

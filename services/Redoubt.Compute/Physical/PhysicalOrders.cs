@@ -198,6 +198,7 @@ internal sealed class PhysicalOrders(
     public async Task AnswerAsync(AgentLogin login, CancellationToken cancellation)
     {
         Pause?.Stop();
+        var watch = new SourceWatch(Source);
         ImportFinding[] occupied = [];
         for (; options.Import.OrderFile is not null; await Task.Delay(PollInterval, cancellation))
         {
@@ -208,6 +209,12 @@ internal sealed class PhysicalOrders(
                 string? problem = Check is null ? null : await OccupiedAsync(login, cancellation); // a failed check is told first
                 occupied = problem is null ? [] : [new(true, problem, "Import into a new cluster.")];
                 Refusal = occupied is [var one] ? $"{one.Problem} {one.Fix}" : Refusal;
+            }
+
+            // The source of a cutover of release 0.3.0 stays closed, as its notice says.
+            if (Order is not null && _record?.OrderId == Order.Id && _record.Warnings?.Any(ClosedSource.IsAnnouncedIn) == true)
+            {
+                await watch.LookAsync(Order, cancellation);
             }
 
             Show(Order switch
@@ -222,7 +229,7 @@ internal sealed class PhysicalOrders(
                 {
                     Findings = null,
                     Problem = null,
-                    Warnings = _record!.Warnings,
+                    Warnings = [.. _record!.Warnings ?? [], .. watch.Warnings],
                     PauseMs = Pause?.ElapsedMilliseconds,
                 },
                 { Goal: ImportGoal.Cancel } => Report(ImportPhases.Cancelled) with { Problem = null },

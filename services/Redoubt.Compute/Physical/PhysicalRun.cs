@@ -263,7 +263,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         return _volume.KeepAsync(record, cancellation);
     }
 
-    /// <summary>Clients wait meanwhile, so the slot gets one short attempt. Afterwards no agent contacts the source.</summary>
+    /// <summary>Clients wait meanwhile, so the slot gets one short attempt.</summary>
     private async Task CompleteAsync(CancellationToken cancellation)
     {
         await DisconnectAsync();

@@ -4,6 +4,7 @@ using Redoubt.Compute.Collations;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Upgrades;
 using Redoubt.Control.Values;
+using Redoubt.Migration.Catalogs;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Upgrades;
@@ -36,8 +37,9 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
 
     private readonly ScratchServer _server = new(scratch, shared.Superuser);
     private readonly Lock _gate = new();
-    private readonly List<string> _indexes = [], _stored = [], _unlogged = [];
+    private readonly List<string> _indexes = [], _stored = [], _unlogged = [], _otherwise = [];
     private List<string> _lostOrigins = [];
+    private bool _hasOtherUnicode;
     private Task _oldServer = Task.CompletedTask;
 
     /// <summary>The new cluster's databases but template0, by OID.</summary>
@@ -58,10 +60,16 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
                 Databases = (await CollationCheck.QueryAsync(connection, All, null, cancellation))
                     .ToDictionary(row => Oid(row[0]), row => row[1]);
                 _lostOrigins = [.. shared.Origins.Except(await Sql.TextsAsync(connection, SharedCatalogs.ForeignOrigins, cancellation))];
+                _hasOtherUnicode = (await Sql.TextsAsync(connection, "SELECT unicode_version()", cancellation))[0] != shared.UnicodeVersion;
+                await RequireLibrariesAsync(connection, cancellation);
             }
 
             var parallel = new ParallelOptions { MaxDegreeOfParallelism = DatabasesAtOnce, CancellationToken = cancellation };
             await Parallel.ForEachAsync(Databases.Keys.Where(shared.Databases.ContainsKey), parallel, ReviewAsync);
+            if (UpgradeFinding.Of("", "These would compare values with another operator", _otherwise) is { } finding)
+            {
+                throw new UpgradeFailedException($"{finding.Message} {Comparisons.Fix}, or drop each for the upgrade.");
+            }
         },
         cancellation);
 
@@ -78,7 +86,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
                 "The new version may fold or stem some words differently, and does not recompute or recheck these", _stored),
             (UpgradeFindingKinds.Reindex,
                 "These indexes are rebuilt, because the new version folds, stems or sorts text differently", _indexes),
-            (UpgradeFindingKinds.Notice, "These unlogged tables and sequences are reset, as after a crash", _unlogged),
+            (UpgradeFindingKinds.Unlogged, "These unlogged tables and sequences are reset, as after a crash", _unlogged),
             (UpgradeFindingKinds.Notice, "template0 is replaced by the new version's, without these", shared.InTemplate),
             (UpgradeFindingKinds.Notice, "These extensions keep their versions until you run ALTER EXTENSION … UPDATE", extensions),
         ];
@@ -88,10 +96,28 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
 
     private static uint Oid(string text) => uint.Parse(text, CultureInfo.InvariantCulture);
 
+    private static async Task RequireLibrariesAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        foreach (var (library, user) in await LoginLibraries.ListAsync(connection, cancellation))
+        {
+            try
+            {
+                await Sql.TextsAsync(connection, $"LOAD {Sql.Literal(library)}", cancellation);
+            }
+            catch (Npgsql.PostgresException e)
+            {
+                throw new UpgradeFailedException(
+                    $"A setting of {user} preloads {library}, so the logins would fail ({e.MessageText}); install it, or reset that.", e);
+            }
+        }
+    }
+
     private async ValueTask ReviewAsync(uint oid, CancellationToken cancellation)
     {
         await using var connection = await _server.OpenAsync(Databases[oid], cancellation);
-        var affected = await TextChanges.FindAsync(connection, from, shared.UnicodeVersion, cancellation);
+        var otherwise = await ComparisonRepair.RunAsync(connection, sql => AskOldAsync(Databases[oid], sql, cancellation), cancellation);
+        var affected =
+            await TextChanges.FindAsync(connection, (int)from, connection.PostgreSqlVersion.Major, _hasOtherUnicode, cancellation);
         await CarryVersionsOverAsync(connection, Databases[oid], cancellation);
         affected.AddRange(await RefreshCollationsAsync(connection, cancellation));
         var unlogged = await Sql.TextsAsync(connection, Unlogged, cancellation);
@@ -103,6 +129,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
         {
             _indexes.AddRange(indexes.Select(one => one.Name + place));
             _stored.AddRange(affected.Except(indexes).Select(one => one.Name + place));
+            _otherwise.AddRange(otherwise.Select(one => one + place));
             _unlogged.AddRange(unlogged.Select(table => table + place));
             if (indexes.Count > 0)
             {
@@ -125,21 +152,26 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
             return;
         }
 
-        Task<List<string[]>> asking;
-        lock (_gate)
-        {
-            _oldServer = asking = AskOldAsync(_oldServer);
-        }
-
-        foreach (string[] row in (await asking).Where(row => used.Contains(row[0])))
+        foreach (string[] row in (await AskOldAsync(database, OldVersions, cancellation)).Where(row => used.Contains(row[0])))
         {
             string version = Sql.Literal(row[1]);
             string update = $"UPDATE pg_collation SET collversion = {version} WHERE oid < 16384 AND collname = {Sql.Literal(row[0])} "
                 + $"AND collencoding = {row[2]} AND collversion <> {version}";
             await Sql.TextsAsync(connection, update, cancellation);
         }
+    }
 
-        async Task<List<string[]>> AskOldAsync(Task earlier)
+    /// <summary>One at a time, because it runs in single-user mode.</summary>
+    private Task<List<string[]>> AskOldAsync(string database, string query, CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            var asking = AskAfterAsync(_oldServer);
+            _oldServer = asking;
+            return asking;
+        }
+
+        async Task<List<string[]>> AskAfterAsync(Task earlier)
         {
             await earlier;
 
@@ -150,7 +182,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
                 File.Move(control + ".old", control);
             }
 
-            return await scratch.AskOldAsync(database, OldVersions, [], cancellation);
+            return await scratch.AskOldAsync(database, query, [], cancellation);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Compute.Upgrades;
 
@@ -10,7 +11,8 @@ internal sealed partial class PgUpgradeOutput
 
     /// <param name="said">Its standard output and error.</param>
     /// <param name="root">The scratch folder, in which it has run with <c>--retain</c>.</param>
-    public PgUpgradeOutput(string said, string root)
+    /// <param name="databases">Their names by OID, after which it names its logs.</param>
+    public PgUpgradeOutput(string said, string root, IReadOnlyDictionary<uint, string> databases)
     {
         string logs = Path.Combine(root, "new", "pg_upgrade_output.d");
         string[] reports = Directory.Exists(logs) ? Directory.GetFiles(logs, "*.txt", SearchOption.AllDirectories) : [];
@@ -19,7 +21,7 @@ internal sealed partial class PgUpgradeOutput
         Extensions = [.. files.SelectMany(file => ExtensionUpdate().Matches(file.Text)).Select(match => match.Groups[1].Value).Distinct()];
 
         string[] ends = [.. ConsultedLog().Matches(said).Select(match => match.Groups[1].Value).Distinct().Where(File.Exists)
-            .Select(log => string.Join('\n', File.ReadLines(log).TakeLast(LogLines)))];
+            .Select(log => EndOf(File.ReadAllLines(log)))];
         string notable = Routine().Replace(Folders().Replace(said, ""), "").Trim();
         string[] parts = [notable, .. ends, .. files.Select(file => $"{file.Name}:\n{Cut(file.Text.Trim(), MostOfFile)}")];
         string text = string.Join("\n\n", parts.Where(part => part.Length > 0));
@@ -34,7 +36,9 @@ internal sealed partial class PgUpgradeOutput
             .Replace(" Failure, exiting", "", StringComparison.Ordinal);
         var named = first?.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Take(3);
         string objects = named is null ? "" : $" ({string.Join(", ", named)})";
-        Failure = $"pg_upgrade has failed: {Cut(cause.TrimEnd('.') + objects, LongestFailure)}.";
+        string? place = databases.Where(database => said.Contains($"pg_upgrade_dump_{database.Key}.log", StringComparison.Ordinal))
+            .Select(database => $" in database {UserText.Quote(database.Value)}").FirstOrDefault();
+        Failure = $"pg_upgrade has failed{place}: {Cut(cause.TrimEnd('.') + objects, LongestFailure)}.";
     }
 
     /// <summary>At most 16 KiB; null when all was routine.</summary>
@@ -45,6 +49,13 @@ internal sealed partial class PgUpgradeOutput
 
     /// <summary>The quoted names of the extensions that its script would update.</summary>
     public IReadOnlyList<string> Extensions { get; }
+
+    /// <summary>A long statement can follow the error. The line before that names its object.</summary>
+    private static string EndOf(string[] log)
+    {
+        int error = Array.FindLastIndex(log, LoggedError().IsMatch), last = log.Length - LogLines;
+        return string.Join('\n', log.Skip(error < 0 ? last : Math.Min(error - 1, last)).Take(LogLines));
+    }
 
     private static string Cut(string text, int bytes)
     {

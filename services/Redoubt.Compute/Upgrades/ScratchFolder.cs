@@ -3,10 +3,11 @@ using System.Text;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
+using Redoubt.Wal;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>The folder in which pg_upgrade works, and the programs of both versions that run in it.</summary>
+/// <summary>The folder in which pg_upgrade works or an import rehearses, and the programs that run in it.</summary>
 internal sealed class ScratchFolder
 {
     /// <summary>A socket's path may have 107 bytes.</summary>
@@ -17,13 +18,13 @@ internal sealed class ScratchFolder
     private readonly ComputeOptions _options;
     private readonly string _folder;
 
-    public ScratchFolder(ComputeOptions options, OsAccount account)
+    public ScratchFolder(ComputeOptions options, OsAccount account, string name = "upgrade")
     {
         (_options, Account) = (options, account);
-        _folder = Path.Combine(options.DataDir, "upgrade");
+        _folder = Path.Combine(options.DataDir, name);
         bool isPlain = _folder.Length <= LongestPath && _folder.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '-' or '_');
         string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(_folder)))[..16];
-        Root = isPlain ? _folder : Path.Combine(Path.GetTempPath(), $"redoubt-upgrade-{hash}");
+        Root = isPlain ? _folder : Path.Combine(Path.GetTempPath(), $"redoubt-{name}-{hash}");
     }
 
     /// <summary>The folder, or a link to it: pg_upgrade puts paths into shell commands, and its servers have their socket here.</summary>
@@ -65,6 +66,27 @@ internal sealed class ScratchFolder
         {
             ProcessTree.WaitUntilGone(ProcessTree.BeginKillIn(_folder));
             Directory.Delete(_folder, recursive: true);
+        }
+    }
+
+    /// <summary>Makes <see cref="New"/>, in place of an earlier one.</summary>
+    /// <exception cref="UpgradeFailedException">initdb fails.</exception>
+    public async Task InitializeAsync(string superuser, CancellationToken cancellation)
+    {
+        if (Directory.Exists(New))
+        {
+            Directory.Delete(New, recursive: true);
+        }
+
+        // pg_upgrade and dumps set the encoding and the locale. No volume has data checksums.
+        string[] arguments =
+        [
+            "--pgdata", New, $"--username={superuser}", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync", "--no-instructions",
+            "--set=huge_pages=off", .. _options.PgVersion >= PgVersion.Pg18 ? ["--no-data-checksums"] : Array.Empty<string>(),
+        ];
+        if (await NewProgram.RunAsync("initdb", arguments, "", NoVariables, cancellation) is (not 0, var error, _))
+        {
+            throw new UpgradeFailedException($"initdb has failed: {error.Trim().ReplaceLineEndings(" ")}");
         }
     }
 

@@ -5,7 +5,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>The new version on the scratch directory that pg_upgrade has left. It can read only catalogs.</summary>
+/// <summary>A stock server on <see cref="ScratchFolder.New"/>.</summary>
 internal sealed class ScratchServer(ScratchFolder scratch, string superuser)
 {
     /// <summary>Only in the socket's name. It is pg_upgrade's default.</summary>
@@ -13,13 +13,17 @@ internal sealed class ScratchServer(ScratchFolder scratch, string superuser)
 
     private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>Whether pg_upgrade has left the directory, so that only its catalogs can be read.</summary>
+    public bool IsUpgraded { get; init; } = true;
+
     /// <summary>Starts it, does some work, and stops it cleanly. After a failure it is left to the <see cref="OrphanGuard"/>.</summary>
     /// <exception cref="UpgradeFailedException">It does not start or stop.</exception>
     public async Task RunAsync(Func<Task> work, CancellationToken cancellation)
     {
         string[] arguments =
         [
-            "-b", "-D", scratch.New, "-p", Port.ToString(CultureInfo.InvariantCulture), "-k", scratch.Root, "-c", "log_line_prefix=",
+            IsUpgraded ? "-b" : "--shared_buffers=16MB", "-D", scratch.New, "-p", Port.ToString(CultureInfo.InvariantCulture),
+            "-k", scratch.Root, "-c", "log_line_prefix=",
         ];
         var running = scratch.NewProgram.RunAsync("postgres", arguments, "", new Dictionary<string, string>(), cancellation);
         int pid;
@@ -37,26 +41,27 @@ internal sealed class ScratchServer(ScratchFolder scratch, string superuser)
         var (status, error, _) = await running;
         if (status != 0 || pid == 0)
         {
-            throw new UpgradeFailedException(
-                $"The new version has failed after pg_upgrade: {ServerWords.LastError(error) ?? $"status {status}"}.");
+            string what = IsUpgraded ? "The new version has failed after pg_upgrade" : "The scratch server has failed";
+            throw new UpgradeFailedException($"{what}: {ServerWords.LastError(error) ?? $"status {status}"}.");
         }
     }
 
+    public string ConnectionString(string database) => new NpgsqlConnectionStringBuilder
+    {
+        Host = scratch.Root,
+        Port = Port,
+        Username = superuser,
+        Database = database,
+        Pooling = false,
+        Timeout = 300,
+        CommandTimeout = 0,
+        Options = SessionSettings.ForConnection(superuser) + " -c jit=off -c standard_conforming_strings=on -c quote_all_identifiers=off",
+        ["Server Compatibility Mode"] = "NoTypeLoading",
+    }.ConnectionString;
+
     public async Task<NpgsqlConnection> OpenAsync(string database, CancellationToken cancellation)
     {
-        var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder
-        {
-            Host = scratch.Root,
-            Port = Port,
-            Username = superuser,
-            Database = database,
-            Pooling = false,
-            Timeout = 300,
-            CommandTimeout = 0,
-            Options = SessionSettings.ForConnection(superuser)
-                + " -c jit=off -c standard_conforming_strings=on -c quote_all_identifiers=off",
-            ["Server Compatibility Mode"] = "NoTypeLoading",
-        }.ConnectionString);
+        var connection = new NpgsqlConnection(ConnectionString(database));
         await connection.OpenAsync(cancellation);
         return connection;
     }

@@ -89,20 +89,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
 
     private async Task InitializeAsync(string superuser, CancellationToken cancellation)
     {
-        if (Directory.Exists(_scratch.New))
-        {
-            Directory.Delete(_scratch.New, recursive: true);
-        }
-
-        // pg_upgrade sets the encoding and the locale. No volume has data checksums.
-        string[] arguments =
-        [
-            "--pgdata", _scratch.New, $"--username={superuser}", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-data-checksums",
-            "--no-sync", "--no-instructions", "--set=huge_pages=off",
-        ];
-        var (status, error, _) = await _scratch.NewProgram.RunAsync("initdb", arguments, "", NoVariables, cancellation);
-        _superuser = status == 0
-            ? superuser : throw new UpgradeFailedException($"initdb has failed: {error.Trim().ReplaceLineEndings(" ")}");
+        await _scratch.InitializeAsync(superuser, cancellation);
+        _superuser = superuser;
     }
 
     private async Task UpgradeAsync(VolumeWriter writer, CancellationToken cancellation)
@@ -197,7 +185,7 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         }
 
         settings.Write(NewFiles, options.PgVersion, isNew: true, shared.Subscriptions + shared.Origins.Count());
-        var output = await RunPgUpgradeAsync(before.Version, cancellation);
+        var output = await RunPgUpgradeAsync(before.Version, shared, cancellation);
         var review = new CatalogReview(_scratch, shared, before.Version);
         await review.RunAsync(cancellation);
 
@@ -219,7 +207,7 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         return (new(UpgradeRecord.CurrentFormat, progress.Report) { Rebuild = review.Rebuild, Unanalyzed = review.Unanalyzed }, holds);
     }
 
-    private async Task<PgUpgradeOutput> RunPgUpgradeAsync(PgVersion from, CancellationToken cancellation)
+    private async Task<PgUpgradeOutput> RunPgUpgradeAsync(PgVersion from, SharedCatalogs shared, CancellationToken cancellation)
     {
         List<string> arguments =
         [
@@ -234,7 +222,7 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
 
         var environment = new Dictionary<string, string> { ["PGOPTIONS"] = SessionSettings.ForConnection(_superuser!) };
         var (status, error, said) = await _scratch.NewProgram.RunAsync("pg_upgrade", arguments, "", environment, cancellation);
-        var output = new PgUpgradeOutput(said + error, _scratch.Root);
+        var output = new PgUpgradeOutput(said + error, _scratch.Root, shared.Databases);
         progress.Report = progress.Report with { Output = output.Text };
         return status == 0 ? output : throw new UpgradeFailedException(output.Failure);
     }

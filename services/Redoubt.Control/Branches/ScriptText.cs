@@ -43,8 +43,11 @@ public static partial class ScriptText
 
     /// <summary>The statements of a schema that <c>pg_dump</c> has written, without its commands for psql.</summary>
     /// <exception cref="FormatException">It ends within a statement.</exception>
-    public static IEnumerable<string> SplitDump(string sql) =>
-        new ScriptLexer(sql, skipsCommands: true).ReadAll().Select(each => each.Statement.Sql);
+    public static IEnumerable<ScriptStatement> ParseDump(string sql) =>
+        new ScriptLexer(sql, skipsCommands: true).ReadAll().Select(each => each.Statement);
+
+    /// <summary>The texts of <see cref="ParseDump"/>.</summary>
+    public static IEnumerable<string> SplitDump(string sql) => ParseDump(sql).Select(statement => statement.Sql);
 
     // PostgreSQL refuses whatever else cannot run in a transaction block, when the script runs.
     private static string? ReasonAgainst(string sql, List<string> words) => words switch

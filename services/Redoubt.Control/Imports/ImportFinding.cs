@@ -9,4 +9,8 @@ namespace Redoubt.Control.Imports;
 public sealed record ImportFinding(
     [property: JsonPropertyName("blocks")] bool Blocks,
     [property: JsonPropertyName("problem")] string Problem,
-    [property: JsonPropertyName("fix")] string Fix);
+    [property: JsonPropertyName("fix")] string Fix)
+{
+    /// <summary>The name for <see cref="ImportOrder.Skip"/> that removes the obstacle; null when none does.</summary>
+    [JsonPropertyName("skip")] public string? Skip { get; init; }
+}

@@ -26,11 +26,14 @@ public sealed record ImportOrder
     /// <summary>The databases to copy; null or empty: all. Fixed once the import has begun.</summary>
     public IReadOnlyList<string>? Databases { get; init; }
 
+    /// <summary>What the user leaves out, as the check names it. Once the import has begun, names can only be added.</summary>
+    public IReadOnlyList<string>? Skip { get; init; }
+
     /// <summary>How far it shall go.</summary>
     public ImportGoal Goal { get; init; }
 
     /// <summary>
-    /// Any text that changes each time the user asks for the <see cref="Goal"/>. A check, and a start or cutover that was refused, are
+    /// Any text that changes each time the user asks for the <see cref="Goal"/>. A check, and what was refused or has failed, are
     /// repeated only for a new one. <see cref="ImportReport.Request"/> echoes it.
     /// </summary>
     public string? Request { get; init; }

@@ -33,7 +33,7 @@ public static class ImportPhases
     /// <summary>After <see cref="ImportGoal.Rollback"/>: the old server takes writes again.</summary>
     public const string RolledBack = "RolledBack";
 
-    /// <summary>It cannot go on, as when the slot is lost; <see cref="ImportReport.Problem"/> says why. Only a cancel helps.</summary>
+    /// <summary>It cannot go on by itself; <see cref="ImportReport.Problem"/> says why, and whether a new request resumes it.</summary>
     public const string Failed = "Failed";
 
     /// <summary>A cancel runs.</summary>

@@ -163,6 +163,7 @@ public sealed record ImportStatus
             "The cutover is complete, and reverse replication cannot be added later; to move the data back, begin anew the other way.",
         (ImportGoal.Cutover, ImportPhases.Checked or ImportPhases.Refused or ImportPhases.RolledBack or ImportPhases.Cancelling
             or ImportPhases.Cancelled) => $"The {this.Noun()} is {Phase.ToLowerInvariant()}, so nothing can be cut over; start a new one.",
+        (ImportGoal.Cutover or ImportGoal.Rollback, ImportPhases.Failed) when Problem is not null => Problem,
         (ImportGoal.Rollback, not (ImportPhases.Reversing or ImportPhases.CuttingOver or ImportPhases.RolledBack)) =>
             "A rollback needs a cutover with --reverse before it; before a cutover, use import cancel.",
         _ => null,

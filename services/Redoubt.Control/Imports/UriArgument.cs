@@ -5,26 +5,46 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Control.Imports;
 
-/// <summary>The other server as a command line names it. The password may come from wherever psql would take it.</summary>
+/// <summary>The other server as a command line names it.</summary>
 public static partial class UriArgument
 {
     /// <summary>Ends the help of an option that takes one.</summary>
-    public const string Help = "as postgresql://user@host:5432/database, or - for standard input. PGPASSWORD and ~/.pgpass count.";
+    public const string Help = "as a URI or keyword=value, or - for standard input. PG* variables and psql's files count.";
 
-    /// <summary>The URI with its password. It is removed from this process's arguments, which every user of the machine can read.</summary>
-    /// <exception cref="FormatException">It is no URI. The message quotes nothing of it.</exception>
-    public static string Read(string argument)
+    /// <summary>
+    /// The connection string with all that psql would add. Its password is removed from this process's arguments, which every user of the
+    /// machine can read.
+    /// </summary>
+    /// <exception cref="FormatException">It is none, or cannot be honoured. The message quotes no value.</exception>
+    public static string Read(string argument) => Read(argument, Environment.GetEnvironmentVariable);
+
+    /// <summary>The same in another environment.</summary>
+    public static string Read(string argument, Func<string, string?> variable)
     {
         string text = (argument == "-" ? Console.In.ReadLine() ?? "" : argument).Trim();
-        var uri = ServerUri.Parse(text);
-        if (uri.Password is not null)
+        var given = ConninfoSyntax.Read(text);
+        if (given.ContainsKey("password"))
         {
             Hide(text);
-            return text;
         }
 
-        string? password = Environment.GetEnvironmentVariable("PGPASSWORD") is [_, ..] given ? given : InPassFile(uri);
-        return password is null ? text : $"{text}{(text.Contains('?') ? '&' : '?')}password={Uri.EscapeDataString(password)}";
+        try
+        {
+            return new ConninfoDefaults(variable).Complete(given).ToText();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw ConninfoSyntax.Wrong($"needs a file that cannot be read: {e.Message.TrimEnd('.')}");
+        }
+    }
+
+    /// <summary>Removes libpq's variables, so that they reach neither a child process nor a connection to another server.</summary>
+    public static void ClearVariables()
+    {
+        foreach (string name in ConninfoParameter.All.Select(parameter => parameter.Variable).OfType<string>())
+        {
+            Environment.SetEnvironmentVariable(name, null);
+        }
     }
 
     /// <summary>A message of an argument parser up to the first URI or password that it quotes.</summary>
@@ -34,18 +54,13 @@ public static partial class UriArgument
     public static string? PasswordIn(IEnumerable<string> lines, ServerUri uri)
     {
         string[] wanted = [uri.Host, uri.Port.ToString(CultureInfo.InvariantCulture), uri.Database, uri.User];
+        string? alias = uri.Host is "/var/run/postgresql" or "/tmp" ? "localhost" : null;
         return lines.Select(line => PassFileLine().Match(line).Groups["field"].Captures.Select(field => field.Value).ToList())
-            .Where(fields => fields.Count == 5 && wanted.Zip(fields).All(pair => pair.Second == "*" || Plain(pair.Second) == pair.First))
+            .Where(fields => fields.Count == 5
+                && wanted.Zip(fields).Skip(fields[0] == alias ? 1 : 0).All(pair => pair.Second == "*" || Plain(pair.Second) == pair.First))
             .Select(fields => Plain(fields[4])).FirstOrDefault();
 
-        static string Plain(string field) => Escape().Replace(field, "$1");
-    }
-
-    private static string? InPassFile(ServerUri uri)
-    {
-        string file = Environment.GetEnvironmentVariable("PGPASSFILE")
-            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".pgpass");
-        return File.Exists(file) ? PasswordIn(File.ReadLines(file), uri) : null;
+        static string Plain(string field) => ConninfoSyntax.Unescape(field);
     }
 
     /// <summary>Overwrites the text in the memory that ps shows: fields 48 and 49 in proc_pid_stat(5).</summary>
@@ -72,12 +87,9 @@ public static partial class UriArgument
         Marshal.Copy(arguments, 0, start, arguments.Length);
     }
 
-    [GeneratedRegex(@"('?)(postgres(?:ql)?://|password=).*", RegexOptions.Singleline)]
+    [GeneratedRegex(@"('?)(postgres(?:ql)?://|password\s*=).*", RegexOptions.Singleline)]
     private static partial Regex Credentials();
 
     [GeneratedRegex(@"^(?:(?<field>(?:\\.|[^:\\])*)(?::|\z)){5}")]
     private static partial Regex PassFileLine();
-
-    [GeneratedRegex(@"\\(.)")]
-    private static partial Regex Escape();
 }

@@ -10,6 +10,9 @@ public sealed partial record ImportSpec
     /// <summary>The key of <see cref="SecretName"/> with the URI.</summary>
     public const string UriKey = "uri";
 
+    /// <summary>Where a compute pod has the entries of <see cref="SecretName"/> as files.</summary>
+    public const string SecretFolder = "/etc/redoubt/import";
+
     [JsonPropertyName("secretName")] public string SecretName { get; init; } = "";
 
     /// <summary>An <see cref="ImportMethod"/>; null: logical.</summary>
@@ -17,6 +20,9 @@ public sealed partial record ImportSpec
 
     /// <summary>Null: all.</summary>
     [JsonPropertyName("databases")] public IList<string>? Databases { get; init; }
+
+    /// <inheritdoc cref="ImportOrder.Skip"/>
+    [JsonPropertyName("skip")] public IList<string>? Skip { get; init; }
 
     /// <summary>An <see cref="ImportGoal"/>; null: follow.</summary>
     [JsonPropertyName("goal")] public string? Goal { get; init; }
@@ -30,7 +36,7 @@ public sealed partial record ImportSpec
     /// <summary>Another one cancels what is unfinished, and begins anew.</summary>
     [JsonPropertyName("id")] public string? Id { get; init; }
 
-    /// <summary>Another one repeats a check, or a cutover that was refused.</summary>
+    /// <summary>Another one repeats a check or a refused cutover, and resumes what has failed.</summary>
     [JsonPropertyName("request")] public string? Request { get; init; }
 
     /// <summary>Each new one asks for a verification.</summary>

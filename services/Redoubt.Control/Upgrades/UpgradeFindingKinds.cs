@@ -21,16 +21,19 @@ public static class UpgradeFindingKinds
     /// <summary>Stored values or rules may depend on changed case mappings or stemmers: tsvector columns, checks, partition keys.</summary>
     public const string StoredText = "StoredText";
 
+    /// <summary>Unlogged tables end empty, and unlogged sequences begin again.</summary>
+    public const string Unlogged = "Unlogged";
+
     /// <summary>The expected pause is longer than the gateways hold their clients.</summary>
     public const string LongPause = "LongPause";
 
     /// <summary>Indexes are rebuilt within the pause.</summary>
     public const string Reindex = "Reindex";
 
-    /// <summary>Anything else that the user should know, such as unlogged tables that end empty.</summary>
+    /// <summary>Anything else that the user should know, such as extensions that have a newer version.</summary>
     public const string Notice = "Notice";
 
     /// <summary>Those that need the user's consent.</summary>
     public static IReadOnlyList<string> NeedingConsent { get; } =
-        [Branches, Streams, Standbys, PointInTimeReplicas, Slots, StoredText, LongPause];
+        [Branches, Streams, Standbys, PointInTimeReplicas, Slots, StoredText, Unlogged, LongPause];
 }

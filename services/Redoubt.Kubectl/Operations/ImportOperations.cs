@@ -75,7 +75,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         Console.WriteLine(result.IsEqual() ? result.Summary() : throw new PluginException(result.Failure()));
     }
 
-    public async Task CutOverAsync(ImportGoal goal, bool reverse, string? address)
+    public async Task CutOverAsync(ImportGoal goal, bool reverse, string? address, IList<string>? skip)
     {
         var spec = Present();
         if (Status.Against(goal, reverse) is { } why)
@@ -90,6 +90,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             ["request"] = _request,
             ["reverse"] = reverse ? true : spec.Reverse,
             ["address"] = address ?? spec.Address,
+            ["skip"] = Union(spec.Skip, skip) is { } all ? new JsonArray([.. all.Select(name => JsonValue.Create(name))]) : null,
         });
         var status = await AwaitAsync(goal, $"the {goal.ToString().ToLowerInvariant()}", () => WithdrawAsync(spec));
         if (status.HasReached(goal) != true)
@@ -108,11 +109,30 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         var status = await AwaitAsync(ImportGoal.Cancel, "the cancel", () => Task.FromResult(
             $"The cancel is retried; removing {field} gives it up. {Status.LeftBehind()}"));
         await RemoveAsync(spec);
-        Print([status.Outcome(_name), .. status.WarningLines()]);
+        Print([(status with { PauseMs = null }).Outcome(_name), .. status.WarningLines()]);
         Print(status is { IsPhysical: true, IsCutOver: false } ? [$"{_name} cannot take another physical import; delete it."] : []);
     }
 
     private static void Print(IEnumerable<string> lines) => lines.ToList().ForEach(Console.WriteLine);
+
+    private static IList<string>? Union(IList<string>? before, IList<string>? more) =>
+        more is null ? before : [.. (before ?? []).Union(more)];
+
+    /// <summary>The certificates and the key are on this machine, so the Secret takes them along.</summary>
+    private static Dictionary<string, byte[]> EntriesOf(ServerUri uri)
+    {
+        try
+        {
+            var entries = uri.Files.ToDictionary(file => file.Parameter, file => File.ReadAllBytes(file.Path));
+            uri = entries.Keys.Aggregate(uri, (moved, name) => moved.With(name, $"{ImportSpec.SecretFolder}/{name}"));
+            entries[ImportSpec.UriKey] = Encoding.UTF8.GetBytes(uri.ToText());
+            return entries;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new PluginException($"A file of the connection string cannot be read: {e.Message}");
+        }
+    }
 
     private static ImportStatus Reached(ImportStatus status, ImportGoal goal) =>
         status.HasReached(goal) == true ? status : throw new PluginException(status.Failure());
@@ -153,10 +173,10 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
         if (cluster.Status?.Import is { IsSettled: false } open)
         {
-            // The same start again gives the Secret a new password.
+            // The same start again gives the Secret a new password, and resumes what has failed.
             spec = SpecOf(cluster) is { Goal: null or nameof(ImportGoal.Follow) } same && same.SecretName == spec.SecretName
                 && spec.Goal is null && spec.Databases?.ToHashSet().SetEquals(same.Databases ?? []) != false
-                ? same with { Request = _request, Address = spec.Address ?? same.Address }
+                ? same with { Request = _request, Address = spec.Address ?? same.Address, Skip = Union(same.Skip, spec.Skip) }
                 : throw new PluginException($"{_name} has an unfinished {open.Title()}; finish or cancel it first.");
         }
         else if (!isExport && cluster is { Status.Import.IsCutOver: true } or not { Spec.Bootstrap: { Restore: null, Snapshot: null } })
@@ -164,8 +184,9 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             throw new PluginException($"{_name} is not empty; import into a new cluster.");
         }
 
+        var entries = uri is null ? null : EntriesOf(ServerUri.Parse(uri));
         var owner = await WriteAsync(spec);
-        if (uri is not null)
+        if (entries is not null)
         {
             await api.ApplySecretAsync(new V1Secret
             {
@@ -176,7 +197,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
                     Name = spec.SecretName,
                     OwnerReferences = [new() { ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = _name, Uid = owner.Uid() }],
                 },
-                Data = new Dictionary<string, byte[]> { [ImportSpec.UriKey] = Encoding.UTF8.GetBytes(uri) },
+                Data = entries,
             });
         }
 

@@ -17,7 +17,7 @@ internal sealed class ExportVerb : Verb
     public override IReadOnlyList<string> Examples => ["export shop --to postgresql://postgres@other-rw/postgres"];
 
     public override IReadOnlyList<Option> OwnOptions =>
-        [ImportOptions.To, ImportOptions.Secret, .. ImportOptions.Databases.All, ImportOptions.Address];
+        [ImportOptions.To, ImportOptions.Secret, .. ImportOptions.Databases.All, .. ImportOptions.Skip.All, ImportOptions.Address];
 
     public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);
 

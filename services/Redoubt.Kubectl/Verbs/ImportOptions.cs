@@ -16,6 +16,7 @@ internal static class ImportOptions
     public static readonly Option<string?> Secret =
         SharedOptions.Text("--secret", "SECRET", "In place of a URI: a Secret with the key uri.");
     public static readonly OptionSet<string[]?> Databases = OptionSets.Databases();
+    public static readonly OptionSet<string[]?> Skip = OptionSets.Skip();
     public static readonly Option<bool> Physical = SharedOptions.Physical();
     public static readonly Option<string?> Postgres = SharedOptions.Text("--postgres", "MAJOR", "Version of a new cluster (default: 17).");
     public static readonly Option<bool> Reverse = SharedOptions.Reverse();
@@ -50,6 +51,7 @@ internal static class ImportOptions
             SecretName = uri is null ? ObjectName.Checked(UriArgument.Redact(invocation.Value(Secret) ?? ""), "Secret") : "",
             Method = invocation.Has(Physical) ? nameof(ImportMethod.Physical) : null,
             Databases = databases,
+            Skip = invocation.Read(Skip),
             Address = AddressIn(invocation),
         };
         return (spec, uri);

@@ -21,17 +21,17 @@ internal sealed class ImportVerb : Verb
     public override IReadOnlyList<VerbAction> Actions =>
     [
         new(
-            "check", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, Physical],
+            "check", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, .. Skip.All, Physical],
             "It changes no database, and replaces the compute pods once."),
         new(
-            "start", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, Physical, Postgres],
+            "start", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, .. Skip.All, Physical, Postgres],
             "It replaces the compute pods once, and returns when the copy is under way. --physical needs a new cluster."),
         new("status", "[NAME]", "shop -o json", [Options.Output]),
         new("verify", "[NAME]", "shop", []),
         new(
-            "cutover", "[NAME]", "shop --reverse", [Reverse, Address],
+            "cutover", "[NAME]", "shop --reverse", [Reverse, Address, .. Skip.All],
             "It returns when the target takes writes. At --timeout it is withdrawn."),
-        new("rollback", "[NAME]", "shop", []),
+        new("rollback", "[NAME]", "shop", [.. Skip.All]),
         new("cancel", "[NAME]", "shop", [], "Before the cutover, the copied databases are dropped."),
     ];
 
@@ -62,8 +62,8 @@ internal sealed class ImportVerb : Verb
             "status" when invocation.IsJson => Console.Out.WriteLineAsync(JsonOutput.Of(operations.Status)),
             "status" => Console.Out.WriteLineAsync(string.Join('\n', operations.Status.Page())),
             "verify" => operations.VerifyAsync(),
-            "cutover" => operations.CutOverAsync(ImportGoal.Cutover, invocation.Has(Reverse), address),
-            "rollback" => operations.CutOverAsync(ImportGoal.Rollback, reverse: false, address: null),
+            "cutover" => operations.CutOverAsync(ImportGoal.Cutover, invocation.Has(Reverse), address, invocation.Read(Skip)),
+            "rollback" => operations.CutOverAsync(ImportGoal.Rollback, reverse: false, address: null, invocation.Read(Skip)),
             _ => operations.CancelAsync(),
         });
         return 0;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Postgres;
 
 namespace Redoubt.Local.Clusters;
@@ -10,6 +11,9 @@ internal static class ClusterFiles
     /// <summary>After the cluster's own rules: connections from this machine need no password.</summary>
     private const string LocalTrust =
         "local all,replication all trust\nhost all,replication all 127.0.0.1/32 trust\nhost all,replication all ::1/128 trust\n";
+
+    /// <summary>PostgreSQL lets only a superuser subscribe to a server that asks for no password.</summary>
+    private const string Subscribers = "host all /^redoubt_import_ all scram-sha-256\n";
 
     /// <summary>Writes all of them, before the processes start.</summary>
     public static void Write(ClusterSpec spec, ClusterPaths paths)
@@ -27,24 +31,39 @@ internal static class ClusterFiles
 
     /// <summary>Writes the files that agents follow while they run, each whole or not at all.</summary>
     /// <returns>The SHA-256 of the parameters file, by which an agent's status says that it has judged parameters and rules.</returns>
-    public static string WriteConfiguration(ClusterSpec spec, ClusterPaths paths, bool isLogical = false)
+    public static string WriteConfiguration(ClusterSpec spec, ClusterPaths paths, bool imports = false)
     {
         Replace(paths.Declared, spec.Declared ?? "{}");
         Replace(paths.CacheSize, $"{spec.CacheSizeMb}");
-        Replace(paths.Hba, spec.Hba + LocalTrust);
-        string parameters = ParametersFile.Write(ParametersOf(spec, paths, isLogical))
+        Replace(paths.Hba, (imports || new ImportFolder(paths).NeedsLogical ? Subscribers : "") + spec.Hba + LocalTrust);
+        string parameters = ParametersFile.Write(ParametersOf(spec, paths, imports))
             + (spec.Hba is null ? "" : $"# with pg_hba.conf {Hash(spec.Hba)}\n");
         Replace(paths.Parameters, parameters);
         return Hash(parameters);
     }
 
-    /// <summary>The user's parameters, with the level that the cluster's streams, import or export need.</summary>
-    public static IReadOnlyDictionary<string, string> ParametersOf(ClusterSpec spec, ClusterPaths paths, bool isLogical = false) =>
-        !isLogical && new StreamFolder(paths).Names().Count == 0 && !new ImportFolder(paths).NeedsLogical ? spec.Parameters
-        : new Dictionary<string, string>(spec.Parameters.Where(given => !given.Key.Equals("wal_level", StringComparison.OrdinalIgnoreCase)))
+    /// <summary>The user's parameters, with what the cluster's streams, import or export need.</summary>
+    public static IReadOnlyDictionary<string, string> ParametersOf(ClusterSpec spec, ClusterPaths paths, bool imports = false)
+    {
+        imports |= new ImportFolder(paths).NeedsLogical;
+        if (!imports && new StreamFolder(paths).Names().Count == 0)
         {
-            ["wal_level"] = "logical",
-        };
+            return spec.Parameters;
+        }
+
+        Dictionary<string, string> parameters = new(StringComparer.OrdinalIgnoreCase);
+        foreach (var (name, value) in spec.Parameters.Append(new("wal_level", "logical")))
+        {
+            parameters[name] = value;
+        }
+
+        if (imports)
+        {
+            ImportParameters.Raise(parameters, spec.Postgres);
+        }
+
+        return parameters;
+    }
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 

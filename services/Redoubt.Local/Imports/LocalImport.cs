@@ -80,6 +80,13 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
         (order.Direction, order.Method, ImportGoal.Follow) == (wanted.Direction, wanted.Method, wanted.Goal)
         && order.Goal != ImportGoal.Cancel && (wanted.Databases is null || wanted.Databases.ToHashSet().SetEquals(order.Databases ?? []));
 
+    private static IReadOnlyList<string>? Skipped(ImportOrder order, ImportOrder wanted) => (wanted.Skip, order.Method) switch
+    {
+        (null, _) => order.Skip,
+        (_, ImportMethod.Physical) => throw new CliException("A physical import leaves nothing out; remove --skip."),
+        var (more, _) => [.. (order.Skip ?? []).Union(more)],
+    };
+
     /// <summary>A milestone is recorded also if no command waits for it.</summary>
     private void Watch()
     {
@@ -152,7 +159,11 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
                         + $"finish it, or run ./redoubt import cancel {host.Options}");
                 }
 
-                _folder.Save(order with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress }, uri, status);
+                // A new skip is a new request, and must not repeat a cutover that was refused.
+                order = order with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress, Skip = Skipped(order, wanted) };
+                bool resumes = status is { Phase: ImportPhases.Failed, IsPhysical: false } || wanted.Skip is not null;
+                order = resumes ? order with { Goal = wanted.Goal, Request = wanted.Request } : order;
+                _folder.Save(order, uri, status with { Request = order.Request });
                 return;
             }
 
@@ -162,8 +173,8 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
         // The agent checks as soon as it sees the order, so the level comes first.
         if (wanted is { Goal: not ImportGoal.Check, Method: ImportMethod.Logical })
         {
-            _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths, isLogical: true);
-            await WalLevel.RaiseAsync(host, "postgres", stop);
+            _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths, imports: true);
+            await WalLevel.RaiseAsync(host, "postgres", stop, ImportParameters.Names(host.Spec().Postgres));
         }
 
         lock (_files)
@@ -185,6 +196,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
         {
             Goal = wanted.Goal,
             Request = wanted.Request,
+            Skip = Skipped(order, wanted),
             Reverse = wanted.Goal == ImportGoal.Cutover && _folder.Status?.IsCutOver != true ? wanted.Reverse : order.Reverse,
             ClusterAddress = !wanted.Reverse ? order.ClusterAddress
                 : Address(wanted with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress }, ServerUri.Parse(_folder.Uri!)),

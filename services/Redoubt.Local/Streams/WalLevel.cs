@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 
@@ -14,7 +15,8 @@ internal static class WalLevel
 
     /// <summary>The computes that must restart to get the level: replicas first, because any of them may become the primary.</summary>
     /// <exception cref="CliException">The primary takes no session.</exception>
-    public static async Task<List<ManagedProcess>> BelowAsync(StreamHost host, string database, CancellationToken cancellation)
+    public static async Task<List<ManagedProcess>> BelowAsync(
+        StreamHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
     {
         var below = new List<ManagedProcess>();
         foreach (var replica in host.Replicas().Where(replica => replica.Is.AsOf is null))
@@ -23,7 +25,7 @@ internal static class WalLevel
             try
             {
                 await session.OpenAsync(cancellation);
-                below.AddRange(await IsLogicalAsync(session, cancellation) ? [] : [replica]);
+                below.AddRange(await IsLogicalAsync(session, limits, cancellation) ? [] : [replica]);
             }
             catch (NpgsqlException)
             {
@@ -33,17 +35,18 @@ internal static class WalLevel
         }
 
         await using var primary = await host.OpenPrimaryAsync(database, cancellation);
-        return await IsLogicalAsync(primary, cancellation) ? below : [.. below, host.Primary()];
+        return await IsLogicalAsync(primary, limits, cancellation) ? below : [.. below, host.Primary()];
     }
 
-    /// <summary>Restarts those computes cleanly, after the parameters file has got the level.</summary>
+    /// <summary>Restarts those computes cleanly, after the parameters file has got the level and an import's limits.</summary>
     /// <exception cref="CliException">The primary does not come back with it.</exception>
-    public static async Task RaiseAsync(StreamHost host, string database, CancellationToken cancellation)
+    public static async Task RaiseAsync(
+        StreamHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
     {
         await host.Changing.WaitAsync(cancellation);
         try
         {
-            foreach (var compute in await BelowAsync(host, database, cancellation))
+            foreach (var compute in await BelowAsync(host, database, cancellation, limits))
             {
                 compute.Note("restarting for wal_level = logical, which logical decoding needs");
                 await compute.StopAsync(StopTimeout);
@@ -53,7 +56,7 @@ internal static class WalLevel
             }
 
             await using var primary = await host.OpenPrimaryAsync(database, cancellation);
-            if (!await IsLogicalAsync(primary, cancellation))
+            if (!await IsLogicalAsync(primary, null, cancellation))
             {
                 throw new CliException($"The primary has restarted without wal_level = logical; see ./redoubt status {host.Options}");
             }
@@ -64,10 +67,11 @@ internal static class WalLevel
         }
     }
 
-    private static async Task<bool> IsLogicalAsync(NpgsqlConnection session, CancellationToken cancellation)
+    private static async Task<bool> IsLogicalAsync(NpgsqlConnection session, IEnumerable<string>? limits, CancellationToken cancellation)
     {
-        await using var show = new NpgsqlCommand($"SHOW {Parameter}", session);
-        return await show.ExecuteScalarAsync(cancellation) is Logical;
+        var raised = (limits ?? []).Select(name => $" AND current_setting('{name}')::int >= {ImportParameters.Least(name)}");
+        await using var show = new NpgsqlCommand($"SELECT current_setting('{Parameter}') = '{Logical}'{string.Concat(raised)}", session);
+        return await show.ExecuteScalarAsync(cancellation) is true;
     }
 
     /// <summary>Also returns when it will not be ready: a stream needs no replica, and a session with the primary says why.</summary>

@@ -16,6 +16,9 @@ public sealed record CheckRequest(Server Source, Server? Target)
     /// <summary>The target is another server, whose other databases may hold data.</summary>
     public bool Export { get; init; }
 
+    /// <summary>A start would give the cluster the limits of <see cref="Control.Imports.ImportParameters"/>.</summary>
+    public bool RaisesLimits { get; init; }
+
     /// <summary>The copy is under way, so the target is not empty and the slots are taken. For the check before a cutover.</summary>
     public bool Started { get; init; }
 }

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Checks;
@@ -12,7 +13,8 @@ internal static class DatabaseChecks
 
     /// <summary>The relations whose rows or values are read: the user's, and those that extensions have marked for dumps.</summary>
     private const string Copied = $"""
-        relkind IN ('r', 'p', 'S') AND ({Scope.UserRelation} OR c.oid IN (SELECT unnest(extconfig) FROM pg_extension))
+        relkind IN ('r', 'p', 'S')
+          AND ({Scope.UserRelation} OR c.oid IN (SELECT unnest(extconfig) FROM pg_extension) AND NOT {Scope.Skipped})
         """;
 
     /// <summary>Each statement selects a problem and its fix.</summary>
@@ -118,11 +120,22 @@ internal static class DatabaseChecks
               'Set them on the target with ALTER USER MAPPING after the cutover.'
             FROM pg_user_mappings WHERE umoptions IS NULL AND NOT current_setting('is_superuser')::bool ORDER BY 1
             """),
-        (Severity.Warning, "library", $"""
-            SELECT DISTINCT format('Functions outside any extension need the library %s.', probin),
-              'Install it on the target before the start.'
-            FROM pg_proc p WHERE p.oid >= 16384 AND probin IS NOT NULL AND NOT EXISTS (
-              SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e') ORDER BY 1
+        (Severity.Warning, "search-path", """
+            SELECT format('From PostgreSQL 17 on, REINDEX, ANALYZE and REFRESH call these functions without a search_path: %s.',
+                string_agg(p.oid::regprocedure::text, ', ' ORDER BY p.oid)),
+              'If one names a table or function without its schema, run ALTER FUNCTION … SET search_path before the start.'
+            FROM pg_proc p JOIN pg_language l ON l.oid = prolang
+            WHERE current_setting('server_version_num')::int < 170000 AND lanname NOT IN ('c', 'internal') AND prosqlbody IS NULL
+              AND concat(proconfig) !~ 'search_path=' AND p.oid >= 16384 AND p.oid IN (
+                SELECT refobjid FROM pg_depend LEFT JOIN pg_rewrite r ON (r.tableoid, r.oid) = (classid, objid)
+                  JOIN pg_class c ON c.oid = coalesce(ev_class, objid) WHERE refclassid = 'pg_proc'::regclass AND relkind IN ('i', 'm'))
+            HAVING count(*) > 0
+            """),
+        (Severity.Warning, "writable-role", """
+            SELECT DISTINCT format('Role %s turns default_transaction_read_only off, so its clients take either server for the primary.',
+              setrole::regrole), 'Reset that setting, or give those clients one host at a time.'
+            FROM pg_db_role_setting, unnest(setconfig) setting WHERE setting ~* '^default_transaction_read_only=(of|f|n|0)' AND setrole <> 0
+              AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) ORDER BY 1
             """),
     ];
 
@@ -136,5 +149,36 @@ internal static class DatabaseChecks
         }
 
         return found;
+    }
+
+    /// <summary>The unlogged tables whose triggers would fire again when the cutover copies their rows.</summary>
+    public static async Task<IEnumerable<Obstacle>> GuardedAsync(
+        NpgsqlConnection connection, ServerFacts source, ServerFacts? target, CancellationToken cancellation)
+    {
+        const string Guarded = $"""
+            SELECT {Table} FROM {Scope.Relations} WHERE relpersistence = 'u' AND {Scope.UserRelation}
+              AND EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname <> '{Scope.OwnSchema}') ORDER BY 1
+            """;
+        var other = source.IsRedoubt ? target : source;
+        var tables = other?.Is("silences triggers") == false ? await connection.TextsAsync(Guarded, cancellation) : [];
+        return tables.Select(table => new Obstacle(
+            other == target ? Severity.Blocker : Severity.ReverseBlocker, "trigger-right", connection.Database,
+            $"The unlogged table {table} has triggers or foreign keys, which user {other!.User} cannot turn off on the {other.Role}.",
+            $"Make it logged, or run as a superuser: GRANT SET ON PARAMETER session_replication_role TO {other.User};")
+        {
+            Subject = $"table {table}",
+        });
+    }
+
+    /// <summary>The stored values and rules that the target's version may read otherwise; null when there are none.</summary>
+    public static async Task<Obstacle?> TextAsync(NpgsqlConnection connection, int targetMajor, CancellationToken cancellation)
+    {
+        int major = connection.PostgreSqlVersion.Major;
+        var affected = await TextChanges.FindAsync(connection, major, targetMajor, hasOtherUnicode: true, cancellation);
+        string names = string.Join(", ", affected.Where(one => one.Index.Length == 0).Select(one => one.Name));
+        return names.Length == 0 ? null : new(
+            Severity.Warning, "stored-text", connection.Database,
+            $"PostgreSQL {targetMajor} may fold or stem some words differently from {major}, which affects {names}.",
+            "Generated columns are computed anew. Compute the others again after the cutover, or searches miss those words.");
     }
 }

@@ -41,6 +41,21 @@ public static class Emptiness
         return first;
     }
 
+    /// <summary>The other databases of a server that hold something, or cannot be looked into.</summary>
+    internal static async Task<List<string>> OthersAsync(Server server, IEnumerable<string> known, CancellationToken cancellation)
+    {
+        List<string> used = [];
+        var names = await server.InSessionAsync(null, session => session.TextsAsync(Scope.Databases, cancellation), cancellation);
+        foreach (string name in names.Except(known))
+        {
+            Task<string?> looking = server.InSessionAsync(name, session => FirstObjectAsync(session, cancellation), cancellation);
+            await ((Task)looking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            used.AddRange(looking is { IsCompletedSuccessfully: true, Result: null } ? [] : [name]);
+        }
+
+        return used;
+    }
+
     /// <summary>An import needs a whole empty cluster. An export needs only the databases that it writes.</summary>
     internal static async Task<Obstacle?> CheckAsync(Server target, string[] databases, bool export, CancellationToken cancellation)
     {

@@ -22,8 +22,8 @@ public static class Preflight
     /// <exception cref="MigrationException">A server cannot be reached, or refuses the login.</exception>
     public static async Task<CheckResult> RunAsync(CheckRequest request, CancellationToken cancellation)
     {
-        Task<ServerFacts> FactsAsync(Server server, bool isRedoubt) =>
-            server.InSessionAsync(null, session => ServerFacts.ReadAsync(session, server.Role, isRedoubt, cancellation), cancellation);
+        Task<ServerFacts> FactsAsync(Server server, bool isRedoubt) => server.InSessionAsync(
+            null, session => ServerFacts.ReadAsync(session, server.Role, isRedoubt, request.RaisesLimits, cancellation), cancellation);
 
         Task<Version> VersionAsync(Server server) =>
             server.InSessionAsync(null, session => Task.FromResult(session.PostgreSqlVersion), cancellation);
@@ -55,6 +55,8 @@ public static class Preflight
                     tables += identities.Count;
                     found.AddRange(identities.Select(identity => identity.Judge(database, source.Major, targetMajor)));
                     found.AddRange(await DatabaseChecks.RunAsync(session, cancellation));
+                    found.AddRange(await DatabaseChecks.GuardedAsync(session, source, target, cancellation));
+                    found.Add(await DatabaseChecks.TextAsync(session, targetMajor, cancellation));
                     requirements.Add(await Requirements.ReadAsync(session, cancellation));
                     return await session.ScalarAsync<long>(Size, cancellation);
                 },
@@ -78,6 +80,7 @@ public static class Preflight
             }
         }
 
+        found.RemoveAll(one => one?.Subject is { } subject && request.Source.Skips.Has(one.Database, subject));
         return new CheckResult(version.ToString(), databases, tables, bytes, [.. found.OfType<Obstacle>().OrderBy(one => one.Severity)]);
     }
 

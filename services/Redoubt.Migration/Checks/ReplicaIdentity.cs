@@ -86,7 +86,10 @@ internal sealed record ReplicaIdentity(
                 ? $"Add a primary key that is not deferrable, or run: ALTER TABLE {Table} REPLICA IDENTITY FULL;"
             : "Create a unique index on columns that are NOT NULL and not generated, adding an identity column if there are none, "
                 + "and name it in ALTER TABLE … REPLICA IDENTITY USING INDEX.";
-        return problem is null ? null : new Obstacle(severity, "replica-identity", database, $"Table {Table} {problem}.", fix);
+        return problem is null ? null : new Obstacle(severity, "replica-identity", database, $"Table {Table} {problem}.", fix)
+        {
+            Subject = severity == Severity.Blocker ? $"table {Table}" : null,
+        };
     }
 
     /// <summary>Under FULL the subscriber would search by it. With another identity index it is unknown, and assumed.</summary>

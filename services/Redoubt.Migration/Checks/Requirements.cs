@@ -56,13 +56,16 @@ internal sealed class Requirements
         NpgsqlConnection connection, ServerFacts source, ServerFacts target, CancellationToken cancellation)
     {
         List<Obstacle> found = [];
-        void Add(Severity severity, string code, string problem, string fix) => found.Add(new(severity, code, _database, problem, fix));
+        string? subject = null;
+        void Add(Severity severity, string code, string problem, string fix) =>
+            found.Add(new(severity, code, _database, problem, fix) { Subject = severity == Severity.Blocker ? subject : null });
         string Install(string what) => target.IsRedoubt
             ? $"Run the cluster on a PostgreSQL with {what}: spec.postgres.image on Kubernetes, REDOUBT_PG_BIN on one machine."
             : $"Install {what} on the target.";
 
         foreach (var (name, version) in _extensions)
         {
+            subject = $"extension {await connection.ScalarAsync<string>("SELECT quote_ident($1)", cancellation, name)}";
             var offered = await connection.RowsAsync(Available, row => (row.GetString(0), row.GetBoolean(1)), cancellation, name);
             if (offered is not [var (newest, needsSuperuser)])
             {
@@ -86,6 +89,7 @@ internal sealed class Requirements
             }
         }
 
+        subject = null;
         foreach (var (kind, name) in _locales)
         {
             string? lack = kind switch

@@ -37,8 +37,8 @@ internal static partial class ServerChecks
     /// </summary>
     public static Obstacle? Downgrade(int source, int target, bool export) =>
         source <= target ? null
-        : export ? Warning("version", $"The target runs PostgreSQL {target}, so a schema with features of a later version fails to load.",
-            $"Export to PostgreSQL {source} or later if that happens.")
+        : export ? Warning("version", $"The target runs PostgreSQL {target}, so queries and function bodies with newer features fail.",
+            $"Test the application there, or export to PostgreSQL {source} or later.")
         : Blocker("version", $"The source runs PostgreSQL {source}, which is newer than the cluster's PostgreSQL {target}.",
             $"Import into a cluster of PostgreSQL {source}.");
 
@@ -157,9 +157,9 @@ internal static partial class ServerChecks
         }
 
         yield return Warning("schema-change",
-            "A schema change on the source refuses the cutover, a table that loses its key can no longer be updated, "
+            "A schema change that the target lacks refuses the cutover, a table that loses its key can no longer be updated, "
             + "and ALTER TABLE and TRUNCATE wait while their table is copied or compared.",
-            "Pause schema migrations until the cutover.");
+            "Pause schema migrations until the cutover, or run them on both servers.");
         if (source.Number("standbys") > 0)
         {
             yield return Warning("source-failover",

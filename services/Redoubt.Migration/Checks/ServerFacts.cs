@@ -1,5 +1,6 @@
 using System.Globalization;
 using Npgsql;
+using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Checks;
@@ -51,10 +52,18 @@ internal sealed class ServerFacts
     public string this[string name] => _values.GetValueOrDefault(name, "");
 
     public static async Task<ServerFacts> ReadAsync(
-        NpgsqlConnection connection, string role, bool isRedoubt, CancellationToken cancellation)
+        NpgsqlConnection connection, string role, bool isRedoubt, bool raisesLimits, CancellationToken cancellation)
     {
         var rows = await connection.RowsAsync(Query, row => (row.GetString(0), row.IsDBNull(1) ? "" : row.GetString(1)), cancellation);
-        return new ServerFacts(role, isRedoubt, rows.ToDictionary());
+        var facts = new ServerFacts(role, isRedoubt, rows.ToDictionary());
+        const string Silence = "SELECT set_config('session_replication_role', 'replica', true)";
+        facts._values["silences triggers"] = await connection.TryAsync(Silence, cancellation) is null ? "true" : "false";
+        if (isRedoubt && raisesLimits)
+        {
+            ImportParameters.Raise(facts._values, facts.Major);
+        }
+
+        return facts;
     }
 
     public bool Is(string fact) => this[fact] == "true";

@@ -15,17 +15,15 @@ internal sealed class Comparison(ImportRun run)
     private static readonly TimeSpan Costly = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ValidFor = TimeSpan.FromHours(1);
 
-    private (string Slot, long At)? _costlyAndEqual;
+    private readonly SchemaMatch _match = new(run);
+    private (string Of, long At)? _costlyAndEqual;
 
-    /// <summary>The sentence for changes of the source's schema; null when there are none.</summary>
-    public static string? Describe(List<string> changes) => changes.Count == 0 ? null
-        : $"The source's schema has changed since the copy: {changes[0]}"
-            + (changes.Count > 1 ? $", with {Plural.Of(changes.Count - 1, "other change")}" : "")
-                + "; undo that, or cancel and start again.";
+    private string Subject => FormattableString.Invariant($"{string.Concat(run.Record.Databases.Select(d => d.Slot))} {_match.Generation}");
 
     /// <summary>The sentence for a slot that cannot go on.</summary>
-    public static string Lost(DatabaseRecord database) =>
-        $"The source has lost the replication slot of database \"{database.Name}\", and with it changes; cancel and start again.";
+    public static string Lost(ImportRun run, DatabaseRecord database) =>
+        $"The source has lost the replication slot of database \"{database.Name}\", and with it changes"
+        + (run.Record.IsReversed ? "; cancel, and copy the data back anew." : ", so that database must be copied again.");
 
     /// <summary>Answers the order's request.</summary>
     public async Task VerifyAsync(CancellationToken cancellation)
@@ -34,9 +32,9 @@ internal sealed class Comparison(ImportRun run)
         ImportVerification result;
         try
         {
-            var changes = run.Record.Stage == Stage.Following ? await run.SchemaChangesAsync(run.Record.Databases, cancellation) : [];
-            result = changes.Count == 0 ? await CompareAsync(cancellation)
-                : new ImportVerification { Differences = [.. changes.Take(RowVerifier.Limit).Select(c => $"The schema differs: {c}.")] };
+            string? difference = run.Record.Stage == Stage.Following ? await SchemaDifferenceAsync(cancellation) : null;
+            result = difference is null ? await CompareAsync(cancellation)
+                : new ImportVerification { Differences = [$"The schema differs. {difference}"] };
         }
         catch (Exception e) when (e is MigrationException or NpgsqlException)
         {
@@ -50,17 +48,40 @@ internal sealed class Comparison(ImportRun run)
     /// <exception cref="MigrationException">It is not the same.</exception>
     public async Task RequireSameSchemaAsync(CancellationToken cancellation)
     {
-        if (Describe(await run.SchemaChangesAsync(run.Record.Databases, cancellation)) is { } changed)
+        foreach (var database in run.Record.Databases)
         {
-            throw new MigrationException(changed);
+            await using var source = await run.Source.OpenAsync(database.Name, cancellation);
+            await using var target = await run.Target.OpenAsync(database.Name, cancellation);
+            _ = await FollowSchemaAsync(database, source, target, waits: true, cancellation);
+            await DatabaseCopy.HoldAsync(run, database, target, cancellation);
         }
+    }
+
+    /// <summary>Takes up a migration that was run on both servers, and with <paramref name="waits"/> the rows of its tables.</summary>
+    /// <returns>Whether there was one.</returns>
+    /// <exception cref="MigrationException">The servers differ.</exception>
+    public async Task<bool> FollowSchemaAsync(
+        DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, bool waits, CancellationToken cancellation)
+    {
+        if (database.TargetLock.Exists(Holds.IsOfConnect))
+        {
+            database.TargetLock = await OldServer.AdmitAsync(target, database.TargetLock, follows: true, cancellation);
+            await run.SaveAsync(cancellation);
+        }
+
+        int before = _match.Generation;
+        await _match.RequireAsync(database, source, target, cancellation);
+        var tables = new NewTables(run, database, source, target);
+        _costlyAndEqual = await tables.AddAsync(cancellation) ? null : _costlyAndEqual;
+        await (waits ? tables.AwaitAsync(cancellation) : Task.CompletedTask);
+        return _match.Generation != before;
     }
 
     /// <summary>A worker skips the update of a row that it does not find, and says nothing.</summary>
     /// <exception cref="MigrationException">They are not the same.</exception>
     public async Task RequireSameRowsAsync(CancellationToken cancellation)
     {
-        if (_costlyAndEqual is var (slot, at) && slot == run.Record.Databases[0].Slot && Stopwatch.GetElapsedTime(at) < ValidFor)
+        if (_costlyAndEqual is var (of, at) && of == Subject && Stopwatch.GetElapsedTime(at) < ValidFor)
         {
             return;
         }
@@ -77,13 +98,25 @@ internal sealed class Comparison(ImportRun run)
     {
         await using var source = await run.Source.OpenAsync(database.Name, cancellation);
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
-        if (!await source.ScalarAsync<bool>(
-            "SELECT wal_status IS DISTINCT FROM 'lost' FROM pg_replication_slots WHERE slot_name = $1", cancellation, database.Slot))
+        if (!await Publisher.HasSlotAsync(source, database, cancellation))
         {
-            throw new MigrationException(Lost(database));
+            throw new MigrationException(Lost(run, database));
         }
 
         await Subscriber.AwaitAsync(run, target, database, await Publisher.MarkAsync(source, cancellation), cancellation);
+    }
+
+    private async Task<string?> SchemaDifferenceAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await RequireSameSchemaAsync(cancellation);
+            return null;
+        }
+        catch (MigrationException e) when (e.InnerException is null)
+        {
+            return e.Message;
+        }
     }
 
     private async Task<ImportVerification> CompareAsync(CancellationToken cancellation)
@@ -101,7 +134,7 @@ internal sealed class Comparison(ImportRun run)
                 run.Message = $"Comparing the rows: {Plural.Of(rows, "row")} of {Plural.Of(tables, "table")} so far.",
         };
         var result = await verifier.RunAsync([.. databases.Select(database => database.Name)], cancellation);
-        _costlyAndEqual = result.Equal && Stopwatch.GetElapsedTime(began) > Costly ? (databases[0].Slot, Stopwatch.GetTimestamp()) : null;
+        _costlyAndEqual = result.Equal && Stopwatch.GetElapsedTime(began) > Costly ? (Subject, Stopwatch.GetTimestamp()) : null;
         return new ImportVerification
         {
             Tables = result.Tables,

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
 using static Redoubt.Orchestration.Imports.LogicalImport;
@@ -8,7 +10,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 namespace Redoubt.Migration.Logical;
 
 /// <summary>The steps from a target that follows to one that takes the writes (docs/decisions/0192).</summary>
-internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated unreplicated)
+internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated unreplicated, AccessCopy access)
 {
     private const string NextXid = "SELECT pg_current_xact_id()::text::bigint";
 
@@ -23,6 +25,10 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(20);
 
+    private static readonly ParallelOptions AtOnce = new() { MaxDegreeOfParallelism = 8 };
+
+    /// <summary>The databases whose rights have changed on the source since they were copied. The first stands for the roles too.</summary>
+    private readonly ConcurrentBag<DatabaseRecord> _regranted = [];
     private string _lockedAt = "";
     private Task _probation = Task.CompletedTask;
 
@@ -33,10 +39,6 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     /// <summary>A cancel must reach the cluster's slots even if the other server never answers again.</summary>
     private bool IsCancelled => run.Order.Goal == ImportGoal.Cancel;
 
-    public static string LateCommit(DatabaseRecord database) =>
-        $"Database \"{database.Name}\" of the old server took a write after the cutover, which the new server lacks; "
-        + "stop the client that overrides default_transaction_read_only there, and run verify to find the rows.";
-
     /// <summary>All that can be done, or can refuse the cutover, while the source takes writes.</summary>
     /// <param name="reverse">The reverse replication is set up too, and does not run yet.</param>
     /// <param name="cancellation">Ends it.</param>
@@ -45,6 +47,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         run.Message = "Preparing the cutover.";
         await using var source = await run.Source.OpenAsync(null, cancellation);
         await comparison.RequireSameSchemaAsync(cancellation);
+        await access.RunAsync(Databases, isFinal: true, cancellation);
         await Sessions.RequireLockableAsync(source, Names, cancellation);
         await RemoveReverseAsync(cancellation);
         if (reverse)
@@ -54,14 +57,9 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
         await CatchUpAsync(cancellation);
         await comparison.RequireSameRowsAsync(cancellation);
-        if (!run.Record.IsReversed)
-        {
-            run.Message = "Copying the roles.";
-            await new RoleCopy(run).UpdateAsync(cancellation);
-        }
-
         foreach (var database in Databases)
         {
+            await Fallback.EndWatchAsync(run, database, cancellation);
             await unreplicated.CopyEarlyAsync(database, cancellation);
         }
 
@@ -72,10 +70,13 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     {
         foreach (var database in Databases)
         {
-            database.SourceLock =
-                await run.Source.Server.InSessionAsync(database.Name, c => Holds.OfSourceAsync(c, cancellation), cancellation);
+            await using var source = await run.Source.OpenAsync(database.Name, cancellation);
+            database.SourceLock = await Holds.OfSourceAsync(source, cancellation);
+            database.TargetLock = [database.SourceLock[0], .. database.TargetLock.Skip(1)]; // the source's own read-only default
+            await NoteRightsAsync(database, source, cancellation);
         }
 
+        await CarryRightsAsync(cancellation);
         run.Record.LockedAtMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await run.SaveAsync(Stage.Locked, cancellation);
     }
@@ -105,7 +106,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         long first = await server.ScalarAsync<long>(NextXid, cancellation);
         await RequireNoWriterAsync(server, cancellation);
         await EachAsync(run.Source, (database, source) => DrainAsync(database, source, cancellation), cancellation);
-        await comparison.RequireSameSchemaAsync(cancellation);
+        await CarryRightsAsync(cancellation);
         if (run.Record.HasReverse)
         {
             run.Message = "Creating the slots of the reverse replication.";
@@ -149,7 +150,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         }
         else
         {
-            await Fallback.CatchUpAsync(run, comparison, enables: true, cancellation);
+            await Fallback.CatchUpAsync(run, comparison, unreplicated, enables: true, cancellation);
         }
 
         Databases.ForEach(database => database.SourceLock = []);
@@ -170,6 +171,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             if (await Subscriber.DropStatementsAsync(target, database.Slot, cancellation) is [_, ..] unsubscribe)
             {
+                await (run.Record.IsReversed ? Fence.RemoveAsync(target, cancellation) : Task.CompletedTask);
                 List<Hold> holds = [.. database.TargetLock.Where(h => !Holds.IsOfJob(h)), .. database.SourceLock.Where(Holds.IsOfJob)];
                 await target.CommitAsync(
                     [.. unsubscribe, .. Holds.Release(database.Holds), .. database.Unpin, .. Holds.Release(holds)], cancellation);
@@ -181,7 +183,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await run.SaveAsync(Stage.Opened, cancellation);
     }
 
-    /// <summary>Takes a last look through each slot, and removes it. The source stays locked.</summary>
+    /// <summary>Takes a last look through each slot, and removes it. The source stays read-only.</summary>
     public async Task ReleaseSourceAsync(CancellationToken cancellation)
     {
         run.Message = "The target takes writes. Removing the slots from the source.";
@@ -191,17 +193,19 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await RemoveReverseAsync(cancellation);
         }
 
+        await Parallel.ForEachAsync(Databases, AtOnce, async (database, _) => await AdmitAsync(database, cancellation));
         foreach (var database in Databases)
         {
             await using (var source = await run.Source.OpenIfThereAsync(database.Name, cancellation))
             {
-                if (source is not null && await source.ScalarAsync<bool>(
-                    "SELECT wal_status <> 'lost' FROM pg_replication_slots WHERE slot_name = $1", cancellation, database.Slot))
+                if (source is not null && await Publisher.HasSlotAsync(source, database, cancellation))
                 {
-                    database.Writes = run.Record.HasReverse ? null : await SourceWrites.CountAsync(source, cancellation);
+                    // The watch begins before the slot ends, so that no write falls between them.
+                    (database.Writes, database.Files) = (null, null);
+                    _ = await OldServer.LookAsync(run, database, source, run.Record.HasReverse, cancellation);
                     if (await HasLateWritesAsync(database, source, cancellation))
                     {
-                        run.Warn(LateCommit(database));
+                        run.Warn(SourceWrites.Warning(database.Name), isUrgent: true);
                     }
 
                     await run.SaveAsync(cancellation);
@@ -211,7 +215,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await Publisher.RemoveAsync(run.Source, database, cancellation);
         }
 
-        await run.ForgetDigestsAsync(cancellation);
+        await (run.Record.HasReverse ? Task.CompletedTask : run.ForgetDigestsAsync(cancellation));
         await run.SaveAsync(Stage.Released, cancellation);
     }
 
@@ -236,7 +240,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
         var record = run.Record;
         Databases.ForEach(d => (d.Slot, d.TargetLock, d.SourceLock, d.Marker) = (ReverseName(d), d.SourceLock, [], null));
-        (record.ClusterIsSource, record.IsReversed, record.HasReverse) = (!record.ClusterIsSource, true, false);
+        (record.ClusterIsSource, record.IsReversed, record.HasReverse, record.Roles) = (!record.ClusterIsSource, true, false, []);
         await run.SaveAsync(next, cancellation);
     }
 
@@ -355,7 +359,45 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         // This commit makes the worker's asynchronous ones durable. It fails if the target has crashed since they were seen.
         await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} DISABLE", cancellation);
         await Publisher.RequireCompleteAsync(source, database.Slot, cancellation);
-        await unreplicated.CopyLastAsync(database, source, target, cancellation);
+        await unreplicated.CopyLastAsync(database, source, target, withJobs: true, cancellation);
+        if (await run.SchemaChangeAsync(database, source, cancellation) is { } change)
+        {
+            throw new MigrationException(
+                $"The source's schema has changed during the cutover: in database \"{database.Name}\", {change}; repeat the cutover.");
+        }
+
+        await NoteRightsAsync(database, source, cancellation);
+    }
+
+    private async Task NoteRightsAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
+    {
+        if (!await access.HasPrivilegesAsync(database, source, cancellation)
+            || (database == Databases[0] && !await access.HasRolesAsync(source, cancellation)))
+        {
+            _regranted.Add(database);
+        }
+    }
+
+    private Task CarryRightsAsync(CancellationToken cancellation)
+    {
+        var changed = Databases.FindAll(_regranted.Contains);
+        _regranted.Clear();
+        return changed.Count == 0 ? Task.CompletedTask : access.RunAsync(changed, isFinal: true, cancellation);
+    }
+
+    private async Task AdmitAsync(DatabaseRecord database, CancellationToken cancellation)
+    {
+        await using var old = await run.Source.OpenIfThereAsync(database.Name, cancellation);
+        try
+        {
+            database.SourceLock = old is null ? []
+                : await OldServer.AdmitAsync(old, database.SourceLock, run.Record.HasReverse, cancellation);
+        }
+        catch (PostgresException e) when (!Failures.IsOutage(e))
+        {
+            run.Warn($"Database \"{database.Name}\" of the old server refuses logins, because it could not be fenced ({e.MessageText}); "
+                + "name only the new server in the clients' connection strings.", isUrgent: true);
+        }
     }
 
     private async Task RequireNoWriterAsync(NpgsqlConnection source, CancellationToken cancellation)
@@ -375,7 +417,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     }
 
     private Task EachAsync(Endpoint side, Func<DatabaseRecord, NpgsqlConnection, Task> work, CancellationToken cancellation) =>
-        Parallel.ForEachAsync(Databases, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (database, _) =>
+        Parallel.ForEachAsync(Databases, AtOnce, async (database, _) =>
         {
             await using var connection = await side.OpenAsync(database.Name, cancellation);
             await work(database, connection);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Npgsql;
 using Npgsql.Replication;
 using Redoubt.Migration.Checks;
+using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
 using static Redoubt.Orchestration.Imports.LogicalImport;
@@ -10,7 +11,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 namespace Redoubt.Migration.Logical;
 
 /// <summary>The first copy of a database: schema and rows in the snapshot of a new slot, then indexes (docs/decisions/0190).</summary>
-internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
+internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, AccessCopy access)
 {
     private const int TablesAtOnce = 4;
     private const string BeginSnapshot = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
@@ -30,7 +31,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
     private const string Blocker = """
         SELECT what FROM (
           SELECT format('the transaction of process %s (role %I, database %I)', pid, usename, datname), age(backend_xid)
-            FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND application_name <> 'redoubt_import'
+            FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND application_name !~ '^redoubt_import'
           UNION ALL SELECT format('the prepared transaction %L in database %I', gid, database), age(transaction) FROM pg_prepared_xacts
         ) t (what, age) ORDER BY age DESC LIMIT 1
         """;
@@ -63,6 +64,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
     {
         run.Message = $"Copying the schema of database \"{database.Name}\".";
         run.Progress = new CopyProgress();
+        await (database.Slot.Length > 0 ? Subscriber.RemoveAsync(run.Target, database, cancellation) : Task.CompletedTask);
         await Publisher.RemoveAsync(run.Source, database, cancellation);
         database.Slot = database.Prefix + RandomNumberGenerator.GetHexString(6, lowercase: true);
         await run.SaveAsync(cancellation);
@@ -87,10 +89,12 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
     {
         run.Message = $"Building the indexes and constraints of database \"{database.Name}\".";
         var dump = _indexes?.Slot == database.Slot ? _indexes.Value.Dump : null;
+        _indexes = null; // after an error the user may change the schema, or skip more
         if (dump is null)
         {
-            dump = await SchemaDump.IndexesAsync(run, database, null, cancellation);
-            if ((await run.SchemaChangesAsync([database], cancellation)).Count > 0)
+            await using var source = await run.Source.OpenAsync(database.Name, cancellation);
+            dump = await SchemaDump.ReadAsync(run.Host.DumpAsync, run.Source, source, null, cancellation);
+            if (await run.SchemaChangeAsync(database, source, cancellation) is not null)
             {
                 run.Record.BytesCopied = 0;
                 await SaveAsync(database, Copy.Claimed, cancellation); // these indexes are not those of the copied rows
@@ -100,7 +104,11 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
 
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
         await target.TryAsync("SET session_replication_role = replica", cancellation); // event triggers are among the statements
-        await dump.RestoreAsync(target, [], resumes: true, cancellation);
+        var load = new SchemaLoad(dump, target) { Resumes = true };
+        await load.RunAsync(dump.Indexes, cancellation);
+        await load.CompareAsync(cancellation);
+        run.Require(load.Found.ConvertAll(one => one.Obstacle));
+        await access.RunAsync([database], isFinal: false, cancellation);
         await unreplicated.CopyEarlyAsync(database, cancellation);
         run.Message = $"Analyzing database \"{database.Name}\".";
         var tables = await target.TextsAsync(
@@ -139,7 +147,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
     {
         if (database.Copy != Copy.New)
         {
-            await ReplaceAsync(database, database.Original, cancellation);
+            await ReplaceAsync(database, _ => database.Original, cancellation);
         }
     }
 
@@ -154,12 +162,20 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
             && await Emptiness.FirstObjectAsync(target, cancellation) is not null;
     }
 
-    /// <summary>Records and applies what a subscriber needs.</summary>
+    /// <summary>Records and applies what a subscriber needs with its present schema.</summary>
     public static async Task HoldAsync(ImportRun run, DatabaseRecord database, NpgsqlConnection subscriber, CancellationToken cancellation)
     {
-        database.Holds ??= await Holds.OfSubscriberAsync(subscriber, cancellation);
-        await run.SaveAsync(cancellation);
-        await subscriber.CommitAsync(database.Holds.Select(hold => hold.Apply), cancellation);
+        var held = database.Holds ?? await Holds.OfWorkerAsync(subscriber, cancellation);
+        var gone = await Holds.VoidAsync(subscriber, [.. Holds.Release(held.Where(Holds.IsOfSchema)), .. database.Unpin], cancellation);
+        var needed = await Holds.OfSchemaAsync(subscriber, cancellation);
+        if (database.Holds is null || gone.Count + needed.Count > 0)
+        {
+            database.Holds = [.. held.Where(hold => !gone.Contains(hold.Release)).Union(needed)];
+            database.Unpin = [.. database.Unpin.Except(gone)];
+            await run.SaveAsync(cancellation);
+        }
+
+        await subscriber.CommitAsync(held.Where(hold => !Holds.IsOfSchema(hold)).Concat(needed).Select(hold => hold.Apply), cancellation);
     }
 
     private async Task FillAsync(DatabaseRecord database, CancellationToken cancellation)
@@ -170,25 +186,29 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         var tables = await TableCopy.ListAsync(source, Scope.ReplicatedTable, cancellation);
         await Publisher.RequireCompleteAsync(source, database.Slot, cancellation);
         await run.SaveDigestAsync(database, await SchemaDigest.ReadAsync(source, cancellation), cancellation);
-        var dumps = await Task.WhenAll(
-            SchemaDump.TablesAsync(run, database, snapshot, cancellation), SchemaDump.IndexesAsync(run, database, snapshot, cancellation));
+        var dump = await SchemaDump.ReadAsync(run.Host.DumpAsync, run.Source, source, snapshot, cancellation);
         var defaults = await ServerDefaults.ReadAsync(run.Source, database.Name, cancellation);
         var pins = await Holds.PinsAsync(source, defaults.GetValueOrDefault("search_path"), cancellation);
-        database.Unpin = [.. pins.Select(pin => pin.Hold.Release)];
+        database.Unpin = [.. Holds.Release(pins.Values)];
         database.Holds = null;
-        await ReplaceAsync(database, dumps[0].CreateDatabase, cancellation);
+        await ReplaceAsync(database, major => dump.CreateDatabase(database.Name, major), cancellation);
         await using (var target = await run.Target.OpenAsync(database.Name, cancellation))
         {
-            // The dump may have a value of its own, which the cutover puts back.
+            // The source may have a value of its own, which the cutover puts back.
             var readOnly = await Holds.ReadOnlyAsync(source, cancellation);
             database.TargetLock = [readOnly];
             await target.RunAsync(readOnly.Apply, cancellation);
+
+            // Nobody else may read before the policies and privileges are there, which bring CONNECT back.
+            await target.RunAsync($"REVOKE CONNECT ON DATABASE {Sql.Identifier(database.Name)} FROM PUBLIC", cancellation);
+            await access.RunAsync([], isFinal: false, cancellation, fresh: database);
             await ServerDefaults.CarryAsync(run, defaults, target, cancellation);
-            await dumps[0].RestoreAsync(target, pins, resumes: false, cancellation);
-            await target.RunAsync(readOnly.Apply, cancellation);
+            var load = new SchemaLoad(dump, target) { Pins = pins };
+            await load.RunAsync(dump.Tables, cancellation);
+            run.Require(load.Found.ConvertAll(one => one.Obstacle));
 
             // The user's rows can refer to these, as a geometry does to its reference system. Jobs must not run here yet.
-            await Unreplicated.ReplaceAsync(source, target, $"{TableCopy.OfExtension} AND n.nspname <> 'cron'", cancellation);
+            await Unreplicated.ReplaceAsync(source, target, TableCopy.OfExtensionButJobs, cancellation);
         }
 
         // A foreign key can refer to an unlogged table only from another one, so they may stay empty until the cutover.
@@ -199,7 +219,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
             0, Math.Min(TablesAtOnce, tables.Count),
             new ParallelOptions { MaxDegreeOfParallelism = TablesAtOnce, CancellationToken = cancellation },
             async (_, token) => await CopyTablesAsync(database, snapshot, queue, token));
-        _indexes = (database.Slot, dumps[1]);
+        _indexes = (database.Slot, dump);
     }
 
     /// <summary>
@@ -246,9 +266,9 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
                 await target.ExecuteAsync("COMMIT", cancellation);
                 await source.ExecuteAsync("ROLLBACK TO unlocked", cancellation);
             }
-            catch (PostgresException e)
+            catch (PostgresException e) when (!e.IsTransient)
             {
-                throw new MigrationException($"Table {table.Name} of database \"{database.Name}\" cannot be copied: {e.MessageText}.", e);
+                run.Require([Obstacle.Of(database.Name, $"table {table.Name}", $"cannot be copied: {e.MessageText}")]);
             }
         }
     }
@@ -259,7 +279,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         return await target.ScalarAsync<bool>("SELECT NOT datallowconn FROM pg_database WHERE datname = $1", cancellation, database.Name);
     }
 
-    private async Task ReplaceAsync(DatabaseRecord database, string? create, CancellationToken cancellation)
+    private async Task ReplaceAsync(DatabaseRecord database, Func<int, string?> create, CancellationToken cancellation)
     {
         if (await IsInUseAsync(database, cancellation))
         {
@@ -276,11 +296,9 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated)
         }
 
         await target.RunAsync($"DROP DATABASE IF EXISTS {Sql.Identifier(database.Name)} WITH (FORCE)", cancellation);
-        if (create is not null)
+        if (create(target.PostgreSqlVersion.Major) is { } statement)
         {
-            // pg_dump names the provider, which PostgreSQL 14 does not know.
-            await target.RunAsync(
-                target.PostgreSqlVersion.Major < 15 ? create.Replace(" LOCALE_PROVIDER = libc", "") : create, cancellation);
+            await target.RunAsync(statement, cancellation);
         }
     }
 

@@ -1,3 +1,5 @@
+using Redoubt.Migration.Fencing;
+using Redoubt.Migration.Servers;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -36,6 +38,9 @@ internal sealed class DatabaseRecord
     /// <summary><see cref="SourceWrites.CountUnreplicatedAsync"/> just before the marker.</summary>
     public long? UnreplicatedWrites { get; set; }
 
-    /// <summary>How many rows the source had written after the cutover, by its statistics; null when that is not watched.</summary>
+    /// <summary>How many rows the old server had written after the cutover, by its statistics; null when that is not watched.</summary>
     public long? Writes { get; set; }
+
+    /// <summary><see cref="SourceWrites.FilesAsync"/> at that time.</summary>
+    public long? Files { get; set; }
 }

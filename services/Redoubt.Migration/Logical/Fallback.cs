@@ -6,15 +6,17 @@ namespace Redoubt.Migration.Logical;
 /// <summary>The end of a reverse replication. Users keep the old server, so it gets all commits so far, or they are told.</summary>
 internal static class Fallback
 {
-    /// <summary>For all databases together. A cancel must end although the old server never answers.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
+    /// <summary>A cancel must end although the old server never answers. Once a limit is reached, no other database is tried.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15), CopyLimit = TimeSpan.FromMinutes(1);
 
     /// <summary>Does nothing unless the old server is the target. Its warnings are recorded with the next save.</summary>
     /// <param name="run">The import.</param>
     /// <param name="comparison">Waits for a subscriber.</param>
+    /// <param name="unreplicated">Copies the rest.</param>
     /// <param name="enables">A rollback may have disabled the subscriptions. Otherwise the user has, and they stay so.</param>
     /// <param name="cancellation">Ends it.</param>
-    public static async Task CatchUpAsync(ImportRun run, Comparison comparison, bool enables, CancellationToken cancellation)
+    public static async Task CatchUpAsync(
+        ImportRun run, Comparison comparison, Unreplicated unreplicated, bool enables, CancellationToken cancellation)
     {
         if (!run.Record.IsReversed)
         {
@@ -23,14 +25,25 @@ internal static class Fallback
 
         run.Message = "Waiting for the old server to apply the last commits.";
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Limit);
         foreach (var database in run.Record.Databases)
         {
-            if (await TryAsync(run, comparison, database, enables, limit.Token) is { } reason)
+            if (await TryAsync(run, comparison, unreplicated, database, enables, limit) is { } reason)
             {
                 cancellation.ThrowIfCancellationRequested();
                 Warn(run, database, reason);
             }
+        }
+    }
+
+    /// <summary>Looks for late writes before the old server's large objects are replaced, which would count as such.</summary>
+    public static async Task EndWatchAsync(ImportRun run, DatabaseRecord database, CancellationToken cancellation)
+    {
+        if (run.Record.IsReversed)
+        {
+            await using var old = await run.Target.OpenAsync(database.Name, cancellation);
+            _ = await OldServer.LookAsync(run, database, old, follows: true, cancellation);
+            database.Writes = null;
+            await run.SaveAsync(cancellation);
         }
     }
 
@@ -40,16 +53,20 @@ internal static class Fallback
 
     private static void Warn(ImportRun run, DatabaseRecord database, string reason) =>
         run.Warn($"Database \"{database.Name}\" of the old server may lack commits from before the cancel, because {reason}; "
-            + "copy it again before you go back to it.");
+            + "copy it again before you go back to it.", isUrgent: true);
 
     /// <returns>Why it has failed, or null.</returns>
     private static async Task<string?> TryAsync(
-        ImportRun run, Comparison comparison, DatabaseRecord database, bool enables, CancellationToken limit)
+        ImportRun run, Comparison comparison, Unreplicated unreplicated, DatabaseRecord database, bool enables,
+        CancellationTokenSource clock)
     {
+        var (limit, hasCaughtUp) = (clock.Token, false);
+        clock.CancelAfter(Limit);
         try
         {
             await using var source = await run.Source.OpenAsync(database.Name, limit);
             await using var target = await run.Target.OpenAsync(database.Name, limit);
+            await EndWatchAsync(run, database, limit);
             if (enables)
             {
                 await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", limit);
@@ -61,8 +78,18 @@ internal static class Fallback
             }
 
             await comparison.CatchUpAsync(database, limit);
+            hasCaughtUp = true;
+            clock.CancelAfter(CopyLimit);
             await Unreplicated.CopySequencesAsync(source, target, limit);
+            _ = await comparison.FollowSchemaAsync(database, source, target, waits: true, limit);
+            await new AccessCopy(run).RunAsync([database], isFinal: false, limit);
+            await unreplicated.CopyLastAsync(database, source, target, withJobs: false, limit);
             return null;
+        }
+        catch (Exception e) when (hasCaughtUp && e is MigrationException or NpgsqlException or OperationCanceledException)
+        {
+            return limit.IsCancellationRequested ? "its new tables, large objects and unlogged tables were not copied in time"
+                : $"not all could be copied ({Failures.Describe(e, "A statement").Split(". ")[0].TrimEnd('.')})";
         }
         catch (Exception e) when (e is MigrationException or NpgsqlException or OperationCanceledException)
         {

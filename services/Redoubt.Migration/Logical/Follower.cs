@@ -5,21 +5,23 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Watches slots, workers and the source's schema beside the steps. It changes nothing.</summary>
+/// <summary>Watches slots and workers beside the steps. It changes nothing.</summary>
 internal sealed class Follower(ImportRun run)
 {
     /// <summary>A worker needs a moment to start, and a database that is being replaced a moment to return.</summary>
     private const int LooksBeforeProblem = 4;
-    private const int LooksPerDigest = 10;
 
     private const string Slots = """
-        SELECT slot_name::text, coalesce(wal_status = 'lost', false), coalesce(pg_current_wal_flush_lsn() - confirmed_flush_lsn, 0)::bigint
-        FROM pg_replication_slots
+        SELECT slot_name::text, coalesce(wal_status = 'lost', false), coalesce(pg_current_wal_flush_lsn() - confirmed_flush_lsn, 0)::int8,
+          confirmed_flush_lsn::text FROM pg_replication_slots
         """;
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 
     private Dictionary<string, int> _workers = [];
+
+    /// <summary>By slot: its position when its worker first failed, and that time.</summary>
+    private Dictionary<string, (string? Position, long At)> _stalledAt = [];
     private long _lookedAt;
     private int _badLooks;
 
@@ -34,9 +36,11 @@ internal sealed class Follower(ImportRun run)
     /// <summary>A slot is gone. It is never made again: the target would go on with a gap.</summary>
     public string? Failure { get; private set; }
 
-    public string? SchemaChange { get; private set; }
-
     private bool IsWanted => run.Record.Stage is Stage.Copying or Stage.Following;
+
+    /// <summary>How long its slot has not advanced since its worker failed, while both servers answered.</summary>
+    public TimeSpan StalledFor(DatabaseRecord database) =>
+        _stalledAt.TryGetValue(database.Slot, out var stall) ? Stopwatch.GetElapsedTime(stall.At) : TimeSpan.Zero;
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -45,11 +49,11 @@ internal sealed class Follower(ImportRun run)
             try
             {
                 await WatchAsync(cancellation);
-                (LagBytes, SecondsLeft, Problem, Failure, SchemaChange) = (null, null, null, null, null);
+                (LagBytes, SecondsLeft, Problem, Failure, _stalledAt) = (null, null, null, null, []);
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested)
             {
-                (LagBytes, SecondsLeft) = (null, null);
+                (LagBytes, SecondsLeft, _stalledAt) = (null, null, []);
                 Note(Failures.Describe(e, "Watching the replication"));
             }
 
@@ -67,17 +71,9 @@ internal sealed class Follower(ImportRun run)
         var (uri, isReversed) = (run.Uri, run.Record.IsReversed);
         await using var source = await run.Source.OpenAsync(null, cancellation);
         await using var target = await run.Target.OpenAsync(null, cancellation);
-        for (long look = 0, digestAt = 0; IsWanted && uri == run.Uri && isReversed == run.Record.IsReversed; look++)
+        while (IsWanted && uri == run.Uri && isReversed == run.Record.IsReversed)
         {
             await LookAsync(source, target, isReversed, cancellation);
-            if (run.Record.Stage == Stage.Following && look >= digestAt)
-            {
-                // A large catalog is read less often, so that it takes at most a hundredth of the source's time.
-                long began = Stopwatch.GetTimestamp();
-                SchemaChange = Comparison.Describe(await run.SchemaChangesAsync(run.Record.Databases, cancellation));
-                digestAt = look + Math.Clamp((long)(100 * Stopwatch.GetElapsedTime(began) / Period), LooksPerDigest, 60 * LooksPerDigest);
-            }
-
             await Task.Delay(Period, cancellation);
         }
     }
@@ -88,16 +84,22 @@ internal sealed class Follower(ImportRun run)
         var record = run.Record;
         var filled = record.Databases.FindAll(database => database.Copy >= Copy.Filled);
         var slots = await source.RowsAsync(
-            Slots, row => (Name: row.GetString(0), IsLost: row.GetBoolean(1), Lag: row.GetInt64(2)), cancellation);
+            Slots, row => (Name: row.GetString(0), IsLost: row.GetBoolean(1), Lag: row.GetInt64(2), Position: row.GetValue(3) as string),
+            cancellation);
         var workers = (await target.RowsAsync(
-            "SELECT subname::text, coalesce(min(pid), 0) FROM pg_stat_subscription GROUP BY 1",
+            "SELECT subname::text, coalesce(min(pid), 0) FROM pg_stat_subscription WHERE relid IS NULL GROUP BY 1",
             row => (row.GetString(0), row.GetInt32(1)), cancellation)).ToDictionary();
         var lost = filled.Find(d => d.Copy >= Copy.Filled && !slots.Exists(slot => slot.Name == d.Slot && !slot.IsLost));
-        Failure = lost is null || !IsWanted || isReversed != run.Record.IsReversed ? null : Comparison.Lost(lost);
-        var stalled = filled.Find(d => d.Copy == Copy.Subscribed
+        Failure = lost is null || !IsWanted || isReversed != run.Record.IsReversed ? null : Comparison.Lost(run, lost);
+        var stalled = filled.FindAll(d => d.Copy == Copy.Subscribed
             && (workers.GetValueOrDefault(d.Slot) is var pid && (pid == 0 || pid != _workers.GetValueOrDefault(d.Slot))));
         _workers = workers;
-        Note(stalled is null ? null : Subscriber.Stalled(run, stalled));
+        _stalledAt = (
+            from slot in slots
+            let isKnown = _stalledAt.TryGetValue(slot.Name, out var known) && known.Position == slot.Position && slot.Lag > 0
+            where isKnown || stalled.Exists(d => d.Slot == slot.Name)
+            select (slot.Name, isKnown ? _stalledAt[slot.Name] : (slot.Position, Stopwatch.GetTimestamp()))).ToDictionary();
+        Note(stalled is [var first, ..] ? Subscriber.Stalled(run, first) : null);
 
         long lag = slots.Where(slot => record.Databases.Exists(d => d.Slot == slot.Name)).Select(slot => slot.Lag).Append(0).Max();
         double seconds = Stopwatch.GetElapsedTime(_lookedAt).TotalSeconds;

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Logical;
@@ -32,7 +33,7 @@ internal static class Holds
             SELECT substr(setting, 13) FROM pg_db_role_setting, unnest(setconfig) setting
             WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) AND setrole IN (0, p.proowner)
               AND starts_with(setting, 'search_path=') ORDER BY setrole DESC, setdatabase DESC LIMIT 1),
-          replace($1, '"$user"', quote_ident(pg_get_userbyid(p.proowner)))), quote_ident(n.nspname))
+          replace($1, '"$user"', quote_ident(pg_get_userbyid(p.proowner)))), quote_ident(n.nspname)), p.oid
         FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace JOIN pg_language l ON l.oid = prolang
         WHERE {Scope.UserSchema} AND prokind = 'f' AND lanname NOT IN ('c', 'internal') AND prosqlbody IS NULL
           AND pg_has_role(proowner, 'USAGE') AND NOT EXISTS (SELECT FROM unnest(proconfig) s WHERE starts_with(s, 'search_path='))
@@ -61,26 +62,31 @@ internal static class Holds
         WHERE grantee <> me.oid AND who NOT LIKE {Scope.OwnNames}
         """;
 
+    /// <summary>The last is new in PostgreSQL 17.</summary>
+    private static readonly string[] WorkerSettings = ["lock_timeout=0", "lc_monetary=C", "xmloption=content", "transaction_timeout=0"];
+
     /// <summary>
     /// Gives a <c>search_path</c> to the functions that constraints, indexes, generated columns and views call. A restore and a replication
     /// worker run without one, and such a function then fails for every row.
     /// </summary>
-    public static Task<List<(string Function, Hold Hold)>> PinsAsync(
-        NpgsqlConnection connection, string? serversPath, CancellationToken cancellation) =>
-        connection.RowsAsync(
-            Functions,
-            row => (row.GetString(0), new Hold(
-                $"ALTER FUNCTION {row.GetString(0)} {Statements.Set($"search_path={row.GetString(1)}")}",
-                $"ALTER FUNCTION {row.GetString(0)} RESET search_path")),
-            cancellation, serversPath ?? "\"$user\", public");
+    /// <returns>By the function's OID.</returns>
+    public static async Task<Dictionary<uint, Hold>> PinsAsync(
+        NpgsqlConnection connection, string? serversPath, CancellationToken cancellation) => (await connection.RowsAsync(
+        Functions,
+        row => (row.GetFieldValue<uint>(2), new Hold(
+            $"ALTER FUNCTION {row.GetString(0)} {Statements.Set($"search_path={row.GetString(1)}")}",
+            $"ALTER FUNCTION {row.GetString(0)} RESET search_path")),
+        cancellation, serversPath ?? "\"$user\", public")).ToDictionary();
 
-    /// <summary>What the worker of a subscription of this user needs.</summary>
-    public static async Task<List<Hold>> OfSubscriberAsync(NpgsqlConnection target, CancellationToken cancellation)
+    /// <summary>What the worker of a subscription of this user needs of the schema, and does not have yet.</summary>
+    public static async Task<List<Hold>> OfSchemaAsync(NpgsqlConnection target, CancellationToken cancellation) =>
+        [.. await ReadAsync(target, OfSchema, cancellation), .. (await PinsAsync(target, null, cancellation)).Values];
+
+    /// <summary>The settings that it needs.</summary>
+    public static async Task<List<Hold>> OfWorkerAsync(NpgsqlConnection target, CancellationToken cancellation)
     {
-        var holds = await ReadAsync(target, OfSchema, cancellation);
-        holds.AddRange((await PinsAsync(target, null, cancellation)).Select(pin => pin.Hold));
-        string[] ofVersion = target.PostgreSqlVersion.Major >= 17 ? ["transaction_timeout=0"] : [];
-        foreach (string setting in (string[])["lock_timeout=0", "lc_monetary=C", "xmloption=content", .. ofVersion])
+        List<Hold> holds = [];
+        foreach (string setting in WorkerSettings.SkipLast(target.PostgreSqlVersion.Major >= 17 ? 0 : 1))
         {
             holds.Add(await SettingAsync(target, setting, ofUser: true, cancellation));
         }
@@ -88,17 +94,33 @@ internal static class Holds
         return holds;
     }
 
+    public static bool IsOfWorker(string parameter) => Array.Exists(WorkerSettings, setting => setting.Split('=')[0] == parameter);
+
+    public static bool IsOfSchema(Hold hold) => !hold.Apply.StartsWith("ALTER ROLE ", StringComparison.Ordinal);
+
+    public static bool IsOfConnect(Hold hold) => hold.Apply.Split(' ') is [_, "CONNECT", ..];
+
+    /// <summary>The releases that would fail, because a migration has dropped or renamed their object. It changes nothing.</summary>
+    public static async Task<HashSet<string>> VoidAsync(NpgsqlConnection target, List<string> releases, CancellationToken cancellation)
+    {
+        HashSet<string> failing = [];
+        foreach (string release in releases)
+        {
+            await target.ExecuteAsync("BEGIN; SET LOCAL lock_timeout = '5s'", cancellation);
+            failing.UnionWith(await target.AttemptAsync([release], cancellation) is null ? [] : [release]);
+            await target.ExecuteAsync("ROLLBACK", cancellation);
+        }
+
+        return failing;
+    }
+
     /// <summary>Makes new sessions read-only. A replication worker writes all the same.</summary>
     public static Task<Hold> ReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         SettingAsync(connection, "default_transaction_read_only=on", ofUser: false, cancellation);
 
     /// <summary>Whether <see cref="ReadOnlyAsync"/> is applied.</summary>
-    public static Task<bool> IsReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) => connection.ScalarAsync<bool>(
-        """
-        SELECT 'default_transaction_read_only=on' = ANY (setconfig) FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
-        WHERE datname = current_database() AND setrole = 0
-        """,
-        cancellation);
+    public static Task<bool> IsReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        connection.ScalarAsync<bool>($"SELECT {Fence.IsReadOnly}", cancellation);
 
     /// <summary>What keeps a source's writers out once their sessions have ended.</summary>
     public static async Task<List<Hold>> OfSourceAsync(NpgsqlConnection source, CancellationToken cancellation)

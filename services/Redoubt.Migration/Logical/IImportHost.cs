@@ -21,9 +21,15 @@ public interface IImportHost
     /// <exception cref="FormatException">It is no URI.</exception>
     ServerUri? ReadUri();
 
-    /// <summary>Runs the cluster's <c>pg_dump</c>, with the password in its environment. Its status is not 0 if it is missing.</summary>
+    /// <summary>Runs the cluster's <c>pg_dump</c> in the data directory, with the password. Its status is not 0 if it is missing.</summary>
     Task<(int Status, string Error, string Output)> DumpAsync(
         IEnumerable<string> arguments, string? password, CancellationToken cancellation);
+
+    /// <summary>
+    /// Gives work the connection string of a superuser on a throwaway server with the cluster's programs and libraries. With null it uses
+    /// a database of the cluster itself.
+    /// </summary>
+    Task InScratchServerAsync(Func<string?, Task> work, CancellationToken cancellation) => work(null);
 
     /// <summary>Writes a file of the server's data directory that only the server can read; empty text clears it.</summary>
     void WritePrivateFile(string path, string text);

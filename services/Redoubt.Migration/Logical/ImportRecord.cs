@@ -13,7 +13,7 @@ namespace Redoubt.Migration.Logical;
 /// </summary>
 internal sealed partial class ImportRecord
 {
-    private const string Mark = "redoubt import ", Format = Mark + "1 ";
+    private const string Mark = "redoubt import ", FirstFormat = Mark + "1 ", Format = Mark + "2 ";
 
     public required string Id { get; set; }
 
@@ -42,6 +42,11 @@ internal sealed partial class ImportRecord
 
     /// <summary>The <see cref="ImportRun.RequestOf"/> that <see cref="Refusal"/> answers.</summary>
     public string? Refused { get; set; }
+
+    public ImportFailure? Failure { get; set; }
+
+    /// <summary>All that the user has left out so far.</summary>
+    public List<string>? Skip { get; set; }
 
     public ImportVerification? Verification { get; set; }
 
@@ -75,15 +80,17 @@ internal sealed partial class ImportRecord
         }
     }
 
-    /// <summary>The source's schema digests by database. They are large and seldom change, so they are a comment of their own.</summary>
+    /// <summary>The schema digests by database, and the carried facts of roles. They are large, so they have their own comment.</summary>
     public static async Task<Dictionary<string, string>> LoadDigestsAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
-        JsonSerializer.Deserialize(await ReadAsync(cluster, "pg_default", cancellation) ?? "{}", Json.Default.DictionaryStringString)!;
+        Decode(await ReadAsync(cluster, "pg_default", cancellation) ?? "{}");
 
     /// <summary>Null removes them.</summary>
     public static Task SaveDigestsAsync(NpgsqlConnection cluster, Dictionary<string, string>? digests, CancellationToken cancellation) =>
-        WriteAsync(
-            cluster, "pg_default", digests is null ? null : JsonSerializer.Serialize(digests, Json.Default.DictionaryStringString),
-            cancellation);
+        WriteAsync(cluster, "pg_default", digests is null ? null : Encode(digests), cancellation);
+
+    public static string Encode(Dictionary<string, string> map) => JsonSerializer.Serialize(map, Json.Default.DictionaryStringString);
+
+    public static Dictionary<string, string> Decode(string json) => JsonSerializer.Deserialize(json, Json.Default.DictionaryStringString)!;
 
     public Task SaveAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
         WriteAsync(cluster, "pg_global", JsonSerializer.Serialize(this, Json.Default.ImportRecord), cancellation);
@@ -93,7 +100,7 @@ internal sealed partial class ImportRecord
         string? text = await cluster.ScalarAsync<string>(
             "SELECT shobj_description(oid, 'pg_tablespace') FROM pg_tablespace WHERE spcname = $1", cancellation, tablespace);
         return text?.StartsWith(Mark, StringComparison.Ordinal) != true ? null
-            : text.StartsWith(Format, StringComparison.Ordinal) ? text[Format.Length..]
+            : text[..Math.Min(text.Length, Format.Length)] is FirstFormat or Format ? text[Format.Length..]
             : throw new MigrationException("The cluster's import was recorded by a newer release; go on with that release.");
     }
 

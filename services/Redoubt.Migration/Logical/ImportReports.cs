@@ -6,22 +6,28 @@ namespace Redoubt.Migration.Logical;
 /// <summary>Words the state of an import.</summary>
 internal static class ImportReports
 {
-    /// <summary>Null while a milestone is being saved: whoever sees the phase after it must learn of the milestone too.</summary>
-    public static ImportReport? Of(ImportRun run, ImportSteps steps, Follower follower)
+    /// <summary>
+    /// Null while a milestone is being saved: whoever sees the phase after it must learn of the milestone too. A cancel after the cutover
+    /// is answered only with a last look for late writes.
+    /// </summary>
+    public static ImportReport? Of(ImportRun run, ImportSteps steps, Follower follower, Maintenance maintenance)
     {
         var recorded = run.Recorded;
-        var report = run.Rewound?.Report(run.Order) ?? OfRecord(run, steps, follower) with { Reached = recorded.ToString() };
-        return run.Record.Milestone > recorded && run.Problem is null ? null : report;
+        var report = run.Rewound?.Report(run.Order)
+            ?? OfRecord(run, steps, follower, maintenance.Warning) with { Reached = recorded.ToString() };
+        bool awaitsLook = run is { Order.Goal: ImportGoal.Cancel, Record: { Stage: Stage.Released, HasEnded: true } }
+            && maintenance.LookedFor != ImportRun.RequestOf(run.Order);
+        return (run.Record.Milestone > recorded || awaitsLook) && run.Problem is null ? null : report;
     }
 
-    private static ImportReport OfRecord(ImportRun run, ImportSteps steps, Follower follower)
+    private static ImportReport OfRecord(ImportRun run, ImportSteps steps, Follower follower, string? lack)
     {
         var (order, record) = (run.Order, run.Record);
         var view = steps.ViewOf(order);
 
         // Until the record is read, it is unknown whether a cancel has anything to remove.
         string phase = !run.IsLoaded && order.Goal == ImportGoal.Cancel ? ImportPhases.Cancelling
-            : Phase(view, follower.Failure is not null);
+            : Phase(view, view.IsFailed || (view.IsReversed && follower.Failure is not null));
         var watched = view.Stage is Stage.Copying or Stage.Following && order.Goal != ImportGoal.Cancel ? follower : null;
         bool isCopying = view.Stage == Stage.Copying, hasBytes = view.Stage is not (Stage.None or Stage.Cancelling or Stage.Cancelled);
         long copied = isCopying ? Math.Min(record.BytesTotal, record.BytesCopied + run.Progress.Bytes) : record.BytesTotal;
@@ -36,9 +42,9 @@ internal static class ImportReports
             Server = run.Uri?.ToString(),
             Message = steps.Current is null ? Resting(phase) : run.Message,
             Refusal = isUndoing ? null : steps.RefusalOf(order) ?? Pointless(order, view),
-            Problem = watched?.Failure ?? run.Problem ?? watched?.Problem,
+            Problem = Failure(view, record) ?? watched?.Failure ?? run.Problem ?? watched?.Problem,
             Findings = run.Findings,
-            Warnings = watched?.SchemaChange is { } change ? [change, .. record.Warnings] : record.Warnings,
+            Warnings = watched is not null && lack is not null ? [lack, .. record.Warnings] : record.Warnings,
             Databases = view.Stage == Stage.None ? steps.CheckedDatabases : [.. record.Databases.Select(database => database.Name)],
             BytesTotal = hasBytes ? record.BytesTotal : null,
             BytesCopied = hasBytes ? copied : null,
@@ -46,7 +52,7 @@ internal static class ImportReports
             SecondsLeft = isCopying ? run.Progress.SecondsFor(record.BytesTotal - copied) : watched?.SecondsLeft,
             PauseMs = record.PauseMs,
             Verification = !view.IsVerifyDue ? record.Verification
-                : !run.IsLoaded || Unverifiable(view.Stage) is not { } problem ? null
+                : !run.IsLoaded || (Failure(view, record) ?? Unverifiable(view.Stage)) is not { } problem ? null
                 : new ImportVerification { Request = order.VerifyRequest, Problem = problem },
             Leftovers = view.Stage == Stage.None || record.HasEnded ? null : [.. record.Databases.SelectMany(d => Leftovers(record, d))],
         };
@@ -60,11 +66,15 @@ internal static class ImportReports
         { Stage: Stage.Cancelling } or { Stage: Stage.Copying or Stage.Following, Goal: ImportGoal.Cancel } => ImportPhases.Cancelling,
         { Stage: Stage.Cancelled } => view.IsReversed ? ImportPhases.Complete : ImportPhases.Cancelled,
         { Stage: Stage.Copying or Stage.Following } when hasFailed => ImportPhases.Failed,
+        { Stage: Stage.Following, HasFailure: true } => ImportPhases.Copying,
         { Stage: Stage.Copying } => view.Next >= Copy.Filled ? ImportPhases.Indexing : ImportPhases.Copying,
         { Stage: Stage.Following, WantsSwitch: false } => view.IsReversed ? ImportPhases.Reversing : ImportPhases.Following,
         { Stage: Stage.Released, HasReverse: false } => view.IsReversed ? ImportPhases.RolledBack : ImportPhases.Complete,
         _ => ImportPhases.CuttingOver,
     };
+
+    private static string? Failure(View view, ImportRecord record) => view.IsFailed && record.Failure is { } failure
+        ? $"{failure.Reason} {(failure.Reason.EndsWith('.') ? "Repeat the start to resume." : "(repeat the start to resume).")}" : null;
 
     private static string? Resting(string phase) => phase switch
     {

@@ -1,4 +1,10 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Checks;
+using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
 using static Redoubt.Orchestration.Imports.LogicalImport;
@@ -10,7 +16,21 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
 {
     private const int MostWarnings = 100;
 
+    /// <summary>Keys among the digests. pg_dump takes no database with a line break in its name.</summary>
+    private const string Forward = "\nroles", Backward = "\nroles back";
+
+    /// <summary>By slot: the last version of the source's catalogs that had the saved digest.</summary>
+    private readonly ConcurrentDictionary<string, (string? Version, int Skipped)> _unchanged = [];
+    private readonly Lock _warning = new();
+    private Dictionary<string, string> _digests = [];
+
     public IImportHost Host => host;
+
+    /// <inheritdoc cref="ImportRunner.StallLimit"/>
+    public required TimeSpan StallLimit { get; init; }
+
+    /// <summary>As of the last step.</summary>
+    public Skips Skips { get; set; } = Skips.None;
 
     /// <summary>The latest; its id never changes.</summary>
     public ImportOrder Order { get; set; } = order;
@@ -50,8 +70,11 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
 
     public Endpoint Target => EndpointOf("target", !Record.ClusterIsSource);
 
+    private string CarriedKey => Record.IsReversed ? Backward : Forward;
+
     /// <summary>Tells one time that the user asked for something from another.</summary>
-    public static string RequestOf(ImportOrder order) => $"{order.Goal} {order.Reverse} {order.Request}";
+    public static string RequestOf(ImportOrder order) =>
+        $"{order.Goal} {order.Reverse} {order.Request}{(order.Skip is [_, ..] names ? " " + Hash(string.Join('\n', names)) : "")}";
 
     /// <summary>Forgets what is not recorded.</summary>
     public async Task LoadAsync(CancellationToken cancellation)
@@ -62,6 +85,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         var record = found?.Id == Order.Id ? found : New(Order);
         Rewound ??= Order.Reached is { } reached && record.Milestone < reached ? new RewoundImport(this, record, reached) : null;
         (Recorded, Record) = (record.Milestone, Rewound is null ? record : New(Order));
+        _digests = await ImportRecord.LoadDigestsAsync(cluster, cancellation);
         IsLoaded = true;
     }
 
@@ -79,49 +103,100 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         return SaveAsync(cancellation);
     }
 
-    public async Task SaveDigestAsync(DatabaseRecord database, SchemaDigest digest, CancellationToken cancellation)
-    {
-        await using var cluster = await host.OpenAsync(cancellation);
-        var digests = await ImportRecord.LoadDigestsAsync(cluster, cancellation);
-        digests[database.Name] = digest.ToString();
-        await ImportRecord.SaveDigestsAsync(cluster, digests, cancellation);
-    }
+    public Task SaveDigestAsync(DatabaseRecord database, SchemaDigest digest, CancellationToken cancellation) =>
+        SaveDigestsAsync(new(_digests) { [database.Name] = digest.ToString() }, cancellation);
 
-    public async Task ForgetDigestsAsync(CancellationToken cancellation)
-    {
-        await using var cluster = await host.OpenAsync(cancellation);
-        await ImportRecord.SaveDigestsAsync(cluster, null, cancellation);
-    }
+    public Task ForgetDigestsAsync(CancellationToken cancellation) => SaveDigestsAsync([], cancellation);
 
-    /// <summary>A sentence for each change of the source's schema since these databases were copied.</summary>
-    public async Task<List<string>> SchemaChangesAsync(IEnumerable<DatabaseRecord> databases, CancellationToken cancellation)
+    /// <summary>The versions of the source's facts about roles, as they were last carried over; null before that.</summary>
+    public Dictionary<string, string>? Carried() => _digests.TryGetValue(CarriedKey, out string? json) ? ImportRecord.Decode(json) : null;
+
+    /// <param name="carried">For this direction.</param>
+    /// <param name="back">With which the other direction will begin; null: as before.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public Task SaveCarriedAsync(Dictionary<string, string> carried, Dictionary<string, string>? back, CancellationToken cancellation)
     {
-        await using var cluster = await host.OpenAsync(cancellation);
-        var digests = await ImportRecord.LoadDigestsAsync(cluster, cancellation);
-        List<string> changes = [];
-        foreach (var database in databases)
+        Dictionary<string, string> digests = new(_digests) { [CarriedKey] = ImportRecord.Encode(carried) };
+        if (back is not null)
         {
-            var now = await Source.Server.InSessionAsync(database.Name, c => SchemaDigest.ReadAsync(c, cancellation), cancellation);
-            changes.AddRange(now.ChangesSince(SchemaDigest.Parse(digests.GetValueOrDefault(database.Name, "")))
-                .Select(change => $"in database \"{database.Name}\", {change}"));
+            digests[Backward] = ImportRecord.Encode(back);
         }
 
-        return changes;
+        return digests.Except(_digests).Any() ? SaveDigestsAsync(digests, cancellation) : Task.CompletedTask;
+    }
+
+    /// <summary>A phrase for one change of the source's schema since its digest was saved; null when there is none.</summary>
+    public async Task<string?> SchemaChangeAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
+    {
+        var version = (await SchemaDigest.VersionAsync(source, cancellation), Skips.Names.Count);
+        if (_unchanged.GetValueOrDefault(database.Slot) != version
+            && (await SchemaDigest.ReadAsync(source, cancellation)).ChangesSince(Digest(database)) is [var first, ..])
+        {
+            return first;
+        }
+
+        _unchanged[database.Slot] = version;
+        return null;
+    }
+
+    /// <summary>Runs work on throwaway databases: of the target itself, or of a server like the cluster's.</summary>
+    public Task InScratchAsync(bool onTarget, Func<Scratch, Task> work, CancellationToken cancellation)
+    {
+        string mark = $"{Scope.OwnSchema}_check_{Hash(Order.Id)}";
+        return onTarget ? RunAsync(new(Target, mark)) : host.InScratchServerAsync(
+            server => RunAsync(new(new("scratch server", server ?? host.ConnectionString, null, Skips.None), server is null ? mark : null)),
+            cancellation);
+
+        async Task RunAsync(Scratch scratch)
+        {
+            await using (scratch)
+            {
+                await work(scratch);
+            }
+        }
     }
 
     /// <summary>It is recorded with the next save. The list is replaced, because the report reads it at any time.</summary>
-    public void Warn(string sentence)
+    /// <param name="sentence">For the user.</param>
+    /// <param name="isUrgent">It is about data, so that no number of others may crowd it out.</param>
+    public void Warn(string sentence, bool isUrgent = false)
     {
-        if (Record.Warnings.Count < MostWarnings && !Record.Warnings.Contains(sentence))
+        lock (_warning)
         {
-            Record.Warnings = [.. Record.Warnings, sentence];
+            if (Record.Warnings.Count < (isUrgent ? 2 : 1) * MostWarnings && !Record.Warnings.Contains(sentence))
+            {
+                Record.Warnings = [.. Record.Warnings, sentence];
+            }
         }
     }
+
+    /// <summary>Warns of those that block nothing.</summary>
+    /// <exception cref="MigrationException">There are others.</exception>
+    public void Require(List<Obstacle> obstacles)
+    {
+        obstacles.FindAll(obstacle => obstacle.Severity == Severity.Warning).ForEach(obstacle => Warn(obstacle.Sentence));
+        if (obstacles.FindAll(obstacle => obstacle.Severity != Severity.Warning) is [var first, .. var others])
+        {
+            throw new MigrationException(
+                $"{first.Sentence} {(others is [] ? "" : $"There are {others.Count + 1} obstacles in all. ")}{first.Advice}");
+        }
+    }
+
+    private SchemaDigest Digest(DatabaseRecord database) => SchemaDigest.Parse(_digests.GetValueOrDefault(database.Name, ""));
+
+    private async Task SaveDigestsAsync(Dictionary<string, string> digests, CancellationToken cancellation)
+    {
+        await using var cluster = await host.OpenAsync(cancellation);
+        await ImportRecord.SaveDigestsAsync(cluster, digests.Count == 0 ? null : digests, cancellation);
+        _digests = digests;
+    }
+
+    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 4);
 
     private static ImportRecord New(ImportOrder order) =>
         new() { Id = order.Id, ClusterIsSource = order.Direction == ImportDirection.Export };
 
-    private Endpoint EndpointOf(string role, bool isCluster) => isCluster ? new Endpoint(role, host.ConnectionString, null)
-        : Uri is { } uri ? new Endpoint(role, uri.ToConnectionString(), uri)
+    private Endpoint EndpointOf(string role, bool isCluster) => isCluster ? new Endpoint(role, host.ConnectionString, null, Skips)
+        : Uri is { } uri ? new Endpoint(role, uri.ToConnectionString(), uri, Skips)
         : throw new MigrationException(UriProblem ?? $"The URI of the {role} has not arrived; check the file or Secret that holds it.");
 }

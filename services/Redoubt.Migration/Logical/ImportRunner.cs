@@ -1,4 +1,5 @@
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Servers;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -10,6 +11,12 @@ public sealed class ImportRunner(IImportHost host)
 {
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>By name: what the private files hold.</summary>
+    private readonly Dictionary<string, string> _files = [];
+
+    /// <summary>How long a subscription may fail before its slot is dropped.</summary>
+    public TimeSpan StallLimit { get; init; } = TimeSpan.FromHours(24);
 
     /// <summary>Whether PostgreSQL must keep running for it.</summary>
     public bool IsBusy { get; private set; }
@@ -23,7 +30,7 @@ public sealed class ImportRunner(IImportHost host)
             var (order, problem) = Read(host.ReadOrder);
             if (order is { Method: ImportMethod.Logical })
             {
-                await ServeAsync(new ImportRun(host, order), cancellation);
+                await ServeAsync(new ImportRun(host, order) { StallLimit = StallLimit }, cancellation);
                 continue;
             }
 
@@ -43,7 +50,7 @@ public sealed class ImportRunner(IImportHost host)
         {
             return (read(), null);
         }
-        catch (FormatException e)
+        catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
         {
             return (null, e.Message);
         }
@@ -61,7 +68,8 @@ public sealed class ImportRunner(IImportHost host)
     {
         IsBusy = true;
         var (steps, follower) = (new ImportSteps(run), new Follower(run));
-        var driver = new ImportDriver(run, steps);
+        var maintenance = new Maintenance(run, steps, follower);
+        var driver = new ImportDriver(run, steps, maintenance);
         TakeUri(run);
         CancellationTokenSource driving = new(), following = new();
         Task drive = driver.RunAsync(driving.Token), follow = follower.RunAsync(following.Token);
@@ -87,7 +95,7 @@ public sealed class ImportRunner(IImportHost host)
                     return; // the milestone has come late, and the next run compares the record with it
                 }
 
-                if ((run.IsLoaded || run.Problem is not null) && ImportReports.Of(run, steps, follower) is { } report)
+                if ((run.IsLoaded || run.Problem is not null) && ImportReports.Of(run, steps, follower, maintenance) is { } report)
                 {
                     IsBusy = !report.IsSettled || steps.Current is not null;
                     host.Report(report);
@@ -99,7 +107,7 @@ public sealed class ImportRunner(IImportHost host)
         finally
         {
             await Task.WhenAll(EndAsync(driving, drive), EndAsync(following, follow));
-            WritePassword(null);
+            WriteFiles(null);
         }
     }
 
@@ -109,17 +117,31 @@ public sealed class ImportRunner(IImportHost host)
         var (uri, problem) = Read(host.ReadUri);
 
         // A Secret can be deleted together with its cluster, just before the cancel needs it.
-        if ((uri, problem) is (null, null) || (uri?.ToConnectionString() == run.Uri?.ToConnectionString() && problem == run.UriProblem))
+        if ((uri, problem) is (null, null) || (!WriteFiles(uri) && uri?.ToText() == run.Uri?.ToText() && problem == run.UriProblem))
         {
             return false;
         }
 
-        WritePassword(uri?.Password);
         (run.Uri, run.UriProblem) = (uri, problem);
         return true;
     }
 
-    /// <summary>In the subscription it would be in the WAL, and so in every backup and branch.</summary>
-    private void WritePassword(string? password) => host.WritePrivateFile(
-        Publisher.PasswordFile, password is null ? "" : $"*:*:*:*:{password.Replace("\\", @"\\").Replace(":", @"\:")}\n");
+    /// <summary>
+    /// In the subscription the password would be in the WAL, and so in every backup and branch. libpq takes only its own user's key.
+    /// </summary>
+    /// <returns>Whether one has changed, as a renewed certificate does.</returns>
+    private bool WriteFiles(ServerUri? uri)
+    {
+        var wanted = (uri?.Files ?? []).ToDictionary(file => file.Parameter, file => Read(() => File.ReadAllText(file.Path)).Value ?? "");
+        wanted[Publisher.PasswordFile] = uri?.Password is { } secret ? $"*:*:*:*:{secret.Replace("\\", @"\\").Replace(":", @"\:")}\n" : "";
+        var changed = wanted.Keys.Union(_files.Keys).Where(name => wanted.GetValueOrDefault(name, "") != _files.GetValueOrDefault(name));
+        bool hasChanged = false;
+        foreach (string name in changed.ToList())
+        {
+            host.WritePrivateFile(Endpoint.PrivateFile(name), _files[name] = wanted.GetValueOrDefault(name, ""));
+            hasChanged = true;
+        }
+
+        return hasChanged;
+    }
 }

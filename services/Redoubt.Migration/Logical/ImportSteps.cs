@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Checks;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Orchestration;
 using Redoubt.Processes;
@@ -15,9 +16,12 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     /// <summary>A database whose turn comes later is checked again before its tables are published.</summary>
     private static readonly TimeSpan CheckValidFor = TimeSpan.FromMinutes(1);
 
+    /// <summary>A failed copy keeps its slot for as long as its rows took, up to this. It can resume without them meanwhile.</summary>
+    private static readonly TimeSpan LongestHold = TimeSpan.FromHours(1);
+
     private readonly ImportRun _run;
     private readonly DatabaseCopy _copy;
-    private readonly Comparison _comparison;
+    private readonly Unreplicated _unreplicated;
     private readonly Cutover _cutover;
     private CheckResult? _check;
     private long _checkedAt;
@@ -25,16 +29,27 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     private string? _prepared;
     private string? _drained;
     private (string Request, string Reason)? _refusal;
+    private ImportFailure? _failure;
+    private TimeSpan _copyTook = LongestHold;
     private ImportOrder _order;
 
     public ImportSteps(ImportRun run)
     {
-        var unreplicated = new Unreplicated(run);
-        (_run, _order) = (run, run.Order);
-        _copy = new DatabaseCopy(run, unreplicated);
-        _comparison = new Comparison(run);
-        _cutover = new Cutover(run, _comparison, unreplicated);
+        (_run, _order, _unreplicated) = (run, run.Order, new Unreplicated(run));
+        (Access, Comparison) = (new AccessCopy(run), new Comparison(run));
+        _copy = new DatabaseCopy(run, _unreplicated, Access);
+        _cutover = new Cutover(run, Comparison, _unreplicated, Access);
     }
+
+    public AccessCopy Access { get; }
+
+    public Comparison Comparison { get; }
+
+    /// <summary>How many steps have succeeded.</summary>
+    public int Done { get; private set; }
+
+    /// <summary>Whether the import fails if the present step keeps failing.</summary>
+    public bool CanFail => Current is Step.CopyRoles or Step.Claim or Step.CopyRows or Step.BuildIndexes or Step.Subscribe;
 
     /// <summary>The step that runs, or that has failed; null while there is none.</summary>
     public Step? Current { get; private set; }
@@ -59,6 +74,9 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             IsReversed = record.IsReversed,
             HasReverse = record.HasReverse,
             IsRefused = RefusalOf(order) is not null,
+            HasFailure = record.Failure is not null,
+            IsFailed = record.Failure?.Request == request,
+            HasNewSkips = order.Skip?.Except(record.Skip ?? []).Any() == true,
             IsVerifyDue = order.VerifyRequest is { } asked && asked != record.Verification?.Request,
             IsChecked = _checked == request,
             IsPrepared = _prepared == request,
@@ -75,6 +93,10 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     /// <summary>Ends the request that it has seen last. The next save records that.</summary>
     public void Refuse(string reason) => _refusal = (Request, reason);
 
+    /// <summary>Stops the copy until the next request. The next save records that.</summary>
+    public void Fail(string reason) => _failure = new(
+        reason, Request, (DateTimeOffset.UtcNow + (_copyTook < LongestHold ? _copyTook : LongestHold)).ToUnixTimeMilliseconds());
+
     /// <summary>A start that was refused is checked again, because the URI is another.</summary>
     public void ForgetCheck() => (_checked, _refusal) = (null, _run.Record.Stage == Stage.None ? null : _refusal);
 
@@ -87,6 +109,14 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             await _run.SaveAsync(cancellation);
         }
 
+        if (_failure is not null)
+        {
+            _run.Record.Failure = _failure;
+            await _run.SaveAsync(cancellation);
+            _failure = null;
+        }
+
+        _run.Skips = new Skips(_run.Record.Stage == Stage.None ? _order.Skip ?? [] : _run.Record.Skip ?? []);
         return ViewOf(_order);
     }
 
@@ -97,13 +127,15 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         {
             Step.Check => CheckAsync(cancellation),
             Step.Begin => BeginAsync(cancellation),
+            Step.RecordSkips => RecordSkipsAsync(cancellation),
+            Step.Resume => ResumeAsync(cancellation),
             Step.CopyRoles => CopyRolesAsync(cancellation),
             Step.Claim => _copy.ClaimAsync(_run.Next!, cancellation),
             Step.CopyRows => CopyRowsAsync(_run.Next!, cancellation),
             Step.BuildIndexes => _copy.BuildIndexesAsync(_run.Next!, cancellation),
             Step.Subscribe => _copy.SubscribeAsync(_run.Next!, cancellation),
             Step.RecordFollowing => _run.SaveAsync(Stage.Following, cancellation),
-            Step.Verify => _comparison.VerifyAsync(cancellation),
+            Step.Verify => Comparison.VerifyAsync(cancellation),
             Step.Prepare => PrepareAsync(cancellation),
             Step.RecordLock => _cutover.RecordLockAsync(cancellation),
             Step.Lock => _cutover.LockAsync(cancellation),
@@ -126,6 +158,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         _prepared = step == Step.Prepare ? Request : null;
         _drained = step == Step.Drain ? Request : null;
         _run.Problem = null;
+        Done++;
     }
 
     /// <summary>After an error, what was true a moment ago has to be established again.</summary>
@@ -133,7 +166,10 @@ internal sealed class ImportSteps : IPlatform<View, Step>
 
     private static ImportFinding Finding(Obstacle obstacle, bool reverse) => new(
         obstacle.Severity == Severity.Blocker || (reverse && obstacle.Severity == Severity.ReverseBlocker),
-        obstacle.Sentence, obstacle.Fix);
+        obstacle.Sentence, obstacle.Advice)
+    {
+        Skip = obstacle.Skip,
+    };
 
     private static void RequireNoObstacle(IReadOnlyList<ImportFinding> findings)
     {
@@ -156,21 +192,23 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             Databases = databases,
             Export = _run.Record.ClusterIsSource,
             Started = _run.Record.Stage != Stage.None,
+            RaisesLimits = _order.Goal == ImportGoal.Check,
         };
         var result = await Preflight.RunAsync(request, cancellation);
-        RequireNoObstacle(_run.Findings = [.. result.Obstacles.Select(obstacle => Finding(obstacle, reverse))]);
-        return result;
+        var obstacles = request.Started ? result.Obstacles : await new Rehearsal(_run).RunAsync(result, cancellation);
+        RequireNoObstacle(_run.Findings = [.. obstacles.Select(obstacle => Finding(obstacle, reverse))]);
+        return result with { Obstacles = obstacles };
     }
 
     private async Task CheckAsync(CancellationToken cancellation)
     {
         (_run.Message, _run.Findings) = ("Checking the source and the target.", null);
-        _check = await RunCheckAsync(_order.Databases ?? [], _order.Reverse, cancellation);
         if ((await _run.Host.DumpAsync(["--version"], null, cancellation)).Status != 0)
         {
             throw new MigrationException("This cluster's PostgreSQL has no pg_dump; run it on a build that has the client programs.");
         }
 
+        _check = await RunCheckAsync(_order.Databases ?? [], _order.Reverse, cancellation);
         (_checked, _checkedAt) = (Request, Stopwatch.GetTimestamp());
     }
 
@@ -191,13 +229,38 @@ internal sealed class ImportSteps : IPlatform<View, Step>
                 cancellation);
         }
 
+        _run.Require([.. _check.Obstacles.Where(obstacle => obstacle.Lasts)]);
         await _run.ForgetDigestsAsync(cancellation);
+        await _run.SaveAsync(Stage.Copying, cancellation);
+    }
+
+    private Task RecordSkipsAsync(CancellationToken cancellation)
+    {
+        string[] more = [.. _order.Skip!.Except(_run.Record.Skip ?? [])];
+        string state = _run.Record.HasRoles ? "no longer copied or compared, so drop what the target has of it" : "left out";
+        _run.Warn($"This is {state}: {string.Join(", ", more)}.");
+        _run.Record.Skip = [.. _run.Record.Skip ?? [], .. more];
+        return _run.SaveAsync(cancellation);
+    }
+
+    /// <summary>A database whose slot is gone is copied again.</summary>
+    private async Task ResumeAsync(CancellationToken cancellation)
+    {
+        _run.Message = "Resuming the copy.";
+        foreach (var database in _run.Record.Databases)
+        {
+            database.Copy = await Publisher.IsLostAsync(_run, database, cancellation) ? Copy.Claimed : database.Copy;
+        }
+
+        // If the same rows fail again, their slot goes at once, so that the next attempt sees corrections on the source.
+        (_run.Record.Failure, _checkedAt, _copyTook) = (null, 0, TimeSpan.Zero);
         await _run.SaveAsync(Stage.Copying, cancellation);
     }
 
     private async Task CopyRolesAsync(CancellationToken cancellation)
     {
-        await new RoleCopy(_run).CreateAsync(cancellation);
+        _run.Message = "Copying the roles.";
+        await Access.RunAsync([], isFinal: false, cancellation);
         _run.Record.HasRoles = true;
         await _run.SaveAsync(cancellation);
     }
@@ -209,13 +272,16 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             _run.Message = $"Checking database \"{database.Name}\" again.";
             if (_run.Target.Uri?.Database == database.Name)
             {
+                await Subscriber.RemoveAsync(_run.Target, database, cancellation);
                 await _copy.DropAsync(database, cancellation); // the check connects to it, and an earlier attempt may have left none
             }
 
             await RunCheckAsync([database.Name], reverse: false, cancellation);
         }
 
+        long began = Stopwatch.GetTimestamp();
         await _copy.CopyRowsAsync(database, cancellation);
+        _copyTook = Stopwatch.GetElapsedTime(began);
     }
 
     private async Task PrepareAsync(CancellationToken cancellation)
@@ -237,22 +303,15 @@ internal sealed class ImportSteps : IPlatform<View, Step>
 
     private async Task WarnOfOtherDatabasesAsync(CancellationToken cancellation)
     {
-        var source = _run.Source.Server;
-        var names = await source.InSessionAsync(null, session => session.TextsAsync(Scope.Databases, cancellation), cancellation);
-        foreach (string name in names.Except(_run.Record.Databases.Select(database => database.Name)))
+        foreach (string name in await Emptiness.OthersAsync(_run.Source.Server, _run.Record.Databases.Select(d => d.Name), cancellation))
         {
-            Task<string?> looking = source.InSessionAsync(name, session => Emptiness.FirstObjectAsync(session, cancellation), cancellation);
-            await ((Task)looking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (looking is not { IsCompletedSuccessfully: true, Result: null })
-            {
-                _run.Warn($"Database \"{name}\" was created or filled after the start, and stays on the source; copy it with pg_dump.");
-            }
+            _run.Warn($"Database \"{name}\" was created or filled after the start, and stays on the source; copy it with pg_dump.");
         }
     }
 
     private async Task RecordCancelAsync(CancellationToken cancellation)
     {
-        await Fallback.CatchUpAsync(_run, _comparison, enables: false, cancellation);
+        await Fallback.CatchUpAsync(_run, Comparison, _unreplicated, enables: false, cancellation);
         await _run.SaveAsync(Stage.Cancelling, cancellation);
     }
 
@@ -286,7 +345,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
                 }
 
                 _run.Warn($"Database \"{database.Name}\" of the old server stays locked; to open it, run there: "
-                    + string.Join("; ", Holds.Release(database.TargetLock)));
+                    + string.Join("; ", Holds.Release(database.TargetLock).Append(Fence.Drop)));
             }
         }
 
@@ -297,7 +356,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             kept.ForEach(database => _run.Warn($"Database \"{database.Name}\" of the target takes writes, so it and the roles are kept."));
             if (kept.Count == 0)
             {
-                await new RoleCopy(_run).DropAsync(cancellation);
+                await Access.DropRolesAsync(cancellation);
             }
         }
     }

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
+using Redoubt.Orchestration.Imports;
 using Redoubt.Processes;
 
 namespace Redoubt.Migration.Logical;
@@ -9,9 +11,10 @@ namespace Redoubt.Migration.Logical;
 /// <summary>The publication, the slot and the login on the side that the rows come from. The sessions are in that database.</summary>
 internal static class Publisher
 {
-    /// <summary>Relative to the data directory of whichever compute is the primary, in a folder that base backups leave out.</summary>
-    public const string PasswordFile = "pg_stat_tmp/import.pgpass";
+    /// <summary>One of <see cref="Endpoint.PrivateFile"/>.</summary>
+    public const string PasswordFile = "pgpass";
 
+    private const string Tables = $"SELECT c.oid::regclass::text FROM {Scope.Relations} WHERE {Scope.ReplicatedTable}";
     private const int TablesAtOnce = 500;
 
     /// <summary>Values keep their digits and their meaning as text. A subscriber asks for that itself only from PostgreSQL 15 on.</summary>
@@ -21,14 +24,8 @@ internal static class Publisher
     /// <exception cref="MigrationException">A table has no replica identity, so its UPDATE would fail from now on.</exception>
     public static async Task PublishAsync(NpgsqlConnection publisher, string name, CancellationToken cancellation)
     {
-        var tables = await publisher.RowsAsync(
-            $"""
-            SELECT c.oid::regclass::text, c.relreplident = 'f' OR pg_get_replica_identity_index(c.oid) IS NOT NULL
-            FROM {Scope.Relations} WHERE {Scope.ReplicatedTable} ORDER BY c.oid
-            """,
-            row => (Name: row.GetString(0), HasIdentity: row.GetBoolean(1)),
-            cancellation);
-        if (tables.Find(table => !table.HasIdentity).Name is { } keyless)
+        var tables = await publisher.TextsAsync($"{Tables} ORDER BY c.oid", cancellation);
+        if (await KeylessAsync(publisher, cancellation) is [var keyless, ..])
         {
             throw new MigrationException(
                 $"Table {keyless} of database \"{publisher.Database}\" has no replica identity; run the check, which names the fix.");
@@ -40,7 +37,7 @@ internal static class Publisher
         await publisher.ExecuteAsync("SET lock_timeout = '300ms'", cancellation);
         foreach (var some in tables.Chunk(TablesAtOnce))
         {
-            await AddAsync(some.Select(table => table.Name).ToArray());
+            await AddAsync(some);
         }
 
         await publisher.ExecuteAsync("SET lock_timeout = 0", cancellation);
@@ -65,11 +62,35 @@ internal static class Publisher
         }
     }
 
+    public static Task<List<string>> KeylessAsync(NpgsqlConnection session, CancellationToken cancellation) =>
+        session.TextsAsync($"{Tables} AND c.relreplident <> 'f' AND pg_get_replica_identity_index(c.oid) IS NULL", cancellation);
+
+    /// <summary>By name: the tables whose replica identity does not serve between these two.</summary>
+    public static async Task<Dictionary<string, Obstacle>> UnfitAsync(
+        NpgsqlConnection publisher, NpgsqlConnection subscriber, CancellationToken cancellation) => (
+        from identity in await ReplicaIdentity.ReadAsync(publisher, cancellation)
+        let obstacle = identity.Judge(publisher.Database, publisher.PostgreSqlVersion.Major, subscriber.PostgreSqlVersion.Major)
+        where obstacle?.Severity == Severity.Blocker
+        select (identity.Table, obstacle)).ToDictionary();
+
+    /// <summary>Lets the cluster's role of a subscription read the rows of a new table. It can decode all rows anyway.</summary>
+    public static Task AllowCopyAsync(NpgsqlConnection cluster, string name, CancellationToken cancellation) =>
+        cluster.CommitAsync([$"ALTER ROLE {name} BYPASSRLS", $"GRANT pg_read_all_data TO {name}"], cancellation);
+
+    public static Task<bool> HasSlotAsync(NpgsqlConnection publisher, DatabaseRecord database, CancellationToken cancellation) =>
+        publisher.ScalarAsync<bool>(
+            "SELECT wal_status IS DISTINCT FROM 'lost' FROM pg_replication_slots WHERE slot_name = $1", cancellation, database.Slot);
+
+    /// <summary>Whether a database's rows are copied, and the source no longer has the changes since.</summary>
+    public static async Task<bool> IsLostAsync(ImportRun run, DatabaseRecord database, CancellationToken cancellation) =>
+        database.Copy >= LogicalImport.Copy.Filled
+        && !await run.Source.Server.InSessionAsync(null, source => HasSlotAsync(source, database, cancellation), cancellation);
+
     /// <exception cref="MigrationException">The publication lacks a table or a kind of change.</exception>
     public static async Task RequireCompleteAsync(NpgsqlConnection publisher, string name, CancellationToken cancellation)
     {
         const string Missing = $"""
-            SELECT c.oid::regclass::text FROM {Scope.Relations} WHERE {Scope.ReplicatedTable} AND NOT EXISTS (
+            {Tables} AND NOT EXISTS (
               SELECT FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid
               WHERE prrelid = c.oid AND pubname = $1 AND pubinsert AND pubupdate AND pubdelete AND pubtruncate)
             LIMIT 1
@@ -77,7 +98,7 @@ internal static class Publisher
         if (await publisher.ScalarAsync<string>(Missing, cancellation, name) is { } table)
         {
             throw new MigrationException(
-                $"Table {table} of database \"{publisher.Database}\" is new, or no longer published in full; the copy must begin again.");
+                $"Table {table} of database \"{publisher.Database}\" is new, or no longer published in full; try again.");
         }
     }
 
@@ -87,22 +108,22 @@ internal static class Publisher
     public static async Task<string> ConninfoAsync(
         ImportRun run, Endpoint side, NpgsqlConnection publisher, string name, CancellationToken cancellation)
     {
-        (string, string)[] common =
-            [("connect_timeout", "10"), ("options", Endpoint.SenderOptions(publisher.PostgreSqlVersion.Major) + ExactText)];
-        if (side.Uri is { } uri)
+        string options = Endpoint.SenderOptions(publisher.PostgreSqlVersion.Major) + ExactText;
+        if (side.Uri is not null)
         {
-            return $"{uri.ToConninfo(publisher.Database)} {ServerUri.Conninfo([("passfile", PasswordFile), .. common])}";
+            return $"{side.Conninfo(publisher.Database, name, options)} passfile={Endpoint.PrivateFile(PasswordFile)}";
         }
 
         var address = HostAndPort.Parse(run.Order.ClusterAddress ?? "") ?? throw NoAddress();
         string password = RandomNumberGenerator.GetHexString(48);
+        await publisher.ExecuteAsync("SET password_encryption = 'scram-sha-256'", cancellation);
         bool exists = await publisher.ScalarAsync<bool>("SELECT to_regrole($1) IS NOT NULL", cancellation, name);
         await publisher.RunAsync($"{(exists ? "ALTER" : "CREATE")} ROLE {name} LOGIN REPLICATION PASSWORD '{password}'", cancellation);
         await publisher.RunAsync($"GRANT CONNECT ON DATABASE {Sql.Identifier(publisher.Database)} TO {name}", cancellation);
         return ServerUri.Conninfo(
         [
             ("host", address.Host), ("port", FormattableString.Invariant($"{address.Port}")), ("dbname", publisher.Database),
-            ("user", name), ("password", password), .. common,
+            ("user", name), ("password", password), ("connect_timeout", "10"), ("options", options),
         ]);
     }
 

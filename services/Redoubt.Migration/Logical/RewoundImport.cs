@@ -1,4 +1,5 @@
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Servers;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;

@@ -14,7 +14,7 @@ internal static class Sessions
         pg_stat_activity a JOIN pg_roles r ON r.oid = usesysid
         WHERE datname = ANY($1) AND coalesce(backend_type, 'client backend') = 'client backend' AND rolname <> 'rdsadmin'
           AND pid NOT IN (SELECT active_pid FROM pg_replication_slots WHERE active_pid IS NOT NULL)
-          AND NOT (rolname = session_user AND application_name IN ('{Endpoint.ApplicationName}', 'redoubt agent'))
+          AND NOT (rolname = session_user AND application_name ~ '^({Endpoint.ApplicationName}|redoubt agent)( |$)')
         """;
 
     private const string CanEnd = """

@@ -10,7 +10,7 @@ internal static class Subscriber
     public const string BypassesPolicies = "(SELECT rolsuper OR rolbypassrls FROM pg_roles WHERE rolname = current_user)";
 
     /// <summary>PostgreSQL starts a worker that has failed again after 5 s.</summary>
-    private static readonly TimeSpan WorkerTimeout = TimeSpan.FromSeconds(17);
+    public static readonly TimeSpan WorkerTimeout = TimeSpan.FromSeconds(17);
 
     /// <summary>Creates it disabled, which proves that the publisher can be reached. Its slot need not exist yet.</summary>
     public static async Task CreateAsync(NpgsqlConnection subscriber, string name, string conninfo, CancellationToken cancellation)
@@ -58,7 +58,8 @@ internal static class Subscriber
         while (true)
         {
             var (pid, isThere) = (await subscriber.RowsAsync(
-                "SELECT coalesce(pid, 0), coalesce(received_lsn >= $2::pg_lsn, false) FROM pg_stat_subscription WHERE subname = $1",
+                "SELECT coalesce(pid, 0), coalesce(received_lsn >= $2::pg_lsn, false) FROM pg_stat_subscription "
+                + "WHERE subname = $1 AND relid IS NULL",
                 row => (row.GetInt32(0), row.GetBoolean(1)), cancellation, database.Slot, marker)).FirstOrDefault();
             if (isThere)
             {
@@ -82,7 +83,7 @@ internal static class Subscriber
     /// <summary>The sentence for a worker that does not stay up.</summary>
     public static string Stalled(ImportRun run, DatabaseRecord database) =>
         $"The target does not apply the changes of database \"{database.Name}\""
-            + (run.Record.ClusterIsSource ? "; its server log says why."
+            + (run.Record.ClusterIsSource ? "; its server log says why, such as a row that was inserted on both servers."
             : run.Host.WorkerError is { } error ? $": {error.TrimEnd('.')}."
             : $"; check that subscription {database.Slot} is enabled, and that max_logical_replication_workers has a worker for it.");
 }

@@ -14,7 +14,9 @@ namespace Redoubt.Migration.Logical;
 internal sealed record TableCopy(string Name, string Columns, long Bytes, double Rows, string? Filter)
 {
     /// <summary>The configuration tables of extensions, of which <c>pg_dump</c> copies the user's rows.</summary>
-    public const string OfExtension = "c.relkind = 'r' AND x.relid IS NOT NULL";
+    public const string OfExtension = $"c.relkind = 'r' AND x.relid IS NOT NULL AND NOT {Scope.Skipped}";
+
+    public const string OfExtensionButJobs = $"{OfExtension} AND n.nspname <> 'cron'";
 
     public const string Unlogged = $"c.relkind = 'r' AND c.relpersistence = 'u' AND {Scope.UserRelation}";
 
@@ -23,7 +25,7 @@ internal sealed record TableCopy(string Name, string Columns, long Bytes, double
         source.RowsAsync(
             $"""
             SELECT c.oid::regclass::text,
-              coalesce((SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM pg_attribute
+              coalesce((SELECT string_agg(concat('"', replace(attname, '"', '""'), '"'), ', ' ORDER BY attnum) FROM pg_attribute
                         WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = ''), ''),
               coalesce(pg_table_size(c.oid), 0), c.reltuples::float8, x.filter
             FROM {Scope.Relations}

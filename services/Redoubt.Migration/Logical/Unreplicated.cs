@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Logical;
@@ -66,7 +67,7 @@ internal sealed class Unreplicated(ImportRun run)
         foreach (var table in tables)
         {
             if (refusal is not null && await target.ScalarAsync<bool>(
-                "SELECT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = $1::regclass)", cancellation, table.Name))
+                $"SELECT true FROM pg_trigger WHERE tgrelid = $1::regclass AND tgname <> '{Scope.OwnSchema}'", cancellation, table.Name))
             {
                 throw new MigrationException(
                     $"Table {table.Name} has triggers or foreign keys, which cannot be held on the target: {refusal}.");
@@ -90,7 +91,7 @@ internal sealed class Unreplicated(ImportRun run)
         var names = await source.TextsAsync(
             $"""
             SELECT c.oid::regclass::text FROM {Scope.Relations}
-            WHERE relkind = 'S' AND ({Scope.UserRelation} OR c.oid IN (SELECT unnest(extconfig) FROM pg_extension))
+            WHERE relkind = 'S' AND ({Scope.UserRelation} OR c.oid IN (SELECT unnest(extconfig) FROM pg_extension) AND NOT {Scope.Skipped})
             """,
             cancellation);
         foreach (string[] some in names.Chunk(200))
@@ -103,6 +104,10 @@ internal sealed class Unreplicated(ImportRun run)
         }
     }
 
+    /// <summary>Each after those that it reads.</summary>
+    public static async Task<IEnumerable<string>> PopulatedViewsAsync(NpgsqlConnection source, CancellationToken cancellation) =>
+        (await source.RowsAsync(Views, row => row.GetBoolean(1) ? row.GetString(0) : null, cancellation)).OfType<string>();
+
     /// <summary>While the source takes writes.</summary>
     public async Task CopyEarlyAsync(DatabaseRecord database, CancellationToken cancellation)
     {
@@ -114,11 +119,12 @@ internal sealed class Unreplicated(ImportRun run)
         await RefreshAsync(database, source, target, all: true, cancellation);
     }
 
-    /// <summary>When the source is locked, and the target has applied all its commits.</summary>
+    /// <summary>When the target has applied all commits. Only a locked source has jobs that would not run on both sides.</summary>
     public async Task CopyLastAsync(
-        DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)
+        DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, bool withJobs, CancellationToken cancellation)
     {
-        await ReplaceAsync(source, target, $"{TableCopy.OfExtension} OR {TableCopy.Unlogged}", cancellation);
+        string ofExtensions = withJobs ? TableCopy.OfExtension : TableCopy.OfExtensionButJobs;
+        await ReplaceAsync(source, target, $"{ofExtensions} OR {TableCopy.Unlogged}", cancellation);
         await LargeObjectsOf(database).CopyAsync(source, target, cancellation);
         await RefreshAsync(database, source, target, all: false, cancellation);
         await CopySequencesAsync(source, target, cancellation);
@@ -145,7 +151,15 @@ internal sealed class Unreplicated(ImportRun run)
             if (all || isLate || _refreshed.GetValueOrDefault((database.Slot, name)) != state)
             {
                 string refresh = $"REFRESH MATERIALIZED VIEW {name}{(isPopulated ? "" : " WITH NO DATA")}";
-                await target.ExecuteAsync($"BEGIN; {_settings[database.Slot]}; {refresh}; COMMIT", cancellation);
+                try
+                {
+                    await target.ExecuteAsync($"BEGIN; {_settings[database.Slot]}; {refresh}; COMMIT", cancellation);
+                }
+                catch (PostgresException e) when (!e.IsTransient)
+                {
+                    run.Require([Obstacle.Of(database.Name, $"materialized view {name}", $"cannot be refreshed: {e.MessageText}")]);
+                }
+
                 _refreshed[(database.Slot, name)] = Stopwatch.GetElapsedTime(began) < QuickRefresh ? "" : state;
             }
         }

@@ -16,7 +16,8 @@ public sealed class PhysicalSource
     public PhysicalSource(ServerUri uri, string volume)
     {
         Name = NameOf(volume);
-        _connectionString = new NpgsqlConnectionStringBuilder(uri.ToConnectionString()) { ApplicationName = Name }.ConnectionString;
+        _connectionString =
+            new NpgsqlConnectionStringBuilder(uri.ToConnectionString()) { ApplicationName = uri.ApplicationName(Name) }.ConnectionString;
         Server = new Server("source", _connectionString);
     }
 
@@ -66,7 +67,7 @@ public sealed class PhysicalSource
     /// <exception cref="MigrationException">One does not end.</exception>
     public async Task EndOtherSessionsAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
-        const string Others = "FROM pg_stat_activity WHERE application_name = $1 AND pid <> pg_backend_pid()";
+        const string Others = "FROM pg_stat_activity WHERE split_part(application_name, ' ', 1) = $1 AND pid <> pg_backend_pid()";
         await session.ExecuteAsync($"SELECT pg_terminate_backend(pid) {Others}", cancellation, Name);
         for (int looks = 0; await session.ScalarAsync<bool>($"SELECT EXISTS (SELECT {Others})", cancellation, Name); looks++)
         {

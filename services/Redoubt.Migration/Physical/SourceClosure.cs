@@ -27,7 +27,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
 
     private const string EndSessions = """
         SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
-        WHERE datname <> current_database() AND application_name <> $1 AND backend_type <> 'autovacuum worker'
+        WHERE datname <> current_database() AND split_part(application_name, ' ', 1) <> $1 AND backend_type <> 'autovacuum worker'
         """;
 
     private const string EndCatalogReaders = """
@@ -40,7 +40,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         """;
 
     /// <summary>Tells the user how to undo it.</summary>
-    public string Notice => "The source's databases refuse connections now. To reopen them, without what is written to the cluster, "
+    public string Notice => "The source's databases take no writes now. To reopen them, without what is written to the cluster, "
         + $"run this in its database \"{Database}\": {string.Join(' ', Reopen)}";
 
     /// <summary>The closure that this import has committed; null when the source is open.</summary>
@@ -106,7 +106,9 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         uint.Parse(xid, CultureInfo.InvariantCulture),
         database,
         [
-            .. closed.Select(name => $"ALTER DATABASE {Sql.Identifier(name)} ALLOW_CONNECTIONS true;"),
+            .. from name in closed
+               from change in (string[])["ALLOW_CONNECTIONS true", "RESET default_transaction_read_only", $"RESET {ClosedSource.State}"]
+               select $"ALTER DATABASE {Sql.Identifier(name)} {change};",
             $"ALTER DATABASE {Sql.Identifier(database)} RESET {Mark};",
         ]);
 

@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Physical;
@@ -49,6 +50,10 @@ internal sealed class TargetNeeds
         _needs[Build] = here => here == build ? null
             : new(true, $"The source's PostgreSQL is built differently ({build}) from the cluster's ({here}).", OtherImage);
         await AddLocalesAsync(session, DatabaseLocales, cancellation);
+        foreach (var (library, user) in await LoginLibraries.ListAsync(session, cancellation))
+        {
+            AddLibrary(library, $"A setting of {user} preloads the library {library}, which the cluster lacks.");
+        }
     }
 
     /// <summary>Notes the source's parameters that the cluster's user has not set. Its configuration files are not copied.</summary>
@@ -71,12 +76,7 @@ internal sealed class TargetNeeds
 
         foreach (string library in await session.TextsAsync(Libraries, cancellation))
         {
-            string path = Sql.Literal(library.Contains('/') ? library : "$libdir/" + library);
-            _needs.TryAdd(
-                $"SELECT max((pg_stat_file(replace({path}, '$libdir', setting) || suffix, true)).size) "
-                + "FROM pg_config, unnest(ARRAY['', '.so']) suffix WHERE name = 'PKGLIBDIR'",
-                size => size is not null ? null
-                    : new(true, $"{where} has functions in the library {library}, which the cluster lacks.", OtherImage));
+            AddLibrary(library, $"{where} has functions in the library {library}, which the cluster lacks.");
         }
 
         if (await session.ScalarAsync<bool>(UsesLz4, cancellation))
@@ -112,6 +112,15 @@ internal sealed class TargetNeeds
 
     private static bool IsNewer(string version, string than) =>
         Version.TryParse(version, out var a) && Version.TryParse(than, out var b) && a > b;
+
+    private void AddLibrary(string library, string problem)
+    {
+        string path = Sql.Literal(library.Contains('/') ? library : "$libdir/" + library);
+        _needs.TryAdd(
+            $"SELECT max((pg_stat_file(replace({path}, '$libdir', setting) || suffix, true)).size) "
+            + "FROM pg_config, unnest(ARRAY['', '.so']) suffix WHERE name = 'PKGLIBDIR'",
+            size => size is not null ? null : new(true, problem, OtherImage));
+    }
 
     /// <summary>A row without a version asks only for the locale to exist.</summary>
     private async Task AddLocalesAsync(NpgsqlConnection session, string query, CancellationToken cancellation)

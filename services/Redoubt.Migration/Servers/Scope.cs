@@ -11,9 +11,9 @@ public static class Scope
 
     public const string UserSchema = $"n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', '{OwnSchema}')";
 
-    /// <summary>The relation is one that <c>pg_dump</c> creates, not an extension.</summary>
+    /// <summary>The relation is one that <c>pg_dump</c> creates, not an extension, and it is not skipped.</summary>
     public const string UserRelation = $"""
-        {UserSchema} AND NOT EXISTS (
+        {UserSchema} AND NOT {Skipped} AND NOT EXISTS (
           SELECT FROM pg_depend e WHERE e.classid = 'pg_class'::regclass AND e.objid = c.oid AND e.deptype = 'e')
         """;
 
@@ -24,10 +24,14 @@ public static class Scope
     public const string Relations = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace";
 
     /// <summary>Lists the databases that move when none are named. Those of the hosting services admit no customer.</summary>
-    public const string Databases = """
+    public const string Databases = $"""
         SELECT datname::text FROM pg_database
         WHERE datallowconn AND datconnlimit <> -2 AND datname NOT IN
           ('template0', 'template1', 'rdsadmin', 'cloudsqladmin', 'alloydbadmin', 'azure_maintenance', 'azure_sys')
+          AND NOT starts_with(datname, '{OwnSchema}_')
         ORDER BY 1
         """;
+
+    /// <summary>The user leaves the relation out.</summary>
+    internal const string Skipped = $"c.oid IN (SELECT unnest(string_to_array(current_setting('{Skips.Parameter}', true), ' ')::oid[]))";
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using Npgsql;
 
 namespace Redoubt.Migration.Servers;
@@ -33,6 +34,8 @@ public sealed class Server(string role, string connectionString)
     /// <summary><c>source</c> or <c>target</c>.</summary>
     public string Role => role;
 
+    internal Skips Skips { get; init; } = Skips.None;
+
     /// <summary>Opens a session without timeouts. Every name outside <c>pg_catalog</c> needs its schema there.</summary>
     /// <param name="database">Null: that of the connection string.</param>
     /// <param name="cancellation">Ends the attempt.</param>
@@ -51,7 +54,8 @@ public sealed class Server(string role, string connectionString)
                 return await ConnectAsync(database, !isRecent, cancellation);
             }
         }
-        catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException or IOException or AuthenticationException)
+        catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException or IOException or AuthenticationException
+            or CryptographicException or UnauthorizedAccessException or ArgumentException)
         {
             throw new MigrationException(Refusal(e, database ?? _settings.Database ?? _settings.Username), e);
         }
@@ -85,7 +89,8 @@ public sealed class Server(string role, string connectionString)
 
     private async Task<NpgsqlConnection> ConnectAsync(string? database, bool isRecent, CancellationToken cancellation)
     {
-        bool isTcp = _settings.Host is not ['/' or '@', ..];
+        bool probes = _settings.Host is not ['/' or '@', ..] && (_settings.TcpKeepAlive || !_settings.ShouldSerialize("TCP Keepalive"));
+        static int Seconds(int given, int usual) => given > 0 ? given : usual;
         var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(connectionString)
         {
             Database = database ?? _settings.Database,
@@ -96,9 +101,9 @@ public sealed class Server(string role, string connectionString)
             ["Server Compatibility Mode"] = "NoTypeLoading",
 
             // Without a timeout, only these notice a peer that has vanished.
-            TcpKeepAlive = isTcp,
-            TcpKeepAliveTime = isTcp ? 15 : 0,
-            TcpKeepAliveInterval = isTcp ? 5 : 0,
+            TcpKeepAlive = probes,
+            TcpKeepAliveTime = probes ? Seconds(_settings.TcpKeepAliveTime, 15) : 0,
+            TcpKeepAliveInterval = probes ? Seconds(_settings.TcpKeepAliveInterval, 5) : 0,
         }.ConnectionString);
         try
         {
@@ -109,6 +114,7 @@ public sealed class Server(string role, string connectionString)
             {
                 string more = major >= 17 ? "SET transaction_timeout = 0; " : "";
                 await connection.ExecuteAsync(more + "SET idle_session_timeout = 0", cancellation);
+                await Skips.MarkAsync(connection, cancellation);
             }
 
             return connection;
@@ -136,9 +142,11 @@ public sealed class Server(string role, string connectionString)
             PostgresException e => $"{subject} refused the session ({e.MessageText}); fix that and try again.",
             _ when error.Message.StartsWith("No password has been provided", StringComparison.Ordinal) =>
                 $"{subject} asks for the password of user \"{user}\"; put it into the URI.",
+            _ when error.GetBaseException() is CryptographicException or FileNotFoundException or UnauthorizedAccessException
+                or ArgumentException => $"A file for TLS to {this} cannot be used ({Cause(error)}); check sslrootcert, sslcert and sslkey.",
             _ when error is AuthenticationException || error.InnerException is AuthenticationException
                 || error.Message.Contains("SSL", StringComparison.Ordinal) =>
-                $"TLS to {this} failed ({Cause(error)}); check the URI's sslmode and sslrootcert.",
+                $"TLS to {this} failed ({Cause(error)}); check sslmode and sslrootcert, also in PG* variables.",
             _ => $"{subject} cannot be reached ({Cause(error)}); check the URI's host and port, listen_addresses and the firewall.",
         };
     }

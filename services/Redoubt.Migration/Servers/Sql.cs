@@ -46,6 +46,16 @@ public static class Sql
         this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) =>
         connection.RowsAsync(sql, row => row.GetString(0), cancellation, arguments);
 
+    /// <summary>The rows of a statement whose columns are all text. Null reads as empty.</summary>
+    public static Task<List<string[]>> TableAsync(
+        this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) => connection.RowsAsync(
+        sql, row => Enumerable.Range(0, row.FieldCount).Select(i => row.GetValue(i) as string ?? "").ToArray(), cancellation, arguments);
+
+    /// <summary>The first two columns, which are the OIDs of a catalog and of its row.</summary>
+    internal static (uint Class, uint Id) Address(this NpgsqlDataReader row) => (row.GetFieldValue<uint>(0), row.GetFieldValue<uint>(1));
+
+    internal static bool IsSuperuser(this NpgsqlConnection connection) => connection.PostgresParameters["is_superuser"] == "on";
+
     public static NpgsqlCommand Command(this NpgsqlConnection connection, string sql, params object[] arguments)
     {
         var command = new NpgsqlCommand(sql, connection);

@@ -15,7 +15,9 @@ internal sealed record ComparedTable(
     private const string Tables = $"""
         SELECT c.oid, format('%I.%I', nspname, relname),
           ARRAY(SELECT quote_ident(attname) FROM pg_attribute
-            WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' ORDER BY attname),
+            WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v'
+              AND NOT (attgenerated = 's' AND replace(format('column %s.%I', c.oid::regclass, attname), '"', '') = ANY ($1))
+            ORDER BY attname),
           greatest(reltuples, pg_relation_size(c.oid) / 400)::int8
         FROM {Scope.Relations} WHERE {Scope.ReplicatedTable} ORDER BY 2
         """;
@@ -74,7 +76,12 @@ internal sealed record ComparedTable(
     private string Bucket => $"pg_catalog.hashtext({Text(Key.Count == 0 ? Columns : Key.Select(column => column.Name))}) & $1";
 
     /// <summary>The tables of a database whose rows are replicated, by name.</summary>
-    public static async Task<List<ComparedTable>> ListAsync(NpgsqlConnection connection, string encoding, CancellationToken cancellation)
+    /// <param name="connection">In that database.</param>
+    /// <param name="encoding">In which the text of values is hashed.</param>
+    /// <param name="unlike">What the two versions may compute differently, without quotes. Such a generated column is left out.</param>
+    /// <param name="cancellation">Ends the statements.</param>
+    public static async Task<List<ComparedTable>> ListAsync(
+        NpgsqlConnection connection, string encoding, string[] unlike, CancellationToken cancellation)
     {
         var keys = (await connection.RowsAsync(
             Keys,
@@ -85,7 +92,7 @@ internal sealed record ComparedTable(
             Tables,
             row => new ComparedTable(
                 row.GetString(1), row.GetFieldValue<string[]>(2), [.. keys[row.GetFieldValue<uint>(0)]], row.GetInt64(3), encoding),
-            cancellation);
+            cancellation, [unlike]);
     }
 
     private static string Text(IEnumerable<string> columns) =>

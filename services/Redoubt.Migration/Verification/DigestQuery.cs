@@ -4,7 +4,8 @@ namespace Redoubt.Migration.Verification;
 
 /// <summary>
 /// The statement behind <see cref="SchemaDigest"/>. It hashes catalog rows, because the functions that print definitions lock tables.
-/// What VACUUM, ANALYZE, TRUNCATE, REINDEX and REFRESH change is left out, and so are temporary objects.
+/// What VACUUM, ANALYZE, TRUNCATE, REINDEX and REFRESH change is left out, and so are temporary objects. Roles, owners,
+/// privileges and settings are carried over, so they do not count either.
 /// </summary>
 internal static class DigestQuery
 {
@@ -14,11 +15,16 @@ internal static class DigestQuery
     /// <summary>Before PostgreSQL 17 an expression keeps its place in its statement, which REINDEX CONCURRENTLY erases.</summary>
     private const string Places = "':(stmt_)?(location|len) -?[0-9]+'";
 
+    private const string WithoutRights = """
+        (to_jsonb(x) - '{proowner, proacl, typowner, typacl, oprowner, opcowner, opfowner, collowner, conowner, stxowner, cfgowner,
+          dictowner, extowner, evtowner, fdwowner, fdwacl, srvowner, srvacl, lanowner, lanacl, pubowner}'::text[])::text
+        """;
+
     private const string RelationParts = $"""
-        SELECT c.oid, ROW(c.oid, relowner, relam, relkind, relpersistence, relrowsecurity, relforcerowsecurity, relreplident, reloptions,
-          coalesce(relacl, acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::"char", relowner)), relpartbound)::text FROM pg_class c
+        SELECT c.oid, ROW(c.oid, relam, relkind, relpersistence, relrowsecurity, relforcerowsecurity, relreplident, reloptions,
+          relpartbound)::text FROM pg_class c
         UNION ALL SELECT attrelid, ROW(attnum, attname, atttypid, atttypmod, attcollation, attnotnull, attidentity, attgenerated,
-          attstorage, attcompression, attstattarget, attoptions, attfdwoptions, attacl)::text
+          attstorage, attcompression, attstattarget, attoptions, attfdwoptions)::text
           FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped AND attrelid >= 16384
         UNION ALL SELECT indrelid, ROW(relname, relam, reloptions, indisunique, indisprimary, indimmediate, indisreplident, indkey,
           indcollation, indclass, indoption, indexprs, indpred)::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indisvalid
@@ -36,23 +42,20 @@ internal static class DigestQuery
         """;
 
     private const string OtherParts = $"""
-        SELECT n.tableoid, n.oid, n::text FROM pg_namespace n WHERE {Scope.UserSchema}
-        UNION ALL SELECT x.tableoid, x.oid, x::text FROM types x
+        SELECT n.tableoid, n.oid, nspname::text FROM pg_namespace n WHERE {Scope.UserSchema}
+        UNION ALL SELECT x.tableoid, x.oid, {WithoutRights} FROM types x
         UNION ALL SELECT x.tableoid, x.oid, e::text FROM types x JOIN pg_enum e ON enumtypid = x.oid
         UNION ALL SELECT x.tableoid, x.oid, k::text FROM types x JOIN pg_constraint k ON contypid = x.oid
         UNION ALL SELECT x.tableoid, x.oid, a::text FROM pg_proc x JOIN pg_aggregate a ON aggfnoid = x.oid
           WHERE {Created} AND pronamespace IN (TABLE schemas)
         UNION ALL SELECT 'pg_ts_config'::regclass, mapcfg, x::text FROM pg_ts_config_map x WHERE mapcfg >= 16384
-        UNION ALL SELECT x.tableoid, x.oid, x::text FROM publications x
+        UNION ALL SELECT x.tableoid, x.oid, {WithoutRights} FROM publications x
         UNION ALL SELECT x.tableoid, x.oid, r::text FROM publications x JOIN pg_publication_rel r ON prpubid = x.oid
         UNION ALL SELECT x.tableoid, x.oid, d::text FROM publications x JOIN pg_depend d ON (refclassid, refobjid) = (x.tableoid, x.oid)
           WHERE classid = to_regclass('pg_publication_namespace')
         UNION ALL SELECT 'pg_foreign_server'::regclass, srvid, x::text FROM pg_user_mappings x
         """;
 
-    /// <summary>
-    /// A cutover locks writers out with the database's privileges and default_transaction_read_only, so these do not count.
-    /// </summary>
     private const string NamedParts = $"""
         SELECT 'the comment on ' || pg_describe_object(classoid, objoid, objsubid), description
           FROM pg_description, pg_identify_object(classoid, objoid, 0) o
@@ -60,14 +63,7 @@ internal static class DigestQuery
             AND coalesce(o.schema, o.name, '') !~ '^(pg_temp|{Scope.OwnSchema}$)'
         UNION ALL SELECT 'the security label on ' || pg_describe_object(classoid, objoid, objsubid), provider || ' ' || label
           FROM pg_seclabel WHERE classoid <> 'pg_largeobject'::regclass
-        UNION ALL SELECT 'the database', ROW(oid, datdba)::text FROM pg_database WHERE datname = current_database()
-        UNION ALL SELECT 'the setting ' || split_part(setting, '=', 1), ROW(setdatabase, setrole, setting)::text
-          FROM pg_db_role_setting, unnest(setconfig) setting
-          WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
-            AND setting !~ '^default_transaction_read_only='
-        UNION ALL SELECT 'role ' || rolname, ROW(oid, rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolreplication, rolbypassrls,
-          ARRAY(SELECT DISTINCT roleid FROM pg_auth_members WHERE member = x.oid ORDER BY 1))::text
-          FROM pg_roles x WHERE {Created} AND rolname NOT LIKE {Scope.OwnNames}
+        UNION ALL SELECT 'the database', oid::text FROM pg_database WHERE datname = current_database()
         """;
 
     /// <summary>Catalogs whose whole rows count, with the column that holds the schema.</summary>
@@ -76,7 +72,7 @@ internal static class DigestQuery
         ("pg_proc", "pronamespace"), ("pg_operator", "oprnamespace"), ("pg_opclass", "opcnamespace"), ("pg_opfamily", "opfnamespace"),
         ("pg_collation", "collnamespace"), ("pg_conversion", "connamespace"), ("pg_statistic_ext", "stxnamespace"),
         ("pg_ts_config", "cfgnamespace"), ("pg_ts_dict", "dictnamespace"), ("pg_ts_parser", "prsnamespace"),
-        ("pg_ts_template", "tmplnamespace"), ("pg_extension", null), ("pg_cast", null), ("pg_default_acl", null),
+        ("pg_ts_template", "tmplnamespace"), ("pg_extension", null), ("pg_cast", null),
         ("pg_event_trigger", null), ("pg_foreign_data_wrapper", null), ("pg_foreign_server", null), ("pg_language", null),
         ("pg_transform", null), ("pg_am", null), ("pg_amop", null), ("pg_amproc", null),
     ];
@@ -90,7 +86,7 @@ internal static class DigestQuery
         parts (class, id, body) AS (
           SELECT c.tableoid, id, regexp_replace(body, {Places}, '', 'g')
             FROM ({RelationParts}) p (id, body) JOIN ({Scope.Relations}) ON c.oid = id
-            WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f', 'c') AND {Scope.UserSchema}
+            WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f', 'c') AND {Scope.UserSchema} AND NOT {Scope.Skipped}
           UNION ALL {OtherParts}
           {string.Concat(Catalogs.Select(WholeRows))}),
         objects (name, body, storage) AS (
@@ -107,6 +103,6 @@ internal static class DigestQuery
         """;
 
     private static string WholeRows((string Name, string? Schema) catalog) =>
-        $" UNION ALL SELECT x.tableoid, x.oid, x::text FROM {catalog.Name} x WHERE {Created}"
+        $" UNION ALL SELECT x.tableoid, x.oid, {WithoutRights} FROM {catalog.Name} x WHERE {Created}"
         + (catalog.Schema is null ? "" : $" AND {catalog.Schema} IN (TABLE schemas)");
 }

@@ -30,13 +30,15 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
             await using var from = await Side.OpenAsync(source, database, cancellation);
             await using var to = await Side.OpenAsync(target, database, cancellation);
             string encoding = from.Encoding == to.Encoding ? from.Encoding : "UTF8"; // not every byte of WIN1252 has a character
-            var copies = (await to.TablesAsync(encoding, cancellation)).ToDictionary(table => table.Name);
+            string[] unlike = await from.UnlikeAsync(to, cancellation);
+            var copies = (await to.TablesAsync(encoding, unlike, cancellation)).ToDictionary(table => Statements.Plain(table.Name));
             await catchUp(database, cancellation);
-            var originals = await from.TablesAsync(encoding, cancellation);
+            var originals = await from.TablesAsync(encoding, unlike, cancellation);
             await from.ShareSearchPathAsync(to, cancellation);
             foreach (var table in originals.TakeWhile(_ => differences.Count <= Limit))
             {
-                if (!copies.Remove(table.Name, out var copy) || !copy.Columns.SequenceEqual(table.Columns))
+                if (!copies.Remove(Statements.Plain(table.Name), out var copy)
+                    || !copy.Columns.Select(Statements.Plain).SequenceEqual(table.Columns.Select(Statements.Plain)))
                 {
                     differences.Add(new RowDifference(database, table.Name, "", DifferenceKind.Table));
                     continue;

@@ -20,6 +20,19 @@ public sealed class SchemaDigest
     public static async Task<SchemaDigest> ReadAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         new(await connection.TextsAsync(DigestQuery.Text, cancellation));
 
+    /// <summary>Changes with any row of the database's own catalogs. It is much quicker to read than a digest.</summary>
+    public static async Task<string?> VersionAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        const string Scans = """
+            SELECT string_agg('SELECT xmin FROM ' || relname, ' UNION ALL ') FROM pg_class WHERE relnamespace = 11 AND relkind = 'r'
+              AND NOT relisshared AND relname !~ '^pg_(statistic$|statistic_ext_data|largeobject)' AND has_table_privilege(oid, 'SELECT')
+            """;
+        return await connection.ScalarAsync<string>(
+            "SELECT concat_ws(' ', count(*), sum(xmin::text::int8), (SELECT sum(hashtextextended(m::text, 0)) FROM pg_user_mappings m)) "
+            + $"FROM ({await connection.ScalarAsync<string>(Scans, cancellation)}) versions",
+            cancellation);
+    }
+
     /// <summary>Reads what <see cref="ToString"/> wrote.</summary>
     public static SchemaDigest Parse(string text) => new(text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 

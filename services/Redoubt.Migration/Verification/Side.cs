@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Verification;
@@ -43,10 +44,19 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
         }
     }
 
+    public int Major => connection.PostgreSqlVersion.Major;
+
     public string Encoding => connection.PostgresParameters["server_encoding"];
 
-    public Task<List<ComparedTable>> TablesAsync(string encoding, CancellationToken cancellation) =>
-        GuardAsync(() => ComparedTable.ListAsync(connection, encoding, cancellation));
+    public Task<List<ComparedTable>> TablesAsync(string encoding, string[] unlike, CancellationToken cancellation) =>
+        GuardAsync(() => ComparedTable.ListAsync(connection, encoding, unlike, cancellation));
+
+    /// <summary>The objects whose text the other side's version may fold or stem differently.</summary>
+    public async Task<string[]> UnlikeAsync(Side other, CancellationToken cancellation)
+    {
+        var affected = await GuardAsync(() => TextChanges.FindAsync(connection, Major, other.Major, hasOtherUnicode: true, cancellation));
+        return [.. affected.Select(one => one.Name.Replace("\"", "", StringComparison.Ordinal))];
+    }
 
     /// <summary>Gives both sides the same path, because it changes how a <c>regclass</c> prints. No catalog query may follow.</summary>
     public async Task ShareSearchPathAsync(Side other, CancellationToken cancellation)

@@ -19,7 +19,7 @@ internal static class LogicalImport
     {
         Check, Begin, CopyRoles, Claim, CopyRows, BuildIndexes, Subscribe, RecordFollowing, Verify,
         Prepare, RecordLock, Lock, Drain, Unlock, RemoveReverse, RecordSwitch, Open, ReleaseSource, Reverse,
-        RecordCancel, ClearTarget, ClearSource, RecordCancelled, Abandon,
+        RecordCancel, ClearTarget, ClearSource, RecordCancelled, Abandon, RecordSkips, Resume,
     }
 
     /// <summary>No step means that it follows the source, or has ended.</summary>
@@ -32,6 +32,8 @@ internal static class LogicalImport
         { Stage: Stage.None, IsChecked: false } => [Step.Check],
         { Stage: Stage.None } => view.Goal == ImportGoal.Check ? [] : [Step.Begin],
         { Stage: Stage.Copying or Stage.Following, Goal: ImportGoal.Cancel } => [Step.RecordCancel],
+        { Stage: Stage.Copying or Stage.Following, HasNewSkips: true } => [Step.RecordSkips],
+        { Stage: Stage.Copying or Stage.Following, HasFailure: true } => view.IsFailed ? [] : [Step.Resume],
 
         // A database is finished before the next begins, so that only one slot holds WAL back.
         { Stage: Stage.Copying, HasRoles: false } => [Step.CopyRoles],
@@ -92,6 +94,14 @@ internal static class LogicalImport
 
         /// <summary>The present request was refused.</summary>
         public bool IsRefused { get; init; }
+
+        /// <summary>The copy has stopped at an error that does not pass by itself.</summary>
+        public bool HasFailure { get; init; }
+
+        /// <summary>That was under the present request.</summary>
+        public bool IsFailed { get; init; }
+
+        public bool HasNewSkips { get; init; }
 
         public bool IsVerifyDue { get; init; }
 

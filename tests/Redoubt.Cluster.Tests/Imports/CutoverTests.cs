@@ -27,8 +27,9 @@ public sealed class CutoverTests
         await writer.AdvancesAsync();
         await import.AssertEqualAsync();
         await Assert.ThrowsAsync<PostgresException>(() => import.Other.ExecuteAsync(Insert, Database));
-        var shutOut = await Assert.ThrowsAsync<PostgresException>(() => import.Other.OpenAsync(Database, "reader"));
-        Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, shutOut.SqlState);
+        var shutOut = await Assert.ThrowsAsync<PostgresException>(
+            () => import.Other.ExecuteAsync("BEGIN READ WRITE; UPDATE customers SET mood = NULL; COMMIT", Database, "reader"));
+        Assert.Equal(PostgresErrorCodes.ReadOnlySqlTransaction, shutOut.SqlState);
 
         await import.ReachAsync(ImportGoal.Rollback, ImportPhases.RolledBack);
         await writer.AdvancesAsync();
@@ -188,8 +189,8 @@ public sealed class CutoverTests
         await import.UntilAsync("the stall", r => r.Problem?.Contains("does not apply", StringComparison.Ordinal) == true);
         await import.Other.ExecuteAsync($"SELECT pg_drop_replication_slot('{slot}'); {Insert}");
         await import.Cluster.ExecuteAsync($"BEGIN READ WRITE; ALTER SUBSCRIPTION {slot} ENABLE; COMMIT");
-        await import.UntilAsync("the failure", r => r.Phase == ImportPhases.Failed);
-        Assert.Contains("lost the replication slot", await import.RefusalAsync(), StringComparison.Ordinal);
+        var failed = await import.UntilAsync("the failure", r => r.Phase == ImportPhases.Failed);
+        Assert.Contains("lost the replication slot", failed.Problem, StringComparison.Ordinal);
 
         // Somebody else makes it again, and the worker goes on after a gap.
         await import.Other.ExecuteAsync($"SELECT pg_create_logical_replication_slot('{slot}', 'pgoutput')");

@@ -159,17 +159,18 @@ internal static class Everything
     }
 
     /// <summary>
-    /// The lines of a plain dump with the database's own properties. Each table's rows are sorted, and comments are left out.
+    /// The lines of a plain dump with the database's own properties. Each table's rows are sorted.
+    /// Comments and the fence of an old server are left out.
     /// </summary>
     /// <param name="bin">The folder of a <c>pg_dump</c> that is at least as new as the server.</param>
     /// <param name="uri">Of the database.</param>
     public static async Task<List<string>> DumpAsync(string bin, string uri)
     {
-        var dump = await Tool.RunAsync(Path.Combine(bin, "pg_dump"), ["--create", uri]);
+        var dump = await Tool.RunAsync(Path.Combine(bin, "pg_dump"), ["--create", "--exclude-schema=redoubt_import", uri]);
         Assert.True(dump.ExitCode == 0, dump.Error);
         List<string> lines = [];
         int rows = -1;
-        foreach (string line in dump.Output.Split('\n'))
+        foreach (string line in dump.Output.Split('\n').Where(line => line.Split(' ') is not ["CREATE", "TRIGGER", "redoubt_import", ..]))
         {
             if (rows >= 0 && line == @"\.")
             {

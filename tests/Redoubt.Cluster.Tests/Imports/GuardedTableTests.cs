@@ -48,6 +48,6 @@ public sealed class GuardedTableTests
         Assert.Equal(0, await owner.ScalarAsync<long>("SELECT count(*) FROM secrets", default));
 
         // The index is built plainly, before any change is applied.
-        Assert.Matches("(?s)CREATE INDEX events_n_idx .*CREATE SUBSCRIPTION", await File.ReadAllTextAsync(target.Postgres.LogFile));
+        Assert.Matches("(?s)CREATE INDEX .events_n_idx. .*CREATE SUBSCRIPTION", await File.ReadAllTextAsync(target.Postgres.LogFile));
     }
 }

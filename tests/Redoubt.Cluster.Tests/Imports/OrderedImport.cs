@@ -16,19 +16,34 @@ internal abstract class OrderedImport
     public async Task<ImportReport> ReachAsync(ImportGoal goal, string phase)
     {
         Ask(goal);
-        var report = await UntilAsync(phase, r => r.Phase == phase || r.Refusal is not null);
-        Assert.True(report.Refusal is null, report.Refusal);
+        var report = await UntilAsync(phase, r => r.Phase == phase || r.Refusal is not null || r.Phase == ImportPhases.Failed);
+        Assert.True(report.Refusal is null && report.Phase == phase, report.Refusal ?? report.Problem);
         return report;
     }
 
     /// <summary>Asks for a cutover that must be refused; the result is why.</summary>
-    public async Task<string> RefusalAsync()
+    public async Task<string> RefusalAsync(ImportGoal goal = ImportGoal.Cutover)
     {
-        Ask(ImportGoal.Cutover);
+        Ask(goal);
         var report = await UntilAsync(
-            "a refusal", r => r.Refusal is not null || r.Phase is ImportPhases.Complete or ImportPhases.Reversing);
+            "a refusal", r => r.Refusal is not null || r.IsSettled || (goal, r.Phase) is (ImportGoal.Cutover, ImportPhases.Reversing));
         return report.Refusal ?? throw new InvalidOperationException("The cutover has succeeded.");
     }
+
+    /// <summary>Runs a check, and returns what blocks.</summary>
+    public async Task<List<ImportFinding>> ObstaclesAsync()
+    {
+        Ask(ImportGoal.Check);
+        var report = await UntilAsync("the check", r => r.IsSettled);
+        Assert.True(report.Findings is not null, report.Refusal);
+        return [.. report.Findings.Where(finding => finding.Blocks)];
+    }
+
+    /// <summary>Adds names for the next request.</summary>
+    public void Skip(params IEnumerable<string?> names) => Order = Order with { Skip = [.. Order.Skip ?? [], .. names.OfType<string>()] };
+
+    public Task<ImportReport> WarningAsync(string words) =>
+        UntilAsync(words, r => r.Warnings?.Any(warning => warning.Contains(words, StringComparison.Ordinal)) == true);
 
     public async Task<ImportVerification> VerifyAsync()
     {

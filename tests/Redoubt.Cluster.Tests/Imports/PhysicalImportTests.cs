@@ -52,7 +52,8 @@ public sealed partial class PhysicalImportTests
         long acknowledged = long.Parse(Processed().Match(bench.Output).Groups[1].Value, CultureInfo.InvariantCulture);
         Assert.InRange(long.Parse((await rig.SqlAsync("SELECT count(*) FROM pgbench_history", "bank"))!, CultureInfo.InvariantCulture),
             Math.Max(1, acknowledged), acknowledged + 2);
-        Assert.Equal("55000", (await Assert.ThrowsAsync<PostgresException>(() => source.OpenAsync("bank"))).SqlState);
+        const string Late = "BEGIN READ WRITE; DELETE FROM pgbench_history; COMMIT";
+        Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => source.ExecuteAsync(Late, "bank"))).SqlState);
         Assert.Equal("off 1/23 9", await rig.SqlAsync(
             "SELECT concat_ws(' ', current_setting('data_checksums'), pg_replication_origin_progress('feed', false), max(n)) FROM counters",
             Everything.Database));

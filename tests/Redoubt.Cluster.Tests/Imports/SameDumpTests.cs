@@ -13,7 +13,8 @@ public sealed class SameDumpTests
         CREATE TABLE audit (id serial PRIMARY KEY, tag text);
         ALTER TABLE audit OWNER TO admin;
         CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN
-          IF tg_tag <> ''DROP PUBLICATION'' THEN INSERT INTO public.audit (tag) VALUES (tg_tag); END IF; END';
+          IF session_user = ''postgres'' OR tg_tag ~ ''^(CREATE|ALTER) PUBLICATION''
+          THEN INSERT INTO public.audit (tag) VALUES (tg_tag); END IF; END';
         CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
         """;
 

@@ -15,7 +15,8 @@ public sealed class SchemaDigestTests
         CREATE FUNCTION pg_temp.f() RETURNS int LANGUAGE sql AS 'SELECT 1'
         """,
         "ALTER TABLE tally ADD x int; ALTER TABLE tally DROP x", "ALTER TABLE tally RENAME n TO m; ALTER TABLE tally RENAME m TO n",
-        "GRANT ALL ON tally, tickets TO reader; REVOKE ALL ON tally, tickets FROM reader",
+        "CREATE ROLE newcomer IN ROLE readers; ALTER DATABASE everything SET work_mem = '9MB'; ALTER FUNCTION half OWNER TO newcomer",
+        "GRANT ALL ON tally, tickets TO reader; GRANT ALL ON SCHEMA sales TO reader; REVOKE ALL ON TYPE mood FROM PUBLIC",
         "CREATE PUBLICATION redoubt_import_1 FOR TABLE customers; CREATE ROLE redoubt_import_1",
         "REVOKE CONNECT ON DATABASE everything FROM PUBLIC; ALTER DATABASE everything SET default_transaction_read_only = on",
     ];
@@ -41,7 +42,6 @@ public sealed class SchemaDigestTests
         ("ALTER TABLE sales.orders DETACH PARTITION sales.orders_other", "table sales.orders_other was changed"),
         ("ALTER TABLE customers DISABLE TRIGGER touched", "table public.customers was changed"),
         ("ALTER POLICY own ON secrets USING (true)", "table public.secrets was changed"),
-        ("GRANT INSERT ON codes TO reader", "table public.codes was changed"),
         ("CREATE OR REPLACE VIEW glad AS SELECT id, name FROM customers", "view public.glad was changed"),
         ("ALTER SEQUENCE unused INCREMENT 2", "sequence public.unused was changed"),
         ("ALTER SEQUENCE unused OWNED BY counters.n", "sequence public.unused was changed"),
@@ -55,9 +55,6 @@ public sealed class SchemaDigestTests
         ("CREATE EXTENSION tcn", "extension tcn was created"),
         ("COMMENT ON COLUMN codes.code IS 'Short'", "the comment on column code of table public.codes was created"),
         ("CREATE PUBLICATION feed", "publication feed was created"),
-        ("ALTER DATABASE everything SET work_mem = '9MB'", "the setting work_mem was changed"),
-        ("CREATE ROLE newcomer", "role newcomer was created"),
-        ("GRANT readers TO newcomer", "role newcomer was changed"),
     ];
 
     [Theory]

@@ -23,11 +23,11 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
     private volatile ImportReport? _report;
     private CancellationTokenSource? _life;
 
-    public StockImport(SourceServer other, SourceServer cluster, string user = "postgres")
+    public StockImport(SourceServer other, SourceServer cluster, string user = "postgres", TimeSpan? stallLimit = null)
     {
         (Other, Cluster, Uri) = (other, cluster, other.Uri(user));
         Change(order => order with { Goal = ImportGoal.Rollback, ClusterAddress = $"127.0.0.1:{cluster.Port}" });
-        _running = RunAsync();
+        _running = RunAsync(stallLimit ?? TimeSpan.FromHours(1));
     }
 
     public SourceServer Other { get; }
@@ -77,7 +77,7 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
     {
         Assert.DoesNotContain(arguments, argument => argument.Contains("s3cret", StringComparison.Ordinal));
         var result = await Tool.RunAsync(
-            Path.Combine(Cluster.Postgres.BinFolder, "pg_dump"), arguments, null,
+            Path.Combine(Cluster.Postgres.BinFolder, "pg_dump"), arguments, Cluster.Postgres.DataFolder,
             new Dictionary<string, string> { ["PGPASSWORD"] = password ?? "" }, cancellation);
         return (result.ExitCode, result.Error, result.Output);
     }
@@ -129,14 +129,14 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
     }
 
     /// <summary>As in the agent, a runner has ended before the next begins. Two would undo each other's steps.</summary>
-    private async Task RunAsync()
+    private async Task RunAsync(TimeSpan stallLimit)
     {
         while (!_end.IsCancellationRequested)
         {
             using var life = _life = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
             try
             {
-                await new ImportRunner(this).RunAsync(life.Token);
+                await new ImportRunner(this) { StallLimit = stallLimit }.RunAsync(life.Token);
             }
             catch (OperationCanceledException) when (life.IsCancellationRequested)
             {

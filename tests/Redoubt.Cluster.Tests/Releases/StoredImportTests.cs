@@ -23,21 +23,23 @@ public sealed class StoredImportTests : IDisposable
             JsonNode.Parse(File.ReadAllText(Path.Combine(Fixture, name))), JsonNode.Parse(File.ReadAllText(Path.Combine(_folder, name))))));
     }
 
-    [Fact]
-    public async Task The_record_of_format_1_is_written_as_it_was_read_and_a_newer_one_is_refused()
+    [Theory]
+    [InlineData("import-format-1")]
+    [InlineData("import-format-2")]
+    public async Task A_record_is_written_as_it_was_read_and_a_newer_one_is_refused(string fixture)
     {
-        string stored = (await File.ReadAllTextAsync(Path.Combine(Fixture, "pg_global.comment"))).TrimEnd();
+        string stored = (await File.ReadAllTextAsync(Path.Combine(ReleaseFixture.Releases, fixture, "pg_global.comment"))).TrimEnd();
         await using var server = await SourceServer.StartAsync();
         await using var session = await server.OpenAsync();
         await server.ExecuteAsync($"COMMENT ON TABLESPACE pg_global IS '{stored}'");
         var record = await ImportRecord.LoadAsync(session, default);
 
-        await server.ExecuteAsync("COMMENT ON TABLESPACE pg_global IS 'redoubt import 2 {}'");
+        await server.ExecuteAsync("COMMENT ON TABLESPACE pg_global IS 'redoubt import 3 {}'");
         var refusal = await Assert.ThrowsAnyAsync<Exception>(() => ImportRecord.LoadAsync(session, default));
         Assert.Contains("newer release", refusal.Message, StringComparison.Ordinal);
 
         await record!.SaveAsync(session, default);
         const string Comment = "SELECT shobj_description(oid, 'pg_tablespace') FROM pg_tablespace WHERE spcname = 'pg_global'";
-        Assert.Equal(stored, await server.QueryAsync<string>(Comment));
+        Assert.Equal(stored.Replace("import 1 ", "import 2 ", StringComparison.Ordinal), await server.QueryAsync<string>(Comment));
     }
 }

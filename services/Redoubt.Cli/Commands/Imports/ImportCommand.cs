@@ -55,7 +55,8 @@ internal static class ImportCommand
         var reverse = SharedOptions.Reverse();
         string does = $"{SharedVerbs.Summary("import cutover")} "
             + "Returns when the target takes writes.";
-        return options.Make("cutover", does, "import cutover --reverse", [reverse, options.Address, options.Output], (parsed, cancel) =>
+        Option[] own = [reverse, options.Address, .. options.Skip.All, options.Output];
+        return options.Make("cutover", does, "import cutover --reverse", own, (parsed, cancel) =>
         {
             var order = options.Order(parsed, ImportGoal.Cutover) with { Reverse = parsed.GetValue(reverse) };
             return order is { Reverse: false, ClusterAddress: not null }
@@ -68,8 +69,8 @@ internal static class ImportCommand
     {
         var options = new ImportOptions();
         string does = SharedVerbs.Summary("import rollback");
-        return options.Make("rollback", does, "import rollback", [options.Output], (parsed, cancel) =>
-            CutOverAsync(options, parsed, ImportClient.NewOrder(ImportGoal.Rollback), cancel));
+        return options.Make("rollback", does, "import rollback", [.. options.Skip.All, options.Output], (parsed, cancel) =>
+            CutOverAsync(options, parsed, options.Order(parsed, ImportGoal.Rollback), cancel));
     }
 
     private static Command Cancel()
@@ -101,7 +102,7 @@ internal static class ImportCommand
             }
 
             await PhysicalStart.DiscardAsync(status, paths, cancel);
-            Print(status, isJson, [status.Outcome(NameOf(paths)), .. status.WarningLines()]);
+            Print(status, isJson, [(status with { PauseMs = null }).Outcome(NameOf(paths)), .. status.WarningLines()]);
             return 0;
         });
     }

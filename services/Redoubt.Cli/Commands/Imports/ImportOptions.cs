@@ -32,6 +32,8 @@ internal sealed class ImportOptions
 
     public OptionSet<string[]?> Databases { get; } = OptionSets.Databases();
 
+    public OptionSet<string[]?> Skip { get; } = OptionSets.Skip();
+
     public Option<bool> Physical { get; } = SharedOptions.Physical();
 
     public Option<int?> Postgres { get; } = new("--postgres")
@@ -49,7 +51,7 @@ internal sealed class ImportOptions
         try
         {
             string uri = ServerUri.WithFullPaths(UriArgument.Read(parsed.GetValue(option)!));
-            Environment.SetEnvironmentVariable("PGPASSWORD", null);
+            UriArgument.ClearVariables();
             return uri;
         }
         catch (FormatException e)
@@ -84,12 +86,13 @@ internal sealed class ImportOptions
         }
 
         bool isPhysical = parsed.IsGiven(Physical) && parsed.GetValue(Physical);
-        return isPhysical && databases is not null
-            ? throw new CliException("--physical copies all databases; leave --database out.", CliException.WrongUsage)
+        return isPhysical && (databases ?? Skip.Read(parsed)) is not null
+            ? throw new CliException("--physical copies all databases whole; leave --database and --skip out.", CliException.WrongUsage)
             : ImportClient.NewOrder(goal) with
             {
                 Method = isPhysical ? ImportMethod.Physical : ImportMethod.Logical,
                 Databases = databases,
+                Skip = Skip.Read(parsed),
                 ClusterAddress = parsed.IsGiven(Address) ? parsed.GetValue(Address) : null,
             };
     }

@@ -19,7 +19,7 @@ internal static class ImportStart
     {
         var options = new ImportOptions();
         string does = $"{SharedVerbs.Summary("import check")} Changes nothing, and needs no cluster.";
-        Option[] own = [options.From, .. options.Databases.All, options.Physical, options.Postgres, options.Output];
+        Option[] own = [options.From, .. options.Databases.All, .. options.Skip.All, options.Physical, options.Postgres, options.Output];
         return options.Make("check", does, "import check --from postgresql://admin@db.example.com/shop", own, async (parsed, cancel) =>
         {
             string uri = ImportOptions.Uri(parsed, options.From);
@@ -43,8 +43,8 @@ internal static class ImportStart
         var copies = new Option<int?>("--copies") { Description = "Number of storage copies of a new cluster: 6, 3 or 1 (default: 6)." };
         var port = new Option<int?>("--port") { Description = "Port of a new cluster (default: 5432, or the next free one)." };
         string does = $"{SharedVerbs.Summary("import start")} "
-            + "Returns when the copy is under way. Repeat it to change the password.";
-        Option[] own = [options.From, .. options.Databases.All, options.Physical, options.Postgres, copies, port];
+            + "Returns when the copy is under way. Repeat it to change the password, or to resume after a failure.";
+        Option[] own = [options.From, .. options.Databases.All, .. options.Skip.All, options.Physical, options.Postgres, copies, port];
         return options.Make("start", does, "import start --from postgresql://admin@db.example.com/shop", own, async (parsed, cancel) =>
         {
             string uri = ImportOptions.Uri(parsed, options.From);
@@ -69,7 +69,7 @@ internal static class ImportStart
         var options = new ImportOptions();
         string does = $"{SharedVerbs.Summary("export")} Returns when the copy is "
             + "under way; import status, verify, cutover and cancel do the rest. PostgreSQL restarts once, for wal_level = logical.";
-        Option[] own = [options.To, .. options.Databases.All, options.Address];
+        Option[] own = [options.To, .. options.Databases.All, .. options.Skip.All, options.Address];
         return options.Make("export", does, "export --to postgresql://postgres@127.0.0.1:5433/postgres", own, async (parsed, cancel) =>
         {
             string uri = ImportOptions.Uri(parsed, options.To);

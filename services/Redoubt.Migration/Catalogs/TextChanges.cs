@@ -1,23 +1,22 @@
 using System.Text.RegularExpressions;
 using Npgsql;
-using Redoubt.Compute.Collations;
-using Redoubt.Wal;
+using Redoubt.Migration.Servers;
 
-namespace Redoubt.Compute.Upgrades;
+namespace Redoubt.Migration.Catalogs;
 
 /// <summary>
-/// Finds what the new version would misread in one database, because it folds case, classifies characters or stems differently.
+/// Finds what another major version would misread in one database, because it folds case, classifies characters or stems differently.
 /// docs/internals/major-upgrade.md lists the changes.
 /// </summary>
-internal sealed partial class TextChanges
+public sealed partial class TextChanges
 {
     private const string DefaultCollation = "100";
 
     private const string Locale = """
-        SELECT datlocprovider::text, concat(datlocale), datctype, (pg_encoding_max_length(encoding) = 1)::text,
-               (unicode_version() <> $1 AND pg_encoding_to_char(encoding) = 'UTF8')::text,
-               concat((SELECT string_agg(oid::text, ' ') FROM pg_collation WHERE collprovider = 'b' AND colllocale <> 'C'))
-          FROM pg_database WHERE datname = current_database()
+        SELECT coalesce(j ->> 'datlocprovider', 'c'), j ->> 'datlocale', datctype::text, (pg_encoding_max_length(encoding) = 1)::text,
+               (pg_encoding_to_char(encoding) = 'UTF8')::text,
+               (SELECT string_agg(oid::text, ' ') FROM pg_collation k WHERE collprovider = 'b' AND to_jsonb(k) ->> 'colllocale' <> 'C')
+          FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()
         """;
 
     /// <summary>An index's OID or nothing, a description, expressions, and the names of operator classes or types.</summary>
@@ -53,19 +52,19 @@ internal sealed partial class TextChanges
         """;
 
     private readonly HashSet<string> _builtinCollations;
-    private readonly bool _search, _ltree, _unicode;
+    private readonly bool _stems, _search, _ltree, _unicode;
     private Dictionary<string, string[]> _functions = [];
     private ILookup<string, string> _sources = Array.Empty<string>().ToLookup(name => name);
 
-    private TextChanges(PgVersion from, string[] locale)
+    private TextChanges(int older, int newer, bool hasOtherUnicode, string[] locale)
     {
         var (provider, isSingleByte) = (locale[0], locale[3] == "true");
         bool isBuiltin = provider == "b" && locale[1] != "C", isAscii = provider != "i" && !isBuiltin && locale[2] is "C" or "POSIX";
         bool isTurkish = locale[2].StartsWith("tr", StringComparison.Ordinal) || locale[2].StartsWith("az", StringComparison.Ordinal);
-        _unicode = locale[4] == "true";
+        (_stems, _unicode) = (newer >= 18, hasOtherUnicode && locale[4] == "true");
         _builtinCollations = [.. locale[5].Split(' '), isBuiltin ? DefaultCollation : ""];
-        _search = (from < PgVersion.Pg19 && !isAscii && (provider != "c" || (isSingleByte && isTurkish))) || ChangesDefault;
-        _ltree = (from < PgVersion.Pg18 && !isAscii && (provider != "c" || !isSingleByte)) || ChangesDefault;
+        _search = (_stems && older < 19 && !isAscii && (provider != "c" || (isSingleByte && isTurkish))) || ChangesDefault;
+        _ltree = (_stems && older < 18 && !isAscii && (provider != "c" || !isSingleByte)) || ChangesDefault;
     }
 
     /// <summary>Whether the default collation uses PostgreSQL's own Unicode tables, and those have changed.</summary>
@@ -73,24 +72,30 @@ internal sealed partial class TextChanges
 
     /// <summary>The affected objects. <c>Index</c> is an index's OID, and empty for stored values and rules.</summary>
     public static async Task<List<(string Index, string Name)>> FindAsync(
-        NpgsqlConnection connection, PgVersion from, string oldUnicode, CancellationToken cancellation)
+        NpgsqlConnection connection, int from, int to, bool hasOtherUnicode, CancellationToken cancellation)
     {
-        var changes = new TextChanges(from, (await CollationCheck.QueryAsync(connection, Locale, oldUnicode, cancellation))[0]);
-        var candidates = await CollationCheck.QueryAsync(connection, Candidates, null, cancellation);
+        if (from == to)
+        {
+            return [];
+        }
+
+        string[] locale = (await connection.TableAsync(Locale, cancellation))[0];
+        var changes = new TextChanges(Math.Min(from, to), Math.Max(from, to), hasOtherUnicode, locale);
+        var candidates = await connection.TableAsync(Candidates, cancellation);
         if (candidates.Exists(row => row[2].Length > 0))
         {
-            var functions = await CollationCheck.QueryAsync(connection, Functions, null, cancellation);
+            var functions = await connection.TableAsync(Functions, cancellation);
             changes._functions = functions.ToDictionary(row => row[0]);
             changes._sources = functions.Where(row => row[2].Length > 0)
                 .ToLookup(row => row[1], row => row[2], StringComparer.OrdinalIgnoreCase);
         }
 
-        return [.. candidates.Where(row => MayHoldStems(row) || changes.AffectsClasses(row[3]) || changes.AffectsCalls(row[2]))
+        return [.. candidates.Where(row => changes.MayHoldStems(row) || changes.AffectsClasses(row[3]) || changes.AffectsCalls(row[2]))
             .Select(row => (row[0], row[1]))];
     }
 
     /// <summary>Nothing says which configuration has filled a column that is not generated.</summary>
-    private static bool MayHoldStems(string[] candidate) => candidate is ["", _, "", "tsvector"];
+    private bool MayHoldStems(string[] candidate) => _stems && candidate is ["", _, "", "tsvector"];
 
     private bool AffectsClasses(string names) => (_search && SearchClass().IsMatch(names))
         || (_ltree && names.Contains("ltree", StringComparison.Ordinal))
@@ -108,7 +113,7 @@ internal sealed partial class TextChanges
     {
         string text = source.Length > 0 ? Reachable(source) : name;
         isBuiltin |= source.Length > 0 && (ChangesDefault || BuiltinCollation().IsMatch(text));
-        return (source.Length > 0 ? StemmingCall().IsMatch(text) : !isSimple && StemmingCall().IsMatch(name + "("))
+        return (_stems && (source.Length > 0 ? StemmingCall().IsMatch(text) : !isSimple && StemmingCall().IsMatch(name + "(")))
             || (_search && SearchFunction().IsMatch(text))
             || (_unicode && UnicodeFunction().IsMatch(text))
             || (_unicode && isBuiltin && CaseFunction().IsMatch(text));
@@ -136,7 +141,7 @@ internal sealed partial class TextChanges
     [GeneratedRegex(@"\b(\w+)""?\s*\(")]
     private static partial Regex CalledName();
 
-    /// <summary>Each major version has new Snowball stemmers. 18 and 19 both change English and German words.</summary>
+    /// <summary>18 and 19 have new Snowball stemmers, and both change English and German words.</summary>
     [GeneratedRegex(
         @"(?:(?<!array_)to_tsvector|to_tsquery|\bts_(?:match_t[tq]|lexize|headline))""?\s*\((?!\s*'(?:pg_catalog\.)?simple')",
         RegexOptions.IgnoreCase)]

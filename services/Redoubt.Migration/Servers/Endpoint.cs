@@ -1,9 +1,8 @@
 using System.Globalization;
 using Npgsql;
 using Redoubt.Control.Imports;
-using Redoubt.Migration.Servers;
 
-namespace Redoubt.Migration.Logical;
+namespace Redoubt.Migration.Servers;
 
 /// <summary>The cluster or the other server, as the source or the target.</summary>
 internal sealed class Endpoint
@@ -21,11 +20,12 @@ internal sealed class Endpoint
     /// <param name="role"><c>source</c> or <c>target</c>.</param>
     /// <param name="connectionString">Npgsql's.</param>
     /// <param name="uri">Null for the cluster.</param>
-    public Endpoint(string role, string connectionString, ServerUri? uri)
+    /// <param name="skips">What its sessions do not count as the user's.</param>
+    public Endpoint(string role, string connectionString, ServerUri? uri, Skips skips)
     {
-        _settings = new NpgsqlConnectionStringBuilder(connectionString) { ApplicationName = ApplicationName };
+        _settings = new(connectionString) { ApplicationName = uri?.ApplicationName(ApplicationName) ?? ApplicationName };
         _settings.Options = $"{_settings.Options} {Options}".Trim();
-        Server = new Server(role, _settings.ConnectionString);
+        Server = new Server(role, _settings.ConnectionString) { Skips = skips };
         Uri = uri;
     }
 
@@ -33,6 +33,9 @@ internal sealed class Endpoint
 
     /// <summary>Null for the cluster.</summary>
     public ServerUri? Uri { get; }
+
+    /// <summary>Where PostgreSQL's user has the password or a TLS file, relative to the data directory. No base backup has it.</summary>
+    public static string PrivateFile(string name) => $"pg_stat_tmp/import.{name}";
 
     /// <summary>What a WAL sender gets at its start, so that no timeout of a role or database ends it.</summary>
     public static string SenderOptions(int major) =>
@@ -64,7 +67,7 @@ internal sealed class Endpoint
         {
             Database = database,
             Pooling = false,
-            Options = SenderOptions(major).Replace(Cents, "", StringComparison.Ordinal),
+            Options = $"{Uri?["options"]} {SenderOptions(major).Replace(Cents, "", StringComparison.Ordinal)}".Trim(),
         }.ConnectionString);
         await connection.OpenAsync(cancellation);
         return connection;
@@ -98,10 +101,13 @@ internal sealed class Endpoint
         Options = $"{_settings.Options} {SenderOptions(major)}",
     }.ConnectionString;
 
-    /// <summary>libpq's connection string for a program that runs beside the cluster, without the password.</summary>
-    public string Conninfo(string database) => Uri?.ToConninfo(database) ?? ServerUri.Conninfo(
-    [
-        ("host", _settings.Host!), ("port", _settings.Port.ToString(CultureInfo.InvariantCulture)), ("user", _settings.Username!),
-        ("dbname", database),
-    ]);
+    /// <summary>libpq's connection string for a process in the cluster's data directory, without the password.</summary>
+    public string Conninfo(string database, string application, string options)
+    {
+        var uri = Uri ?? ServerUri.Parse(ServerUri.Conninfo(
+            [("host", _settings.Host!), ("port", _settings.Port.ToString(CultureInfo.InvariantCulture)), ("user", _settings.Username!)]));
+        return uri.Files.Aggregate(uri, (moved, file) => moved.With(file.Parameter, PrivateFile(file.Parameter)))
+            .With("application_name", uri.ApplicationName(application)).With("connect_timeout", uri["connect_timeout"] ?? "10")
+            .With("options", $"{uri["options"]} {options}".Trim()).ToConninfo(database);
+    }
 }

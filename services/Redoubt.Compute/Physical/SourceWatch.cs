@@ -1,0 +1,44 @@
+using System.Diagnostics;
+using Npgsql;
+using Redoubt.Control.Imports;
+using Redoubt.Migration.Physical;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Compute.Physical;
+
+/// <summary>Tends the <see cref="ClosedSource"/> after a physical cutover, for as long as the import is ordered.</summary>
+internal sealed class SourceWatch(Func<PhysicalSource> source)
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10), Limit = TimeSpan.FromSeconds(20);
+    private (string? Request, long At)? _last;
+    private bool _hasSucceeded;
+
+    public IReadOnlyList<string> Warnings { get; private set; } = [];
+
+    /// <summary>Looks now and then, and once for each request.</summary>
+    public async Task LookAsync(ImportOrder order, CancellationToken cancellation)
+    {
+        if (_last is var (request, at) && request == order.Request
+            && (order.Goal == ImportGoal.Cancel || Stopwatch.GetElapsedTime(at) < Period))
+        {
+            return;
+        }
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(Limit);
+        try
+        {
+            Warnings = [.. (_hasSucceeded ? Warnings : []).Union(await ClosedSource.TendAsync(source(), limit.Token))];
+            _hasSucceeded = true;
+        }
+        catch (Exception e) when (e is MigrationException or NpgsqlException or FormatException or OperationCanceledException)
+        {
+            // A source that does not answer may be retired.
+            cancellation.ThrowIfCancellationRequested();
+            Warnings = _hasSucceeded || e is not Npgsql.PostgresException refused ? Warnings
+                : [$"The source may refuse logins, because it could not be fenced ({refused.MessageText}); give clients only the cluster."];
+        }
+
+        _last = (order.Request, Stopwatch.GetTimestamp());
+    }
+}

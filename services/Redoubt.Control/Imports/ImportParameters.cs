@@ -1,0 +1,35 @@
+using System.Globalization;
+using Redoubt.Control.Postgres;
+
+namespace Redoubt.Control.Imports;
+
+/// <summary>The limits that a cluster raises during a logical import or export, which takes one of each for every database.</summary>
+public static class ImportParameters
+{
+    /// <summary>How many it makes room for, beside PostgreSQL's defaults.</summary>
+    public const int Databases = 64;
+
+    private static readonly (string Name, int Default, int Since)[] Limits =
+    [
+        ("max_replication_slots", 10, 0), ("max_wal_senders", 10, 0), ("max_logical_replication_workers", 4, 0),
+        ("max_worker_processes", 8, 0), ("max_active_replication_origins", 10, 18),
+    ];
+
+    /// <summary>The value that a parameter has at least; 0 for one that is not raised.</summary>
+    public static int Least(string name) => Limits.Where(limit => limit.Name == name).Sum(limit => limit.Default + Databases);
+
+    /// <summary>The names that a major version has.</summary>
+    public static IEnumerable<string> Names(int major) => Limits.Where(limit => major >= limit.Since).Select(limit => limit.Name);
+
+    /// <summary>Sets those that are missing or lower.</summary>
+    public static void Raise(IDictionary<string, string> parameters, int major)
+    {
+        foreach (string name in Names(major))
+        {
+            if (!parameters.TryGetValue(name, out string? given) || ParameterValue.Number(given) < Least(name))
+            {
+                parameters[name] = Least(name).ToString(CultureInfo.InvariantCulture);
+            }
+        }
+    }
+}

@@ -1,0 +1,24 @@
+using Npgsql;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Catalogs;
+
+/// <summary>The libraries that roles and databases preload. PostgreSQL stores any name, and then refuses the logins.</summary>
+public static class LoginLibraries
+{
+    private const string Settings = """
+        SELECT setting, concat_ws(' in ', CASE setrole WHEN 0 THEN 'all roles' ELSE 'role ' || setrole::regrole END, 'database ' || datname)
+        FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+        """;
+
+    /// <summary>Each as <c>LOAD</c> takes it, with a phrase such as <c>role web</c>.</summary>
+    public static async Task<List<(string Library, string User)>> ListAsync(NpgsqlConnection session, CancellationToken cancellation) =>
+        [.. from row in await session.TableAsync(Settings, cancellation) from library in In(row[0]) select (library, row[1])];
+
+    /// <summary>Those of one element of <c>setconfig</c>.</summary>
+    internal static IEnumerable<string> In(string setting) =>
+        setting.Split('=', 2) is [("session_preload_libraries" or "local_preload_libraries") and var name, var list]
+            ? Statements.Elements(list).Where(file => file.Length > 0)
+                .Select(file => name[0] == 'l' && !file.Contains('/') ? $"$libdir/plugins/{file}" : file)
+            : [];
+}

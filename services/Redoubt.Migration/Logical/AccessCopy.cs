@@ -1,0 +1,148 @@
+using System.Collections.Concurrent;
+using Npgsql;
+using Redoubt.Migration.Checks;
+using Redoubt.Migration.Rights;
+using Redoubt.Migration.Servers;
+using static Redoubt.Orchestration.Imports.LogicalImport;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>Keeps the target's roles, settings, owners and privileges those of the source, in either direction.</summary>
+internal sealed class AccessCopy(ImportRun run)
+{
+    /// <summary>By slot: <see cref="Securable.Fingerprint"/> from before the last copy that has left no difference.</summary>
+    private readonly ConcurrentDictionary<string, string[]> _privileges = [];
+    private string? _roles;
+
+    private bool IsLocked => run.Record.Stage == Stage.Locked;
+
+    /// <summary>Copies the roles, and the privileges in some databases.</summary>
+    /// <param name="databases">They have their whole schema on the target.</param>
+    /// <param name="isFinal">A cutover follows, so the roles that the cluster had before are changed too.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <param name="fresh">A database that was just created on the target, and gets all its settings.</param>
+    /// <exception cref="MigrationException">Something cannot be carried over.</exception>
+    public async Task RunAsync(
+        IReadOnlyList<DatabaseRecord> databases, bool isFinal, CancellationToken cancellation, DatabaseRecord? fresh = null)
+    {
+        await using var source = await run.Source.OpenAsync(null, cancellation);
+        await using var target = await run.Target.OpenAsync(null, cancellation);
+        string fingerprint = await FingerprintAsync(source, cancellation);
+        string[] names = [.. run.Record.Databases.Where(d => d.Copy >= Copy.Filled || d == fresh).Select(database => database.Name)];
+        var carried = run.Carried() ?? await FirstCarriedAsync(source, target, names, cancellation);
+        if (fresh is not null)
+        {
+            carried = carried.Where(fact => !fact.Key.StartsWith(Skips.NameOf(fresh.Name, ""), StringComparison.Ordinal)).ToDictionary();
+        }
+
+        var record = run.Record;
+        var policy = new RolePolicy(names, [.. record.Roles ?? []], run.Skips)
+        {
+            IsShared = record.IsReversed ? await Emptiness.OthersAsync(run.Target.Server, names, cancellation) is [_, ..]
+                : record.ClusterIsSource,
+            Defers = !isFinal && record is { IsReversed: false, ClusterIsSource: false },
+            IsReversed = record.IsReversed,
+            IsHeld = fact => (fact.Role == source.UserName || fact.Role == target.UserName) && Holds.IsOfWorker(fact.Name)
+                && record.Databases.Exists(database => database.Name == fact.Database && database.Holds is not null),
+            Password = run.Source.Uri?.Password,
+        };
+        _roles = null;
+        var roles = new RoleCopy(source, target, policy, carried);
+        await roles.BeginAsync(cancellation);
+        if (policy.Created.Count != record.Roles?.Count)
+        {
+            record.Roles = [.. policy.Created];
+            await run.SaveAsync(cancellation);
+        }
+
+        await target.ExecuteAsync("COMMIT", cancellation);
+
+        // A dropped role goes only when every database has let go of it.
+        bool drops = record.Stage != Stage.Copying && roles.Dropped.Any();
+        List<Obstacle> found = [];
+        foreach (var database in drops ? record.Databases : databases)
+        {
+            found.AddRange(await CopyPrivilegesAsync(database, roles, cancellation));
+        }
+
+        await (drops && found.TrueForAll(one => one.Severity == Severity.Warning) ? roles.DropAsync(cancellation) : Task.CompletedTask);
+        var back = isFinal && !record.IsReversed ? Versions((await FactsAsync(target, names, cancellation)).Values) : null;
+        await run.SaveCarriedAsync(carried, back, cancellation);
+        record.Warnings = record.Warnings.FindAll(warning => !warning.StartsWith(RoleCopy.HiddenPasswords, StringComparison.Ordinal));
+        run.Require([.. roles.Found, .. found]);
+        _roles = fingerprint;
+    }
+
+    /// <summary>Whether the source's roles are as they were last copied.</summary>
+    public async Task<bool> HasRolesAsync(NpgsqlConnection source, CancellationToken cancellation) =>
+        _roles == await FingerprintAsync(source, cancellation);
+
+    /// <summary>Whether the owners and privileges in a database of the source are as they were last copied.</summary>
+    public async Task<bool> HasPrivilegesAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
+    {
+        string[] now = (await source.TableAsync(Securable.Fingerprint, cancellation))[0];
+        return _privileges.TryGetValue(database.Slot, out string[]? then) && (IsLocked || then[0] == now[0]) && then[1] == now[1];
+    }
+
+    /// <summary>Drops the roles that it has created, unless something else has come to need them.</summary>
+    public async Task DropRolesAsync(CancellationToken cancellation)
+    {
+        await using var target = await run.Target.OpenAsync(null, cancellation);
+        foreach (string name in run.Record.Roles ?? [])
+        {
+            if (await target.TryAsync($"DROP ROLE IF EXISTS {Sql.Identifier(name)}", cancellation) is { } error)
+            {
+                run.Warn($"Role \"{name}\" stays on the target: {error}.");
+            }
+        }
+    }
+
+    private static Dictionary<string, string> Versions(IEnumerable<RoleFact> facts) => facts.ToDictionary(f => f.Key, f => f.Version);
+
+    private static async Task<Dictionary<string, RoleFact>> FactsAsync(
+        NpgsqlConnection server, string[] databases, CancellationToken cancellation) =>
+        await RoleFact.ReadAsync(server, databases, await RoleFact.SeesPasswordsAsync(server, cancellation), cancellation);
+
+    private async Task<string> FingerprintAsync(NpgsqlConnection source, CancellationToken cancellation)
+    {
+        var facts = await FactsAsync(source, [.. run.Record.Databases.Select(database => database.Name)], cancellation);
+        return string.Join('\n', facts.Values.Select(fact => fact.Key + fact.Version).Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Release 0.3.0 has recorded nothing for the way back. Only the rights that the new server lacks count as changes.</summary>
+    private async Task<Dictionary<string, string>> FirstCarriedAsync(
+        NpgsqlConnection source, NpgsqlConnection target, string[] databases, CancellationToken cancellation)
+    {
+        if (!run.Record.IsReversed)
+        {
+            return [];
+        }
+
+        run.Record.Roles = null;
+        var (now, old) = (await FactsAsync(source, databases, cancellation), await FactsAsync(target, databases, cancellation));
+        var rights = old.Values.Where(fact => fact.IsRight && now.ContainsKey(RoleFact.KeyOf(fact.Role)));
+        return Versions(now.Values.UnionBy(rights, fact => fact.Key));
+    }
+
+    private async Task<List<Obstacle>> CopyPrivilegesAsync(DatabaseRecord database, RoleCopy roles, CancellationToken cancellation)
+    {
+        await using var source = await run.Source.OpenAsync(database.Name, cancellation);
+        await using var target = await run.Target.OpenAsync(database.Name, cancellation);
+        _privileges.TryRemove(database.Slot, out _);
+        string[] fingerprint = (await source.TableAsync(Securable.Fingerprint, cancellation))[0];
+        var copy = new PrivilegeCopy(source, target, run.Skips)
+        {
+            Foreign = roles.Foreign,
+            IsLocked = IsLocked || database.TargetLock.Exists(Holds.IsOfConnect),
+            HasStandIn = run.Record is { IsReversed: true, ClusterIsSource: false },
+        };
+        var found = await copy.RunAsync(cancellation);
+        found.AddRange(await PrivilegeCopy.LentAsync(source, roles.Stronger, cancellation));
+        if (found.TrueForAll(obstacle => obstacle.Severity == Severity.Warning))
+        {
+            _privileges[database.Slot] = fingerprint;
+        }
+
+        return found;
+    }
+}

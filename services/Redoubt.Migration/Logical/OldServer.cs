@@ -1,0 +1,55 @@
+using Npgsql;
+using Redoubt.Migration.Fencing;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Logical;
+
+/// <summary>A database that the writers have left. The sessions are in it.</summary>
+internal static class OldServer
+{
+    /// <summary>
+    /// Lets the clients log in again behind a <see cref="Fence"/>, because libpq tries no other host after a refused login. A database
+    /// that follows the new server always gets one: its statistics count the worker's writes too.
+    /// </summary>
+    /// <returns>The holds that are left.</returns>
+    public static async Task<List<Hold>> AdmitAsync(NpgsqlConnection old, List<Hold> locks, bool follows, CancellationToken cancellation)
+    {
+        if (follows || await Fence.HasClientsAsync(old, cancellation))
+        {
+            await Fence.RaiseAsync(old, admitsAdministrators: true, cancellation);
+        }
+
+        // A role may have been dropped since.
+        foreach (string statement in Holds.Release(locks.Where(Holds.IsOfConnect)))
+        {
+            await old.TryAsync(statement, cancellation);
+        }
+
+        return locks.FindAll(hold => !Holds.IsOfConnect(hold));
+    }
+
+    /// <summary>Warns of the writes since the last look.</summary>
+    /// <returns>Whether the record has changed.</returns>
+    public static async Task<bool> LookAsync(
+        ImportRun run, DatabaseRecord database, NpgsqlConnection old, bool follows, CancellationToken cancellation)
+    {
+        var before = (run.Record.Warnings, database.Writes, database.Files);
+        string warning = SourceWrites.Warning(database.Name);
+        var tables = await Fence.WrittenAsync(old, cancellation);
+        tables?.ForEach(table => run.Warn(SourceWrites.Warning(database.Name, table), isUrgent: true));
+        if (!run.Record.Warnings.Contains(warning))
+        {
+            long writes = follows ? await SourceWrites.CountLargeObjectsAsync(old, cancellation)
+                : await SourceWrites.CountAsync(old, cancellation);
+            long? files = follows ? null : await SourceWrites.FilesAsync(old, cancellation);
+            if (SourceWrites.HasGrown(database.Writes, writes) || (database.Files ?? files) != files)
+            {
+                run.Warn(warning, isUrgent: true);
+            }
+
+            (database.Writes, database.Files) = (writes, files);
+        }
+
+        return before != (run.Record.Warnings, database.Writes, database.Files);
+    }
+}

@@ -1,0 +1,229 @@
+using Npgsql;
+using Redoubt.Migration.Checks;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Rights;
+
+/// <summary>
+/// Makes the owners and privileges in a database those of the source. It compares the catalogs until no difference is left, because
+/// <c>GRANT</c> and <c>REVOKE</c> only warn when they do nothing, and one can undo another.
+/// </summary>
+/// <param name="source">In no transaction.</param>
+/// <param name="target">In no transaction.</param>
+/// <param name="skips">What the user leaves out.</param>
+internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection target, Skips skips)
+{
+    private const int MostRounds = 12, ChangesPerCommit = 50;
+
+    /// <summary>An object through which others act with its owner's rights: a function, or a view of what the owner cannot see.</summary>
+    private const string Lender = $"""
+        WITH me AS (SELECT oid, rolbypassrls FROM pg_roles WHERE rolname = $1),
+        objects (class, id) AS (
+          SELECT p.tableoid, p.oid FROM pg_proc p JOIN me ON me.oid = proowner JOIN pg_namespace n ON n.oid = pronamespace
+            WHERE prosecdef AND {Scope.UserSchema}
+          UNION SELECT c.tableoid, c.oid FROM {Scope.Relations} JOIN me ON me.oid = relowner JOIN pg_rewrite r ON ev_class = c.oid
+            JOIN pg_depend ON (classid, objid) = (r.tableoid, r.oid) JOIN pg_class t ON (t.tableoid, t.oid) = (refclassid, refobjid)
+            WHERE {Scope.UserRelation} AND (NOT pg_has_role(me.oid, t.relowner, 'USAGE')
+              OR t.relrowsecurity AND t.relforcerowsecurity AND NOT rolbypassrls))
+        SELECT min(pg_describe_object(class, id, 0)) FROM objects
+        WHERE NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (class, id, 'e'))
+        """;
+
+    private readonly Dictionary<string, PostgresException> _errors = [];
+    private List<string> _superusers = [], _targetSuperusers = [];
+
+    /// <summary>The target's own roles, whose privileges stay.</summary>
+    public IReadOnlySet<string> Foreign { get; init; } = new HashSet<string>();
+
+    /// <summary>The names of objects that a rehearsal could not create.</summary>
+    public IReadOnlyList<string> Missing { get; init; } = [];
+
+    /// <summary>A cutover has revoked CONNECT on one side.</summary>
+    public bool IsLocked { get; init; }
+
+    /// <summary>The source's user has stood in for the superusers of the target, as the owner of what an export has brought.</summary>
+    public bool HasStandIn { get; init; }
+
+    /// <summary>An obstacle for each role whose greater rights on the target others would get through its objects.</summary>
+    public static async Task<List<Obstacle>> LentAsync(NpgsqlConnection source, IEnumerable<string> roles, CancellationToken cancellation)
+    {
+        List<Obstacle> found = [];
+        foreach (string role in roles)
+        {
+            if (await source.ScalarAsync<string>(Lender, cancellation, role) is { } name)
+            {
+                found.Add(new(
+                    Severity.Blocker, "role", null,
+                    $"Role \"{role}\" is a superuser on the target or bypasses row security there, and {name} of database "
+                    + $"\"{source.Database}\" would lend that to its users.",
+                    "Give that role's objects to another on the source, with REASSIGN OWNED. Skipping the role accepts the greater rights.")
+                {
+                    Subject = RoleFact.KeyOf(role),
+                });
+            }
+        }
+
+        return found;
+    }
+
+    /// <returns>What still differs.</returns>
+    public async Task<List<Obstacle>> RunAsync(CancellationToken cancellation)
+    {
+        const string Superusers = "SELECT rolname::text FROM pg_roles WHERE rolsuper";
+        _superusers = await source.TextsAsync(Superusers, cancellation);
+        _targetSuperusers = await target.TextsAsync(Superusers, cancellation);
+        var absent = await Skips.FindAsync(source, [.. skips.Names, .. Missing], cancellation);
+        List<Securable> wanted = [];
+        foreach (var original in await Securable.ListAsync(source, cancellation))
+        {
+            wanted.AddRange(absent.Contains(original.Address) ? [] : [await SuccessorAsync(original, cancellation)]);
+        }
+
+        // A new owner takes the old one's privileges over, so the owners come first.
+        List<Change> left = [];
+        var present = await PresentAsync(cancellation);
+        foreach (var compare in (Func<IEnumerable<Change>>[])[() => Owners(wanted, present), () => Privileges(wanted, present)])
+        {
+            List<Change> changes = [], before;
+            for (int round = 0; round <= MostRounds; round++)
+            {
+                (before, changes) = (changes, [.. compare().Where(change => !skips.Has(source.Database, change.Subject))]);
+                if (changes.Count == 0 || round == MostRounds || changes.Select(c => c.Text).SequenceEqual(before.Select(c => c.Text)))
+                {
+                    break;
+                }
+
+                await ApplyAsync(changes, cancellation);
+                present = await PresentAsync(cancellation);
+            }
+
+            left.AddRange(changes);
+        }
+
+        return [.. left.Select(Describe).OfType<Obstacle>().DistinctBy(obstacle => obstacle.Subject ?? obstacle.Problem)];
+    }
+
+    private async Task<Dictionary<string, Securable>> PresentAsync(CancellationToken cancellation) =>
+        (await Securable.ListAsync(target, cancellation)).ToDictionary(securable => securable.Name);
+
+    /// <summary>A new version can give a function more arguments, as for pg_stat_statements_reset. Its name must be unique.</summary>
+    private async Task<Securable> SuccessorAsync(Securable original, CancellationToken cancellation)
+    {
+        const string Named = """
+            SELECT (pg_identify_object(p.tableoid, p.oid, 0)).identity FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
+            WHERE starts_with($1, format('"%s"."%s"(', nspname, proname))
+            """;
+        return original is { Kind: "ROUTINE", IsInstalled: true } && original.Privileges.Values.Any(bit => bit.IsHeld != bit.IsDefault)
+            && await target.TextsAsync(Named, cancellation, original.Identity) is [var only]
+            && await source.TextsAsync(Named, cancellation, original.Identity) is [_]
+            ? original with { Identity = only } : original;
+    }
+
+    private IEnumerable<Change> Owners(List<Securable> wanted, Dictionary<string, Securable> present)
+    {
+        foreach (var original in wanted.Where(original => original.IsOwned))
+        {
+            var copy = present.GetValueOrDefault(original.Name);
+            if (copy?.Owner == original.Owner || copy?.IsInstalled == true
+                || (HasStandIn && original.Owner == source.UserName && _targetSuperusers.Contains(copy?.Owner ?? "")))
+            {
+                continue;
+            }
+
+            // Only a superuser can name an owner who may not create objects there. The privileges take that away again.
+            string owner = Sql.Identifier(original.Owner), alter = $"ALTER {original.Kind} {(copy ?? original).Identity} OWNER TO {owner}";
+            bool lends = !target.IsSuperuser() && original is { Schema: not "", Kind: not "SCHEMA" };
+            yield return new($"owner of {original.Name}", lends ? [$"GRANT CREATE ON SCHEMA {original.Schema} TO {owner}", alter] : [alter])
+            {
+                MayBeAbsent = copy is null,
+                Warning = !_superusers.Contains(original.Owner) ? null
+                    : $"The objects of the superuser \"{original.Owner}\" belong to \"{copy?.Owner}\" on the target.",
+            };
+        }
+    }
+
+    private IEnumerable<Change> Privileges(List<Securable> wanted, Dictionary<string, Securable> present)
+    {
+        var untouched = present.Values.Where(copy => !copy.IsOwned && !Foreign.Contains(copy.IsDefaults ? copy.Owner : ""));
+        foreach (var original in wanted.UnionBy(untouched.Select(copy => copy with { Privileges = [] }), securable => securable.Name))
+        {
+            var copy = present.GetValueOrDefault(original.Name);
+            var differing =
+                from privilege in original.Privileges.Keys.Union(copy?.Privileges.Keys.AsEnumerable() ?? [])
+                where Counts(privilege) && privilege.Grantee != original.Owner && privilege.Grantee != copy?.Owner
+                let grants = Needed(privilege, original, copy)
+                where grants is not null
+                group privilege by (Grants: grants.Value, privilege with { Type = "" });
+            foreach (var alike in differing.OrderBy(alike => alike.Key.Grants))
+            {
+                // A hosting service may have taken a built-in privilege away for good.
+                bool isUsual = original.IsInstalled && alike.Key.Grants && alike.All(one => copy?.Privileges.ContainsKey(one) == true);
+                yield return new($"privileges on {original.Name}", (copy ?? original).Change([.. alike], alike.Key.Grants))
+                {
+                    MayBeAbsent = copy is null && !(original.IsInstalled && alike.Key.Grants),
+                    Warning = isUsual ? $"The target withholds privileges on {original.Name}." : null,
+                };
+            }
+        }
+    }
+
+    /// <summary>True to grant, false to revoke, and null if both agree, or both have their own version's default.</summary>
+    private static bool? Needed(Privilege privilege, Securable original, Securable? copy)
+    {
+        (bool IsHeld, bool IsDefault) there = default;
+        bool isHere = original.Privileges.TryGetValue(privilege, out var here);
+        bool isThere = copy?.Privileges.TryGetValue(privilege, out there) == true || copy?.IsInstalled == true;
+        bool wanted = isHere ? here.IsHeld : there.IsDefault, held = isThere ? there.IsHeld : here.IsDefault;
+        return wanted != held && (here.IsHeld != here.IsDefault || there.IsHeld != there.IsDefault) ? wanted : null;
+    }
+
+    private bool Counts(Privilege privilege) => !Foreign.Contains(privilege.Grantee) && !(IsLocked && privilege.Type == "CONNECT")
+        && !privilege.Grantee.StartsWith($"{Scope.OwnSchema}_", StringComparison.Ordinal)
+        && (privilege.Type != "MAINTAIN" || Math.Min(source.PostgreSqlVersion.Major, target.PostgreSqlVersion.Major) >= 17);
+
+    private async Task ApplyAsync(List<Change> changes, CancellationToken cancellation)
+    {
+        _errors.Clear();
+        foreach (var some in changes.Chunk(ChangesPerCommit))
+        {
+            await target.ExecuteAsync("BEGIN; SET LOCAL lock_timeout = '5s'", cancellation);
+            foreach (var change in await target.AttemptAsync(some.SelectMany(c => c.Statements), cancellation) is null ? [] : some)
+            {
+                if (await target.AttemptAsync(change.Statements, cancellation) is { } error)
+                {
+                    _errors[change.Text] = error;
+                }
+            }
+
+            await target.ExecuteAsync("COMMIT", cancellation);
+        }
+    }
+
+    /// <summary>Null for an object that the target does not have. The comparison of the schemas is about that.</summary>
+    private Obstacle? Describe(Change change)
+    {
+        var error = _errors.GetValueOrDefault(change.Text);
+        if (change.MayBeAbsent && error is { Routine: not "get_role_oid", SqlState: "3F000" or "42P01" or "42703" or "42704" or "42883" })
+        {
+            return null;
+        }
+
+        string problem = $"The {change.Subject} cannot be carried over: {error?.MessageText ?? "the statement has no effect"}.";
+        return change.Warning is { } warning
+            ? new(Severity.Warning, "privilege", source.Database, warning, "Connect to the target as a superuser if that matters.")
+            : new(Severity.Blocker, "privilege", source.Database, problem, $"Change that on the source, or allow this: {change.Text};")
+            {
+                Subject = change.Subject,
+            };
+    }
+
+    private sealed record Change(string Subject, string[] Statements)
+    {
+        public string Text => string.Join("; ", Statements);
+
+        public bool MayBeAbsent { get; init; }
+
+        /// <summary>What to say if it fails, which then gives nobody a right; null: that is an obstacle.</summary>
+        public string? Warning { get; init; }
+    }
+}

@@ -1,0 +1,270 @@
+using Npgsql;
+using Redoubt.Migration.Checks;
+using Redoubt.Migration.Servers;
+using static Redoubt.Migration.Rights.RoleFact;
+
+namespace Redoubt.Migration.Rights;
+
+/// <summary>
+/// Carries over what has changed about the source's roles since it was last carried (docs/decisions/0246). A right that cannot be given is
+/// a warning. One that cannot be taken, and a setting or limit that fails, is an obstacle.
+/// </summary>
+/// <param name="source">In any database.</param>
+/// <param name="target">In any database.</param>
+/// <param name="policy">What may change.</param>
+/// <param name="carried">The version of each of the source's facts when it was last carried. It is brought up to date.</param>
+internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target, RolePolicy policy, Dictionary<string, string> carried)
+{
+    public const string HiddenPasswords = "The source hides its passwords";
+
+    private const string BootstrapSuperuser = "10";
+
+    /// <summary>The keys that the next run must look at again.</summary>
+    private readonly HashSet<string> _open = [];
+    private readonly HashSet<string> _renamed = [];
+    private Dictionary<string, RoleFact> _wanted = [], _present = [];
+    private bool _sourceShows, _targetShows;
+
+    public List<Obstacle> Found { get; } = [];
+
+    /// <summary>The target's roles that never were the source's.</summary>
+    public HashSet<string> Foreign { get; private set; } = [];
+
+    /// <summary>The roles that the target has, and the source has dropped.</summary>
+    public IEnumerable<string> Dropped => Roles(_present).Where(role => !_wanted.ContainsKey(KeyOf(role)) && !Foreign.Contains(role));
+
+    /// <summary>The roles that row security and privileges bind on the source, and not on the target.</summary>
+    public IEnumerable<string> Stronger => policy.IsReversed ? [] : Roles(_wanted).Where(role => IsStronger(role) && !IsSkipped(role));
+
+    /// <summary>Leaves the target in a transaction, so that the caller can record the new roles before they exist.</summary>
+    public async Task BeginAsync(CancellationToken cancellation)
+    {
+        (_sourceShows, _targetShows) = (await SeesPasswordsAsync(source, cancellation), await SeesPasswordsAsync(target, cancellation));
+        _wanted = await ReadAsync(source, policy.Databases, _sourceShows, cancellation);
+        await target.ExecuteAsync("BEGIN; SET LOCAL lock_timeout = '10s'", cancellation);
+        await LookAsync(cancellation);
+        Foreign = [.. Roles(_present).Where(role => !_wanted.ContainsKey(KeyOf(role)) && !carried.ContainsKey(KeyOf(role)))];
+        await CreateAsync(cancellation);
+
+        // Rights go before others come: a membership that was turned round would be a circle.
+        var differing = _present.Values.Where(fact => !_wanted.ContainsKey(fact.Key)).Concat(_wanted.Values)
+            .Where(fact => fact.Kind != Exists && !IsLeftOut(fact) && IsDue(fact)).ToList();
+        List<RoleFact> changed = [];
+        foreach (var fact in differing)
+        {
+            changed.AddRange(await CarryAsync(fact, cancellation) ? [fact] : []);
+        }
+
+        // REVOKE only warns of another's grant, and a membership has no options before 16.
+        await (changed.Count > 0 ? LookAsync(cancellation) : Task.CompletedTask);
+        foreach (var fact in changed.Where(fact => Present(fact)?.Exceeds(Wanted(fact)) == true))
+        {
+            _ = await target.AttemptAsync(Present(fact)!.Undo(), cancellation);
+            Refuse(fact, "would allow more on the target than on the source", "Revoke it on both servers.");
+        }
+
+        WarnOfRoles();
+        Remember();
+    }
+
+    /// <summary>After the databases have let go of them. One that must stay has lost its login and its memberships.</summary>
+    public async Task DropAsync(CancellationToken cancellation)
+    {
+        foreach (string role in Dropped.Where(role => !_open.Contains(KeyOf(role)) && !Waits(role)).ToList())
+        {
+            bool mayDrop = !IsKept(role) && !IsShared(role) && !IsSkipped(role);
+            if (mayDrop && await target.TryAsync($"DROP ROLE {Sql.Identifier(role)}", cancellation) is { } error)
+            {
+                Warn($"The source has dropped role \"{role}\", which stays on the target without a login: {error}.");
+            }
+
+            carried.Remove(KeyOf(role));
+        }
+    }
+
+    private static IEnumerable<string> Roles(Dictionary<string, RoleFact> facts) =>
+        facts.Values.Where(fact => fact.Kind == Exists).Select(fact => fact.Role);
+
+    private static bool Has(Dictionary<string, RoleFact> facts, string role, string attribute) =>
+        facts.ContainsKey(new RoleFact(RoleFact.Attribute, role, "", attribute, "", "").Key);
+
+    private RoleFact? Wanted(RoleFact fact) => _wanted.GetValueOrDefault(fact.Key);
+
+    private RoleFact? Present(RoleFact fact) => _present.GetValueOrDefault(fact.Key);
+
+    private bool IsSkipped(string role) => policy.Skips.Has(null, KeyOf(role));
+
+    private bool IsNew(string role) => _wanted.ContainsKey(KeyOf(role)) && !carried.ContainsKey(KeyOf(role));
+
+    private bool IsShared(string role) => policy.IsShared && !policy.Created.Contains(role);
+
+    private bool Waits(string role) => policy.Defers && !policy.Created.Contains(role);
+
+    /// <summary>The target's administrators, without whom neither the import nor the server could go on.</summary>
+    private bool IsKept(string role) => role == target.UserName || _present.GetValueOrDefault(KeyOf(role))?.Value == BootstrapSuperuser
+        || (!policy.IsReversed && !policy.Created.Contains(role) && Has(_present, role, "SUPERUSER"));
+
+    private bool IsStronger(string role) => IsKept(role) && !Has(_wanted, role, "SUPERUSER")
+        && (Has(_present, role, "SUPERUSER") || (Has(_present, role, "BYPASSRLS") && !Has(_wanted, role, "BYPASSRLS")));
+
+    private bool IsLeftOut(RoleFact fact) => policy.Skips.Has(fact.Database is "" ? null : fact.Database, fact.Subject)
+        || IsSkipped(fact.Role) || policy.IsHeld(fact) || (fact.Kind == Password && !_sourceShows)
+        || (fact.Role is not "" && !_present.ContainsKey(KeyOf(fact.Role)));
+
+    /// <summary>A role that is seen for the first time also loses the rights that only the target gives it.</summary>
+    private bool IsDue(RoleFact fact) => Wanted(fact)?.Value != Present(fact)?.Value
+        && (Wanted(fact)?.Version != carried.GetValueOrDefault(fact.Key) || (IsNew(fact.Role) && (fact.IsRight || Wanted(fact) is not null))
+            || _renamed.Contains(fact.Role));
+
+    private async Task LookAsync(CancellationToken cancellation) =>
+        _present = await ReadAsync(target, policy.IsTrial ? [] : policy.Databases, _targetShows, cancellation);
+
+    private async Task CreateAsync(CancellationToken cancellation)
+    {
+        var byOid = Dropped.ToLookup(role => carried[KeyOf(role)]);
+        foreach (string role in Roles(_wanted).Where(role => !IsSkipped(role) && IsNew(role) && !_present.ContainsKey(KeyOf(role))))
+        {
+            // Policies and user mappings follow a renamed role.
+            var fact = _wanted[KeyOf(role)];
+            string? before = byOid[fact.Value].FirstOrDefault();
+            string rename = $"ALTER ROLE {Sql.Identifier(before ?? "")} RENAME TO {Sql.Identifier(role)}";
+            List<string> statements = [.. before is null ? Create(role, target) : [rename]];
+            if (!_sourceShows && role == source.UserName && policy.Password is { } password)
+            {
+                statements.AddRange((fact with { Kind = Password, Value = password }).Apply(0));
+            }
+
+            string? error = before is not null && (IsKept(before) || IsShared(before) || Waits(before)) ? $"it has the name {before} there"
+                : (await target.AttemptAsync(statements, cancellation))?.MessageText;
+            if (error is not null)
+            {
+                _open.Add(KeyOf(before ?? role));
+                Refuse(fact, $"cannot be created on the target: {error}", "Create or rename it there.");
+                continue;
+            }
+
+            policy.Created.Add(role);
+            _renamed.UnionWith(before is null ? [] : [role]);
+        }
+
+        await LookAsync(cancellation);
+    }
+
+    /// <returns>Whether the target was changed.</returns>
+    private async Task<bool> CarryAsync(RoleFact fact, CancellationToken cancellation)
+    {
+        var (wanted, present) = (Wanted(fact), Present(fact));
+        if (policy.IsTrial && wanted is { Database: not "" })
+        {
+            wanted = wanted with { Database = "", Role = wanted.Role is "" ? target.UserName! : wanted.Role };
+        }
+
+        // A grant cannot take an option away, unless it is a membership's from 16 on.
+        int major = target.PostgreSqlVersion.Major;
+        bool takes = present?.Exceeds(wanted) == true, revokes = wanted is null || (takes && (fact.Kind != Membership || major < 16));
+        List<string> statements = [.. revokes ? present!.Undo() : [], .. wanted?.Apply(major) ?? []];
+        if (fact.Database is "" ? !MayChange(fact, takes, statements) : policy.IsTrial && fact.Kind == Limit)
+        {
+            return false;
+        }
+
+        if (await target.AttemptAsync(statements, cancellation) is not { } error)
+        {
+            return true;
+        }
+
+        if (takes || (wanted is not null && fact.Kind is Setting or Limit or Password))
+        {
+            Refuse(fact, $"cannot be carried over: {error.MessageText}", "Provide what the target lacks, or change it on the source.");
+        }
+        else
+        {
+            Warn($"The {fact.Subject} was not carried over: {error.MessageText}.");
+        }
+
+        return false;
+    }
+
+    /// <summary>For a fact of the whole server. If not, the user is told as far as it matters.</summary>
+    private bool MayChange(RoleFact fact, bool takes, List<string> statements)
+    {
+        string role = fact.Role;
+        bool isSuperuser = Has(_wanted, role, "SUPERUSER"), isFirst = IsNew(role) || (role is "" && !policy.IsReversed);
+        if (Waits(role))
+        {
+            _open.Add(fact.Key);
+        }
+        else if (IsKept(role) && (fact.Kind is not (Setting or Membership) || takes || IsShared(role)))
+        {
+            Warn(isFirst ? null : $"The {fact.Subject} has changed on the source. It stays as it is for that administrator of the target.");
+        }
+        else if (fact.Kind == Membership && Wanted(fact) is not null && IsStronger(fact.Name) && !isSuperuser)
+        {
+            if (role == source.UserName || IsSkipped(fact.Name))
+            {
+                Warn($"The {fact.Subject} is left out, because that role has more rights on the target.");
+            }
+            else
+            {
+                Refuse(fact, $"would give it the rights that {fact.Name} has on the target", "Grant it what it needs directly.");
+            }
+        }
+        else if (IsShared(role) && ((takes && !isSuperuser) || (!isFirst && fact.Kind is Setting or Limit or Password)))
+        {
+            string fix = fact.Kind == Password ? "Set it there too, and skip it." : $"Run there: {string.Join("; ", statements)};";
+            Refuse(fact, "differs on the target, whose other databases may need that", fix);
+        }
+        else if (IsShared(role))
+        {
+            Warn(fact.Kind is Comment or Password ? null : $"The {fact.Subject} stays as it is on the target, for its other databases.");
+        }
+        else if (fact.Kind == Password && !policy.IsReversed && !policy.Created.Contains(role) && Present(fact) is { Value: not "" })
+        {
+            Warn($"Role \"{role}\" keeps the password that it had on the target.");
+        }
+        else
+        {
+            return true;
+        }
+
+        return false;
+    }
+
+    private void WarnOfRoles()
+    {
+        foreach (string role in Stronger)
+        {
+            string more = Has(_present, role, "SUPERUSER") ? "is a superuser" : "bypasses row security";
+            Warn($"Role \"{role}\" {more} on the target, unlike on the source, and keeps the target's password; run no application as it.");
+        }
+
+        var unknown = Roles(_wanted).Where(role => !_sourceShows && !IsKept(role) && Has(_wanted, role, "LOGIN")
+            && Present(new(Password, role, "", "", "", "")) is { Value: "" }).Select(Sql.Identifier).ToList();
+        Warn(unknown is [] || policy.IsTrial ? null
+            : $"{HiddenPasswords}; set those of {string.Join(", ", unknown)} on the target with ALTER ROLE.");
+    }
+
+    private void Remember()
+    {
+        _open.UnionWith(Roles(_wanted).Where(Waits).Select(KeyOf));
+        foreach (string key in carried.Keys.Except(_wanted.Keys).Except(_open).Except(Dropped.Select(KeyOf)).ToList())
+        {
+            carried.Remove(key);
+        }
+
+        foreach (var fact in _wanted.Values.Where(fact => !_open.Contains(fact.Key)))
+        {
+            carried[fact.Key] = fact.Version;
+        }
+    }
+
+    private void Refuse(RoleFact fact, string what, string fix)
+    {
+        _open.UnionWith([fact.Key, KeyOf(fact.Role)]);
+        string? database = fact.Database is "" ? null : fact.Database;
+        Found.Add(new(Severity.Blocker, "role", database, $"The {fact.Subject} {what}.", fix) { Subject = fact.Subject });
+    }
+
+    private void Warn(string? sentence) =>
+        Found.AddRange(sentence is null ? [] : [new(Severity.Warning, "role", null, sentence, "Change it on the target if you need to.")]);
+}

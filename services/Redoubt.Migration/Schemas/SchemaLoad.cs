@@ -1,0 +1,105 @@
+using System.Text.RegularExpressions;
+using Npgsql;
+using Redoubt.Migration.Catalogs;
+using Redoubt.Migration.Checks;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Schemas;
+
+/// <summary>Loads a dump, in a rehearsal or for good. It goes on after an entry that fails, so that one run names them all.</summary>
+/// <param name="dump">What to load.</param>
+/// <param name="target">In the new database. Its settings are those of a restore afterwards.</param>
+internal sealed partial class SchemaLoad(SchemaDump dump, NpgsqlConnection target)
+{
+    private static readonly string[] AlreadyThere =
+    [
+        PostgresErrorCodes.DuplicateTable, PostgresErrorCodes.DuplicateObject, PostgresErrorCodes.InvalidTableDefinition,
+        PostgresErrorCodes.DuplicateFunction,
+    ];
+
+    /// <summary>What has failed, with the address of its object in the dumped database.</summary>
+    public List<((uint Class, uint Id) Address, Obstacle Obstacle)> Found { get; } = [];
+
+    /// <summary>By the OID of a function: what is applied as soon as it exists.</summary>
+    public Dictionary<uint, Hold> Pins { get; init; } = [];
+
+    /// <summary>An earlier run may have created some of the objects. pg_dump names each, so one that exists is the same.</summary>
+    public bool Resumes { get; init; }
+
+    public static bool SetsOwner(string statement) => Owner().IsMatch(statement);
+
+    /// <summary>Commits each statement by itself, because one transaction could not lock all tables of a large schema.</summary>
+    public async Task RunAsync(IEnumerable<DumpEntry> entries, CancellationToken cancellation)
+    {
+        const string SetPath = "SELECT pg_catalog.set_config('search_path', $1, false)";
+        foreach (var entry in entries.Where(entry => target.PostgreSqlVersion.Major >= 17 || entry.Tag != "SET transaction_timeout = 0"))
+        {
+            await (entry.Path.Length > 0 ? target.ExecuteAsync(SetPath, cancellation, entry.Path) : Task.CompletedTask);
+            var error = await FailureAsync(entry, cancellation);
+            await (entry.Path.Length > 0 ? target.ExecuteAsync(SetPath, cancellation, "") : Task.CompletedTask);
+            if (error is not null)
+            {
+                Add(entry, "cannot be created", error);
+            }
+            else if (entry.Type == "FUNCTION" && Pins.TryGetValue(entry.Address.Id, out var pin))
+            {
+                await target.RunAsync(pin.Apply, cancellation);
+            }
+        }
+    }
+
+    /// <summary>After all entries: names the objects that have got other operators than they had.</summary>
+    public async Task CompareAsync(CancellationToken cancellation)
+    {
+        var loaded = (await SchemaDump.UsesAsync(target, cancellation)).Select(use => (use.Name, use.Operators));
+        foreach (string name in Comparisons.Changed(dump.Uses.Select(use => (use.Name, use.Operators)), loaded))
+        {
+            string problem = $"The {name} would compare values with another operator on the target.";
+            var obstacle = new Obstacle(Severity.Blocker, "meaning", dump.Database, problem, $"{Comparisons.Fix}.")
+            {
+                Subject = dump.Entries.Any(entry => entry.Name == name) ? name : null,
+            };
+            Found.Add((dump.Uses.Find(use => use.Name == name).Address, obstacle));
+        }
+    }
+
+    public void Add(DumpEntry entry, string what, PostgresException error)
+    {
+        string fix = error.SqlState switch
+        {
+            PostgresErrorCodes.InsufficientPrivilege => "Connect to the target as a user who may do that.",
+            PostgresErrorCodes.ExternalRoutineException => "Install what it needs on the target.",
+            _ => $"Change it on the source, so that PostgreSQL {target.PostgreSqlVersion.Major} takes it with an empty search_path.",
+        };
+        bool blocks = entry.Type != "COMMENT";
+        string problem = $"The {entry.Name} {what} on the target: {error.MessageText}.";
+        Found.Add((entry.Address, new(blocks ? Severity.Blocker : Severity.Warning, "schema", dump.Database, problem, fix)
+        {
+            Subject = blocks ? entry.Name : null,
+        }));
+    }
+
+    private async Task<PostgresException?> FailureAsync(DumpEntry entry, CancellationToken cancellation)
+    {
+        foreach (string statement in entry.Statements)
+        {
+            try
+            {
+                await target.RunAsync(Resumes ? statement : Statements.Contained(statement), cancellation);
+            }
+            catch (PostgresException e) when (e.IsRefusal())
+            {
+                // The copy of the privileges compares the owners afterwards.
+                if (!SetsOwner(statement) && !(Resumes && AlreadyThere.Contains(e.SqlState)))
+                {
+                    return e;
+                }
+            }
+        }
+
+        return null;
+    }
+
+    [GeneratedRegex("""^ALTER .* OWNER TO (?:"[^"]*")+\z""", RegexOptions.Singleline)]
+    private static partial Regex Owner();
+}

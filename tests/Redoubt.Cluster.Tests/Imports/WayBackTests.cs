@@ -1,0 +1,107 @@
+using Npgsql;
+using Redoubt.Control.Imports;
+using Redoubt.Local.Toolchain;
+using static Redoubt.Cluster.Tests.Imports.SourceServer;
+
+namespace Redoubt.Cluster.Tests.Imports;
+
+/// <summary>The old server after a cutover: its clients, their late writes, and migrations that are run on both sides.</summary>
+public sealed class WayBackTests
+{
+    private const string Schema = """
+        CREATE TABLE versions (version int PRIMARY KEY); CREATE UNLOGGED TABLE cache (n int);
+        CREATE TABLE events (day int PRIMARY KEY, kind varchar CHECK (kind IN ('a', 'b'))) PARTITION BY LIST (day);
+        CREATE VIEW days AS SELECT day FROM events;
+        CREATE FUNCTION small(n int) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT n < 9';
+        CREATE TABLE doomed (id int PRIMARY KEY CHECK (small(id)))
+        """;
+
+    private const string Migration = """
+        BEGIN READ WRITE; ALTER TABLE events ADD note text; CREATE TABLE events_2 PARTITION OF events FOR VALUES IN (2);
+        CREATE TABLE kinds (id serial PRIMARY KEY); INSERT INTO kinds DEFAULT VALUES; DROP TABLE doomed; DROP FUNCTION small;
+        INSERT INTO versions VALUES (2); COMMIT
+        """;
+
+    [Theory]
+    [InlineData(15, "postgres", ImportGoal.Rollback, ImportPhases.RolledBack)]
+    [InlineData(17, Admin, ImportGoal.Cancel, ImportPhases.Complete)]
+    public async Task The_old_server_gets_everything_after_a_migration_on_both_sides(int major, string user, ImportGoal goal, string phase)
+    {
+        const string Contents = """
+            SELECT concat_ws(' ', (SELECT max(note) FROM events), (SELECT count(*) FROM versions), (SELECT count(*) FROM kinds),
+              (TABLE cache), lo_get(7))
+            """;
+        await using var import = await StockImport.StartAsync(major, user);
+        await import.Other.ExecuteAsync(Schema, user: Admin);
+        import.Change(order => order with { Reverse = true });
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
+        await import.Other.ExecuteAsync(Migration, user: user);
+        await import.Cluster.ExecuteAsync(
+            $"{Migration}; INSERT INTO events VALUES (2, 'a', 'new'); INSERT INTO cache VALUES (5); SELECT lo_from_bytea(7, 'a')",
+            user: user);
+        await import.AssertEqualAsync();
+        await import.Cluster.ExecuteAsync("INSERT INTO kinds DEFAULT VALUES; INSERT INTO versions VALUES (3)");
+
+        var report = await import.ReachAsync(goal, phase);
+        Assert.DoesNotContain(report.Warnings!, warning => warning.Contains("lack", StringComparison.Ordinal));
+        Assert.Equal(@"new 2 2 5 \x61", await import.Other.QueryAsync<string>(Contents));
+        Assert.Equal(goal == ImportGoal.Rollback, await import.Other.QueryAsync<bool>("SELECT to_regnamespace('redoubt_import') IS NULL"));
+        await StockImport.AssertCleanAsync(import.Other);
+        await StockImport.AssertCleanAsync(import.Cluster);
+    }
+
+    [Fact]
+    public async Task Migrations_that_differ_refuse_the_rollback_and_a_cancel_warns()
+    {
+        await using var import = await StockImport.StartAsync(15);
+        await import.Other.ExecuteAsync(Schema);
+        import.Change(order => order with { Reverse = true });
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
+        await import.Other.ExecuteAsync("BEGIN READ WRITE; CREATE OR REPLACE VIEW days AS SELECT day FROM events WHERE day > 1; COMMIT");
+        await import.Cluster.ExecuteAsync("CREATE OR REPLACE VIEW days AS SELECT day FROM events WHERE day > 2");
+
+        Assert.Contains("view public.days differs", await import.RefusalAsync(ImportGoal.Rollback), StringComparison.Ordinal);
+        await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Complete);
+        await import.WarningAsync("may lack commits");
+    }
+
+    [Theory]
+    [InlineData(true, ImportPhases.Reversing)]
+    [InlineData(false, ImportPhases.Complete)]
+    public async Task Clients_follow_a_list_of_hosts_and_a_late_write_fails_or_is_reported(bool reverse, string phase)
+    {
+        const string Insert = "INSERT INTO t DEFAULT VALUES RETURNING inet_server_port()";
+        await using var import = await StockImport.StartAsync(17);
+        var (old, cluster) = (import.Other, import.Cluster);
+        await old.ExecuteAsync("CREATE ROLE web LOGIN PASSWORD 'w'; CREATE TABLE t (id serial PRIMARY KEY); ALTER TABLE t OWNER TO web");
+        await import.FollowAsync();
+        await AssertWritesToAsync(old);
+        import.Change(order => order with { Reverse = reverse });
+        await import.ReachAsync(ImportGoal.Cutover, phase);
+        await AssertWritesToAsync(cluster);
+
+        var refused = await Assert.ThrowsAsync<PostgresException>(() => old.ExecuteAsync($"BEGIN READ WRITE; {Insert}", user: "web"));
+        Assert.Equal("cannot execute INSERT in database \"postgres\", which has moved", refused.MessageText);
+        await old.ExecuteAsync("BEGIN READ WRITE; SELECT lo_create(0); COMMIT", user: "web");
+        await import.WarningAsync("Database \"postgres\" of the old server took a write");
+        await old.ExecuteAsync("BEGIN READ WRITE; INSERT INTO t VALUES (0); COMMIT");
+        var report = await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Complete);
+        Assert.Contains(report.Warnings!, warning => warning.StartsWith("Table public.t in database", StringComparison.Ordinal));
+
+        await old.ExecuteAsync("ALTER DATABASE postgres RESET default_transaction_read_only", "template1");
+        await AssertWritesToAsync(old);
+
+        async Task AssertWritesToAsync(SourceServer server)
+        {
+            string hosts = $"127.0.0.1:{old.Port},127.0.0.1:{cluster.Port}";
+            var psql = await Tool.RunAsync(
+                Path.Combine(old.Postgres.BinFolder, "psql"),
+                ["-XAtqc", Insert, $"postgresql://web:w@{hosts}/postgres?target_session_attrs=read-write"]);
+            Assert.Equal($"{server.Port}", (psql.Output + psql.Error).Trim());
+            await using var source =
+                NpgsqlDataSource.Create($"Host={hosts};Username=web;Password=w;Database=postgres;Target Session Attributes=read-write");
+            await using var command = source.CreateCommand(Insert);
+            Assert.Equal(server.Port, await command.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+        }
+    }
+}
