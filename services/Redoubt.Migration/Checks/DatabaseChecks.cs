@@ -170,6 +170,23 @@ internal static class DatabaseChecks
         });
     }
 
+    /// <summary>The event triggers that the import's own statements would fire on the other server, and only there.</summary>
+    public static async Task<List<Obstacle>> EventTriggersAsync(
+        NpgsqlConnection connection, ServerFacts? other, CancellationToken cancellation)
+    {
+        const string Triggers = """
+            SELECT quote_ident(evtname), prosrc ~* '\m(insert\s+into|update\s.*\sset|delete\s+from|merge\s+into)\M'
+            FROM pg_event_trigger JOIN pg_proc p ON p.oid = evtfoid WHERE evtenabled IN ('O', 'A') ORDER BY 1
+            """;
+        return other?.Is("silences triggers") != false ? [] : await connection.RowsAsync(
+            Triggers,
+            row => new Obstacle(
+                row.GetBoolean(1) ? Severity.ReverseBlocker : Severity.Warning, "event-trigger", connection.Database,
+                $"The cutover's own statements fire event trigger {row.GetString(0)} on the {other.Role}, and what it writes stays there.",
+                $"Disable it on both servers, or run as a superuser: GRANT SET ON PARAMETER session_replication_role TO {other.User};"),
+            cancellation);
+    }
+
     /// <summary>The stored values and rules that the target's version may read otherwise; null when there are none.</summary>
     public static async Task<Obstacle?> TextAsync(NpgsqlConnection connection, int targetMajor, CancellationToken cancellation)
     {

@@ -5,7 +5,7 @@ namespace Redoubt.Migration.Fencing;
 
 /// <summary>
 /// A trigger on each table of an old server, which stops the clients that override its read-only default (docs/decisions/0247). It does
-/// nothing once that default is reset, and never fires for a replication worker. The sessions are in that database.
+/// nothing once that default is reset, nor for a replication worker. The sessions are in that database.
 /// </summary>
 internal static class Fence
 {
@@ -25,7 +25,7 @@ internal static class Fence
         CREATE OR REPLACE FUNCTION {Scope.OwnSchema}.fence() RETURNS trigger
         LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
         BEGIN
-          IF NOT {IsReadOnly}
+          IF NOT {IsReadOnly} OR pg_backend_pid() IN (SELECT pid FROM pg_stat_subscription)
             OR session_user = current_user AND starts_with(current_setting('application_name'), '{Endpoint.ApplicationName}') THEN
             RETURN NULL;
           ELSIF tg_nargs = 0 OR session_user <> current_user AND NOT (SELECT rolsuper FROM pg_roles WHERE rolname = session_user) THEN
@@ -35,6 +35,22 @@ internal static class Fence
           INSERT INTO {Writes} SELECT tg_relid::regclass::text EXCEPT TABLE {Writes};
           RETURN NULL;
         END $$
+        """;
+
+    /// <summary>Undoes default privileges, which would let a role clear the record, and keep it from being dropped.</summary>
+    private const string Private = $"""
+        DO $$ DECLARE who text; BEGIN
+          FOR who IN SELECT 'PUBLIC' UNION SELECT grantee::regrole::text FROM pg_default_acl, aclexplode(defaclacl)
+            WHERE cardinality(defaclacl) > 0 AND grantee <> 0 AND pg_get_userbyid(grantee) <> current_user LOOP
+            EXECUTE format('REVOKE ALL ON SCHEMA {Scope.OwnSchema} FROM %s; REVOKE ALL ON {Writes} FROM %1$s; '
+              'REVOKE ALL ON FUNCTION {Scope.OwnSchema}.fence FROM %1$s', who);
+          END LOOP;
+        END $$
+        """;
+
+    private const string Unfenced = $"""
+        FROM {Scope.Relations} WHERE relkind IN ('r', 'p') AND {Scope.UserRelation}
+          AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '{Scope.OwnSchema}')
         """;
 
     /// <summary>Whether anybody but an administrator can log in.</summary>
@@ -52,19 +68,21 @@ internal static class Fence
         {
             // Unlogged, because a publication of all tables would send it to subscribers that lack it.
             await old.CommitAsync(
-                [$"CREATE SCHEMA IF NOT EXISTS {Scope.OwnSchema}", $"CREATE UNLOGGED TABLE {Writes} (name text)", Function], cancellation);
+                [$"CREATE SCHEMA IF NOT EXISTS {Scope.OwnSchema}", $"CREATE UNLOGGED TABLE {Writes} (name text)", Function, Private],
+                cancellation);
         }
 
-        await ForTablesAsync(
-            old,
-            $"""
-            SELECT format('CREATE TRIGGER {Scope.OwnSchema} BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON %s '
-              'EXECUTE FUNCTION {Scope.OwnSchema}.fence({(admitsAdministrators ? "admit" : "")})', c.oid::regclass)
-            FROM {Scope.Relations} WHERE relkind IN ('r', 'p') AND {Scope.UserRelation}
-              AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '{Scope.OwnSchema}')
-            """,
-            cancellation);
+        await ForTablesAsync(old, $"SELECT {Trigger(admitsAdministrators)} {Unfenced}", cancellation);
     }
+
+    /// <summary>Adds the tables that were created behind a fence. One that has rows by then counts as written to.</summary>
+    public static Task ExtendAsync(NpgsqlConnection old, CancellationToken cancellation) => ForTablesAsync(
+        old,
+        $"""
+        SELECT {Trigger(admitsAdministrators: true)} || format('; INSERT INTO {Writes} SELECT %L FROM ONLY %1$s LIMIT 1', c.oid::regclass)
+        {Unfenced} AND pg_has_role(relowner, 'USAGE') AND ({Exists})
+        """,
+        cancellation);
 
     public static async Task RemoveAsync(NpgsqlConnection old, CancellationToken cancellation)
     {
@@ -85,6 +103,13 @@ internal static class Fence
     /// <summary>Takes tables off that list.</summary>
     public static Task ForgetAsync(NpgsqlConnection old, List<string> tables, CancellationToken cancellation) => tables.Count == 0
         ? Task.CompletedTask : old.ExecuteAsync($"DELETE FROM {Writes} WHERE name = ANY ($1)", cancellation, [tables.ToArray()]);
+
+    /// <summary>An expression for the statements that fence the relation <c>c</c>, also against session_replication_role.</summary>
+    private static string Trigger(bool admitsAdministrators) => $"""
+        format('CREATE TRIGGER {Scope.OwnSchema} BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON %s '
+          'EXECUTE FUNCTION {Scope.OwnSchema}.fence({(admitsAdministrators ? "admit" : "")}); '
+          'ALTER TABLE ONLY %1$s ENABLE ALWAYS TRIGGER {Scope.OwnSchema}', c.oid::regclass)
+        """;
 
     private static async Task ForTablesAsync(NpgsqlConnection old, string statements, CancellationToken cancellation)
     {

@@ -133,11 +133,14 @@ internal sealed class AccessCopy(ImportRun run)
         var copy = new PrivilegeCopy(source, target, run.Skips)
         {
             Foreign = roles.Foreign,
+            Stronger = [.. roles.Stronger],
             IsLocked = IsLocked || database.TargetLock.Exists(Holds.IsOfConnect),
             HasStandIn = run.Record is { IsReversed: true, ClusterIsSource: false },
         };
         var found = await copy.RunAsync(cancellation);
-        found.AddRange(await PrivilegeCopy.LentAsync(source, roles.Stronger, cancellation));
+
+        // On the way back, what such a role owns on both servers has been its own all along.
+        found.AddRange(await PrivilegeCopy.LentAsync(source, run.Record.IsReversed ? [] : roles.Stronger, cancellation));
         if (found.TrueForAll(obstacle => obstacle.Severity == Severity.Warning))
         {
             _privileges[database.Slot] = fingerprint;

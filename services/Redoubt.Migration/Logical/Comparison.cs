@@ -53,7 +53,6 @@ internal sealed class Comparison(ImportRun run)
             await using var source = await run.Source.OpenAsync(database.Name, cancellation);
             await using var target = await run.Target.OpenAsync(database.Name, cancellation);
             _ = await FollowSchemaAsync(database, source, target, waits: true, cancellation);
-            await DatabaseCopy.HoldAsync(run, database, target, cancellation);
         }
     }
 

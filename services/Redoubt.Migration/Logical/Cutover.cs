@@ -63,6 +63,9 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await unreplicated.CopyEarlyAsync(database, cancellation);
         }
 
+        // The steps above have written to the catalogs. With their versions known, the pause needs no digest.
+        await EachAsync(run.Source, (d, source) => run.SchemaChangeAsync(d, source, cancellation), cancellation);
+        await EachAsync(run.Target, (d, target) => run.SchemaChangeAsync(d, target, cancellation, isTarget: true), cancellation);
         await CatchUpAsync(cancellation);
     }
 
@@ -234,7 +237,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await using var old = await run.Source.OpenAsync(database.Name, cancellation);
             await DatabaseCopy.HoldAsync(run, database, old, cancellation);
             var digest = await run.Target.Server.InSessionAsync(database.Name, c => SchemaDigest.ReadAsync(c, cancellation), cancellation);
-            await run.SaveDigestAsync(database, digest, cancellation);
+            await run.SaveDigestsAsync(database, digest, await SchemaDigest.ReadAsync(old, cancellation), cancellation);
             await old.RunAsync($"ALTER SUBSCRIPTION {ReverseName(database)} ENABLE", cancellation);
         }
 
@@ -359,11 +362,14 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         // This commit makes the worker's asynchronous ones durable. It fails if the target has crashed since they were seen.
         await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} DISABLE", cancellation);
         await Publisher.RequireCompleteAsync(source, database.Slot, cancellation);
+
+        // The target comes before the refresh of its views, which would make its digest necessary.
+        string? ofTarget = await run.SchemaChangeAsync(database, target, cancellation, isTarget: true);
         await unreplicated.CopyLastAsync(database, source, target, withJobs: true, cancellation);
-        if (await run.SchemaChangeAsync(database, source, cancellation) is { } change)
+        if ((ofTarget ?? await run.SchemaChangeAsync(database, source, cancellation)) is { } change)
         {
             throw new MigrationException(
-                $"The source's schema has changed during the cutover: in database \"{database.Name}\", {change}; repeat the cutover.");
+                $"A schema has changed during the cutover: in database \"{database.Name}\", {change}; repeat the cutover.");
         }
 
         await NoteRightsAsync(database, source, cancellation);

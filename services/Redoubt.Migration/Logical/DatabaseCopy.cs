@@ -129,6 +129,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         await using var source = await run.Source.OpenAsync(database.Name, cancellation);
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
         await HoldAsync(run, database, target, cancellation);
+        await run.SaveDigestsAsync(database, null, await SchemaDigest.ReadAsync(target, cancellation), cancellation);
 
         // A subscription that has run knows how far it has applied, and must stay. One that has not may have an older password.
         if (!await target.ScalarAsync<bool>("SELECT subenabled FROM pg_subscription WHERE subname = $1", cancellation, database.Slot))
@@ -185,7 +186,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         run.Message = $"Copying the schema of database \"{database.Name}\".";
         var tables = await TableCopy.ListAsync(source, Scope.ReplicatedTable, cancellation);
         await Publisher.RequireCompleteAsync(source, database.Slot, cancellation);
-        await run.SaveDigestAsync(database, await SchemaDigest.ReadAsync(source, cancellation), cancellation);
+        await run.SaveDigestsAsync(database, await SchemaDigest.ReadAsync(source, cancellation), null, cancellation);
         var dump = await SchemaDump.ReadAsync(run.Host.DumpAsync, run.Source, source, snapshot, cancellation);
         var defaults = await ServerDefaults.ReadAsync(run.Source, database.Name, cancellation);
         var pins = await Holds.PinsAsync(source, defaults.GetValueOrDefault("search_path"), cancellation);

@@ -36,6 +36,7 @@ internal static class Fallback
     }
 
     /// <summary>Looks for late writes before the old server's large objects are replaced, which would count as such.</summary>
+    /// <exception cref="MigrationException">That would erase one.</exception>
     public static async Task EndWatchAsync(ImportRun run, DatabaseRecord database, CancellationToken cancellation)
     {
         if (run.Record.IsReversed)
@@ -44,6 +45,7 @@ internal static class Fallback
             _ = await OldServer.LookAsync(run, database, old, follows: true, cancellation);
             database.Writes = null;
             await run.SaveAsync(cancellation);
+            await OldServer.RequireUnwrittenAsync(run, database, old, cancellation);
         }
     }
 
@@ -66,7 +68,7 @@ internal static class Fallback
         {
             await using var source = await run.Source.OpenAsync(database.Name, limit);
             await using var target = await run.Target.OpenAsync(database.Name, limit);
-            await EndWatchAsync(run, database, limit);
+            _ = await OldServer.LookAsync(run, database, target, follows: true, limit);
             if (enables)
             {
                 await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} ENABLE", limit);
@@ -83,6 +85,7 @@ internal static class Fallback
             await Unreplicated.CopySequencesAsync(source, target, limit);
             _ = await comparison.FollowSchemaAsync(database, source, target, waits: true, limit);
             await new AccessCopy(run).RunAsync([database], isFinal: false, limit);
+            await EndWatchAsync(run, database, limit);
             await unreplicated.CopyLastAsync(database, source, target, withJobs: false, limit);
             return null;
         }

@@ -18,6 +18,7 @@ internal static class Holds
           format('ALTER TABLE ONLY %s ENABLE %s TRIGGER %I',
             tgrelid::regclass, CASE tgenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END, tgname)
         FROM pg_trigger JOIN ({Scope.Relations}) ON c.oid = tgrelid WHERE tgenabled IN ('A', 'R') AND relkind = 'r' AND {Scope.UserRelation}
+          AND tgname <> '{Scope.OwnSchema}'
         UNION ALL SELECT format('ALTER TABLE ONLY %s NO FORCE ROW LEVEL SECURITY', c.oid::regclass),
           format('ALTER TABLE ONLY %s FORCE ROW LEVEL SECURITY', c.oid::regclass)
         FROM {Scope.Relations} WHERE relforcerowsecurity AND {Scope.UserRelation} AND NOT {Subscriber.BypassesPolicies}
@@ -27,6 +28,9 @@ internal static class Holds
         FROM pg_constraint, format('ALTER DOMAIN %s DROP CONSTRAINT IF EXISTS %I', contypid::regtype, conname) d (drop)
         WHERE contypid <> 0 AND NOT convalidated
         """;
+
+    /// <summary>Ends a path that the import has set. No schema can have this name. A path that a migration sets must stay.</summary>
+    private const string PinMark = $"pg_{Scope.OwnSchema}";
 
     private const string Functions = $"""
         SELECT p.oid::regprocedure::text, concat_ws(', ', coalesce((
@@ -74,8 +78,10 @@ internal static class Holds
         NpgsqlConnection connection, string? serversPath, CancellationToken cancellation) => (await connection.RowsAsync(
         Functions,
         row => (row.GetFieldValue<uint>(2), new Hold(
-            $"ALTER FUNCTION {row.GetString(0)} {Statements.Set($"search_path={row.GetString(1)}")}",
-            $"ALTER FUNCTION {row.GetString(0)} RESET search_path")),
+            $"ALTER FUNCTION {row.GetString(0)} {Statements.Set($"search_path={row.GetString(1)}, {PinMark}")}",
+            "DO " + Sql.Literal(
+                $"BEGIN IF (SELECT proconfig::text ~ '{PinMark}' FROM pg_proc WHERE oid = {Sql.Literal(row.GetString(0))}::regprocedure) "
+                + $"THEN ALTER FUNCTION {row.GetString(0)} RESET search_path; END IF; END"))),
         cancellation, serversPath ?? "\"$user\", public")).ToDictionary();
 
     /// <summary>What the worker of a subscription of this user needs of the schema, and does not have yet.</summary>

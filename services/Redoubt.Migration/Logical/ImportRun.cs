@@ -17,9 +17,9 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     private const int MostWarnings = 100;
 
     /// <summary>Keys among the digests. pg_dump takes no database with a line break in its name.</summary>
-    private const string Forward = "\nroles", Backward = "\nroles back";
+    private const string Forward = "\nroles", Backward = "\nroles back", OfTarget = "\ntarget";
 
-    /// <summary>By slot: the last version of the source's catalogs that had the saved digest.</summary>
+    /// <summary>By the key of a digest: the last version of the catalogs that had it.</summary>
     private readonly ConcurrentDictionary<string, (string? Version, int Skipped)> _unchanged = [];
     private readonly Lock _warning = new();
     private Dictionary<string, string> _digests = [];
@@ -103,8 +103,18 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         return SaveAsync(cancellation);
     }
 
-    public Task SaveDigestAsync(DatabaseRecord database, SchemaDigest digest, CancellationToken cancellation) =>
-        SaveDigestsAsync(new(_digests) { [database.Name] = digest.ToString() }, cancellation);
+    /// <summary>Records the schemas that belong together. Null keeps that side's.</summary>
+    public Task SaveDigestsAsync(DatabaseRecord database, SchemaDigest? source, SchemaDigest? target, CancellationToken cancellation)
+    {
+        Dictionary<string, string> digests = new(_digests);
+        foreach (var (key, digest) in new[] { (database.Name, source), (database.Name + OfTarget, target) })
+        {
+            digests[key] = digest?.ToString() ?? digests.GetValueOrDefault(key, "");
+            _unchanged.TryRemove(key, out _);
+        }
+
+        return SaveDigestsAsync(digests, cancellation);
+    }
 
     public Task ForgetDigestsAsync(CancellationToken cancellation) => SaveDigestsAsync([], cancellation);
 
@@ -125,17 +135,19 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         return digests.Except(_digests).Any() ? SaveDigestsAsync(digests, cancellation) : Task.CompletedTask;
     }
 
-    /// <summary>A phrase for one change of the source's schema since its digest was saved; null when there is none.</summary>
-    public async Task<string?> SchemaChangeAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
+    /// <summary>A phrase for one change of a side's schema since its digest was saved; null when there is none.</summary>
+    public async Task<string?> SchemaChangeAsync(
+        DatabaseRecord database, NpgsqlConnection side, CancellationToken cancellation, bool isTarget = false)
     {
-        var version = (await SchemaDigest.VersionAsync(source, cancellation), Skips.Names.Count);
-        if (_unchanged.GetValueOrDefault(database.Slot) != version
-            && (await SchemaDigest.ReadAsync(source, cancellation)).ChangesSince(Digest(database)) is [var first, ..])
+        string key = isTarget ? database.Name + OfTarget : database.Name;
+        var version = (await SchemaDigest.VersionAsync(side, cancellation), Skips.Names.Count);
+        if (_unchanged.GetValueOrDefault(key) != version
+            && (await SchemaDigest.ReadAsync(side, cancellation)).ChangesSince(Digest(key)) is [var first, ..])
         {
             return first;
         }
 
-        _unchanged[database.Slot] = version;
+        _unchanged[key] = version;
         return null;
     }
 
@@ -182,7 +194,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         }
     }
 
-    private SchemaDigest Digest(DatabaseRecord database) => SchemaDigest.Parse(_digests.GetValueOrDefault(database.Name, ""));
+    private SchemaDigest Digest(string key) => SchemaDigest.Parse(_digests.GetValueOrDefault(key, ""));
 
     private async Task SaveDigestsAsync(Dictionary<string, string> digests, CancellationToken cancellation)
     {

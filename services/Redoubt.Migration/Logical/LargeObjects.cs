@@ -81,7 +81,12 @@ internal sealed class LargeObjects
 
         foreach (string statement in item.Properties)
         {
-            await target.RunAsync(statement, cancellation);
+            if (await target.TryAsync(statement, cancellation) is { } error)
+            {
+                throw new MigrationException(
+                    $"Large object {item.Oid} of database \"{target.Database}\" cannot get its owner or grants on the target ({error}); "
+                    + $"make user \"{target.UserName}\" a member of its owner there.");
+            }
         }
     }
 

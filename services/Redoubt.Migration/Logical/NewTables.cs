@@ -30,6 +30,7 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
         var published = (await source.TableAsync(Tables, cancellation, database.Slot)).ToDictionary(row => row[0], row => row[1] == "true");
         var subscribed = (await target.TextsAsync($"SELECT srrelid::regclass::text FROM {OfSubscription}", cancellation, database.Slot))
             .Select(Statements.Plain).ToHashSet();
+        await Fence.ExtendAsync(target, cancellation);
         var repeated = await RepeatedAsync(published.Keys, cancellation);
         List<string> tables = [.. published.Keys.Where(t => !published[t] || !subscribed.Contains(Statements.Plain(t))).Union(repeated)];
         if (tables.Count == 0)
@@ -41,7 +42,6 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
         await source.ExecuteAsync("SET lock_timeout = '2s'", cancellation);
         await ChangeAsync("DROP", tables.FindAll(table => published[table]), copies: false, cancellation);
         await Subscriber.AwaitAsync(run, target, database, await Publisher.MarkAsync(source, cancellation), cancellation);
-        await (run.Record.IsReversed ? Fence.RaiseAsync(target, admitsAdministrators: true, cancellation) : Task.CompletedTask);
         await Fence.ForgetAsync(target, repeated, cancellation);
 
         var unfit = await Publisher.UnfitAsync(source, target, cancellation);

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Migration.Checks;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 
@@ -28,6 +29,21 @@ internal static class OldServer
         return locks.FindAll(hold => !Holds.IsOfConnect(hold));
     }
 
+    /// <summary>Before its large objects and unlogged tables are replaced, which no comparison of rows covers.</summary>
+    /// <exception cref="MigrationException">That would erase a late write, and the user has not consented.</exception>
+    public static async Task RequireUnwrittenAsync(
+        ImportRun run, DatabaseRecord database, NpgsqlConnection old, CancellationToken cancellation)
+    {
+        const string Subject = "late writes";
+        var unlogged = (await TableCopy.ListAsync(old, TableCopy.Unlogged, cancellation)).Select(table => (string?)table.Name);
+        if (unlogged.Append(null).Any(table => run.Record.Warnings.Contains(SourceWrites.Warning(database.Name, table)))
+            && !run.Skips.Has(database.Name, Subject))
+        {
+            const string Problem = "The old server may have late writes to large objects or unlogged tables, which would be replaced.";
+            run.Require([new(Severity.Blocker, "late-write", database.Name, Problem, "Save what you need of them.") { Subject = Subject }]);
+        }
+    }
+
     /// <summary>Warns of the writes since the last look.</summary>
     /// <returns>Whether the record has changed.</returns>
     public static async Task<bool> LookAsync(
@@ -35,6 +51,11 @@ internal static class OldServer
     {
         var before = (run.Record.Warnings, database.Writes, database.Files);
         string warning = SourceWrites.Warning(database.Name);
+        if (follows && run.Record.IsReversed && !database.TargetLock.Exists(Holds.IsOfConnect))
+        {
+            await Fence.ExtendAsync(old, cancellation);
+        }
+
         var tables = await Fence.WrittenAsync(old, cancellation);
         tables?.ForEach(table => run.Warn(SourceWrites.Warning(database.Name, table), isUrgent: true));
         if (!run.Record.Warnings.Contains(warning))

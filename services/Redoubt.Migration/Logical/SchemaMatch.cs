@@ -9,7 +9,7 @@ using Redoubt.Migration.Verification;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Accepts a change of the source's schema if the target has had the same (docs/decisions/0194).</summary>
+/// <summary>Accepts a change of one server's schema if the other has had the same (docs/decisions/0194).</summary>
 internal sealed partial class SchemaMatch(ImportRun run)
 {
     /// <summary>By database: the last pair of digests that did not match, and why.</summary>
@@ -23,21 +23,24 @@ internal sealed partial class SchemaMatch(ImportRun run)
     public async Task RequireAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)
     {
-        if (await run.SchemaChangeAsync(database, source, cancellation) is not { } change)
+        string? ofSource = await run.SchemaChangeAsync(database, source, cancellation);
+        if ((ofSource ?? await run.SchemaChangeAsync(database, target, cancellation, isTarget: true)) is not { } change)
         {
             return;
         }
 
+        await DatabaseCopy.HoldAsync(run, database, target, cancellation);
+        await Subscriber.PassPoliciesAsync(target, database.Slot, cancellation);
+
         // Before the dumps, so that a change after them shows.
-        var now = await SchemaDigest.ReadAsync(source, cancellation);
-        string digests = $"{now}{await SchemaDigest.ReadAsync(target, cancellation)}{run.Skips.Names.Count}";
+        var (here, there) = (await SchemaDigest.ReadAsync(source, cancellation), await SchemaDigest.ReadAsync(target, cancellation));
+        string digests = $"{here}{there}{run.Skips.Names.Count}";
         if (_refused.TryGetValue(database.Name, out var last) && last.Digests == digests)
         {
             run.Require([last.Obstacle]);
         }
 
-        await DatabaseCopy.HoldAsync(run, database, target, cancellation);
-        string changed = $"The source's schema has changed since the copy ({change})";
+        string changed = $"The {(ofSource is null ? "target" : "source")}'s schema has changed since the copy ({change})";
         var (cluster, other) = run.Record.ClusterIsSource ? (source, target) : (target, source);
         if (other.PostgreSqlVersion.Major > cluster.PostgreSqlVersion.Major)
         {
@@ -48,7 +51,7 @@ internal sealed partial class SchemaMatch(ImportRun run)
         if (await DifferenceAsync(database, source, target, cancellation) is { } name)
         {
             _refused[database.Name] = (digests, new(
-                Severity.Blocker, "schema-change", database.Name, $"{changed}, and the {name} differs on the target.",
+                Severity.Blocker, "schema-change", database.Name, $"{changed}, and the {name} differs between the servers.",
                 "Make the same change on both servers, or undo it.")
             {
                 Subject = name,
@@ -57,7 +60,7 @@ internal sealed partial class SchemaMatch(ImportRun run)
         }
 
         Generation++;
-        await run.SaveDigestAsync(database, now, cancellation);
+        await run.SaveDigestsAsync(database, here, there, cancellation);
     }
 
     private static Dictionary<string, string> Texts(SchemaDump dump) => (

@@ -15,13 +15,21 @@ internal static class Subscriber
     /// <summary>Creates it disabled, which proves that the publisher can be reached. Its slot need not exist yet.</summary>
     public static async Task CreateAsync(NpgsqlConnection subscriber, string name, string conninfo, CancellationToken cancellation)
     {
-        // From 16 on a worker acts as each table's owner, whom a forced policy stops.
-        bool asItsOwner = subscriber.PostgreSqlVersion.Major >= 16 && await subscriber.ScalarAsync<bool>(
-            $"SELECT {BypassesPolicies} AND EXISTS (SELECT FROM pg_class WHERE relforcerowsecurity)", cancellation);
         await subscriber.RunAsync(
             $"CREATE SUBSCRIPTION {name} CONNECTION {Sql.Literal(conninfo)} PUBLICATION {name} "
-            + $"WITH (create_slot = false, copy_data = false, enabled = false, streaming = off{(asItsOwner ? ", run_as_owner" : "")})",
+            + "WITH (create_slot = false, copy_data = false, enabled = false, streaming = off)",
             cancellation);
+        await PassPoliciesAsync(subscriber, name, cancellation);
+    }
+
+    /// <summary>From 16 on a worker acts as each table's owner, whom a forced policy stops.</summary>
+    public static async Task PassPoliciesAsync(NpgsqlConnection subscriber, string name, CancellationToken cancellation)
+    {
+        if (subscriber.PostgreSqlVersion.Major >= 16 && await subscriber.ScalarAsync<bool>(
+            $"SELECT {BypassesPolicies} AND EXISTS (SELECT FROM pg_class WHERE relforcerowsecurity)", cancellation))
+        {
+            await subscriber.RunAsync($"ALTER SUBSCRIPTION {name} SET (run_as_owner = true)", cancellation);
+        }
     }
 
     /// <summary>

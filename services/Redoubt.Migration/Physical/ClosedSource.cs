@@ -7,7 +7,7 @@ namespace Redoubt.Migration.Physical;
 
 /// <summary>
 /// The source after a physical cutover. Its databases admit clients again, behind a <see cref="Fence"/>, because libpq tries no other host
-/// after a refused login. All state is in a setting of each database: <c>NAME closed LIMIT</c>, and then <c>NAME fenced ROWS FILES</c>.
+/// after a refused login. All state is in a setting of each database: <c>NAME closed LIMIT</c>, then <c>NAME watched ROWS FILES</c>.
 /// </summary>
 public static class ClosedSource
 {
@@ -61,18 +61,25 @@ public static class ClosedSource
             }
         }
 
-        foreach (string[] row in await server.TableAsync(States, cancellation, source.Name))
+        // The database that has stayed open is only watched, because the source's operator writes there.
+        var states = await server.TableAsync(States, cancellation, source.Name);
+        foreach (string[] row in states.Append([closure.Database, "open"]).DistinctBy(row => row[0]))
         {
             await using var old = await source.Server.OpenAsync(row[0], cancellation);
             var (writes, files) = (await SourceWrites.CountAsync(old, cancellation), await SourceWrites.FilesAsync(old, cancellation));
             string[] state = row[1].Split(' ');
             long[] numbers = [.. state.Skip(1).Select(number => long.Parse(number, CultureInfo.InvariantCulture))];
+            string alter = $"ALTER DATABASE {Sql.Identifier(row[0])}";
+            string watch = $"{alter} {Set(FormattableString.Invariant($"watched {writes} {files}"))}";
             if (state[0] == "closed")
             {
                 await old.ExecuteAsync("SET synchronous_commit = local; SET event_triggers = off", cancellation);
                 await Fence.RaiseAsync(old, admitsAdministrators: false, cancellation);
-                string[] changes = [Set(FormattableString.Invariant($"fenced {writes} {files}")), $"CONNECTION LIMIT {state[1]}"];
-                await server.CommitAsync(changes.Select(change => $"ALTER DATABASE {Sql.Identifier(row[0])} {change}"), cancellation);
+                await server.CommitAsync([watch, $"{alter} CONNECTION LIMIT {state[1]}"], cancellation);
+            }
+            else if (state[0] == "open")
+            {
+                await server.RunAsync(watch, cancellation);
             }
             else if (SourceWrites.HasGrown(numbers[0], writes) || numbers[1] != files)
             {

@@ -40,7 +40,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         """;
 
     /// <summary>Tells the user how to undo it.</summary>
-    public string Notice => "The source's databases take no writes now. To reopen them, without what is written to the cluster, "
+    public string Notice => "The source's tables take no writes now. To reopen them, without what is written to the cluster, "
         + $"run this in its database \"{Database}\": {string.Join(' ', Reopen)}";
 
     /// <summary>The closure that this import has committed; null when the source is open.</summary>
@@ -110,6 +110,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
                from change in (string[])["ALLOW_CONNECTIONS true", "RESET default_transaction_read_only", $"RESET {ClosedSource.State}"]
                select $"ALTER DATABASE {Sql.Identifier(name)} {change};",
             $"ALTER DATABASE {Sql.Identifier(database)} RESET {Mark};",
+            $"ALTER DATABASE {Sql.Identifier(database)} RESET {ClosedSource.State};",
         ]);
 
     /// <summary>A session cannot close its own database. CloudNativePG and Patroni need postgres, so it stays open if it can.</summary>

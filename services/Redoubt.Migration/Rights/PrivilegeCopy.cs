@@ -15,7 +15,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
 {
     private const int MostRounds = 12, ChangesPerCommit = 50;
 
-    /// <summary>An object through which others act with its owner's rights: a function, or a view of what the owner cannot see.</summary>
+    /// <summary>The objects through which others act with a role's rights: functions, and views of what it may be kept from.</summary>
     private const string Lender = $"""
         WITH me AS (SELECT oid, rolbypassrls FROM pg_roles WHERE rolname = $1),
         objects (class, id) AS (
@@ -25,15 +25,19 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
             JOIN pg_depend ON (classid, objid) = (r.tableoid, r.oid) JOIN pg_class t ON (t.tableoid, t.oid) = (refclassid, refobjid)
             WHERE {Scope.UserRelation} AND (NOT pg_has_role(me.oid, t.relowner, 'USAGE')
               OR t.relrowsecurity AND t.relforcerowsecurity AND NOT rolbypassrls))
-        SELECT min(pg_describe_object(class, id, 0)) FROM objects
-        WHERE NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (class, id, 'e'))
+        SELECT class, id, pg_describe_object(class, id, 0) FROM objects
+        WHERE NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (class, id, 'e')) ORDER BY 3
         """;
 
     private readonly Dictionary<string, PostgresException> _errors = [];
+    private readonly HashSet<(uint, uint)> _lenders = [];
     private List<string> _superusers = [], _targetSuperusers = [];
 
     /// <summary>The target's own roles, whose privileges stay.</summary>
     public IReadOnlySet<string> Foreign { get; init; } = new HashSet<string>();
+
+    /// <summary>The roles that have more rights on the target. They are given no object that would lend those to others.</summary>
+    public IReadOnlyList<string> Stronger { get; init; } = [];
 
     /// <summary>The names of objects that a rehearsal could not create.</summary>
     public IReadOnlyList<string> Missing { get; init; } = [];
@@ -50,7 +54,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         List<Obstacle> found = [];
         foreach (string role in roles)
         {
-            if (await source.ScalarAsync<string>(Lender, cancellation, role) is { } name)
+            if (await source.RowsAsync(Lender, row => row.GetString(2), cancellation, role) is [var name, ..])
             {
                 found.Add(new(
                     Severity.Blocker, "role", null,
@@ -72,6 +76,11 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         const string Superusers = "SELECT rolname::text FROM pg_roles WHERE rolsuper";
         _superusers = await source.TextsAsync(Superusers, cancellation);
         _targetSuperusers = await target.TextsAsync(Superusers, cancellation);
+        foreach (string role in Stronger)
+        {
+            _lenders.UnionWith(await source.RowsAsync(Lender, row => row.Address(), cancellation, role));
+        }
+
         var absent = await Skips.FindAsync(source, [.. skips.Names, .. Missing], cancellation);
         List<Securable> wanted = [];
         foreach (var original in await Securable.ListAsync(source, cancellation))
@@ -127,6 +136,12 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
             if (copy?.Owner == original.Owner || copy?.IsInstalled == true
                 || (HasStandIn && original.Owner == source.UserName && _targetSuperusers.Contains(copy?.Owner ?? "")))
             {
+                continue;
+            }
+
+            if (_lenders.Contains(original.Address))
+            {
+                yield return new($"owner of {original.Name}", []);
                 continue;
             }
 
@@ -208,10 +223,15 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
             return null;
         }
 
-        string problem = $"The {change.Subject} cannot be carried over: {error?.MessageText ?? "the statement has no effect"}.";
+        var (cause, fix) = error switch
+        {
+            _ when change.Statements is [] => ("that role has more rights on the target", "Give it another owner on the source."),
+            { Routine: "get_role_oid" } => (error.MessageText, "Create that role on the target."),
+            _ => (error?.MessageText ?? "the statement has no effect", $"Change that on the source, or allow this: {change.Text};"),
+        };
         return change.Warning is { } warning
             ? new(Severity.Warning, "privilege", source.Database, warning, "Connect to the target as a superuser if that matters.")
-            : new(Severity.Blocker, "privilege", source.Database, problem, $"Change that on the source, or allow this: {change.Text};")
+            : new(Severity.Blocker, "privilege", source.Database, $"The {change.Subject} cannot be carried over: {cause}.", fix)
             {
                 Subject = change.Subject,
             };

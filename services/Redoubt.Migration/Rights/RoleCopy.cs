@@ -34,7 +34,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
     public IEnumerable<string> Dropped => Roles(_present).Where(role => !_wanted.ContainsKey(KeyOf(role)) && !Foreign.Contains(role));
 
     /// <summary>The roles that row security and privileges bind on the source, and not on the target.</summary>
-    public IEnumerable<string> Stronger => policy.IsReversed ? [] : Roles(_wanted).Where(role => IsStronger(role) && !IsSkipped(role));
+    public IEnumerable<string> Stronger => Roles(_wanted).Where(role => IsStronger(role) && !IsSkipped(role));
 
     /// <summary>Leaves the target in a transaction, so that the caller can record the new roles before they exist.</summary>
     public async Task BeginAsync(CancellationToken cancellation)
@@ -61,6 +61,13 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         {
             _ = await target.AttemptAsync(Present(fact)!.Undo(), cancellation);
             Refuse(fact, "would allow more on the target than on the source", "Revoke it on both servers.");
+        }
+
+        foreach (var fact in _present.Values.Where(fact => fact.Kind == Membership && Foreign.Contains(fact.Role) && !IsKept(fact.Role)
+            && IsNew(fact.Name) && !IsKept(fact.Name) && !IsLeftOut(fact) && !IsSkipped(fact.Name)))
+        {
+            _open.Add(KeyOf(fact.Name));
+            Refuse(fact, "exists only on the target, and would open the copied data to that role", "Revoke it, or rename one group.");
         }
 
         WarnOfRoles();
@@ -232,7 +239,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
 
     private void WarnOfRoles()
     {
-        foreach (string role in Stronger)
+        foreach (string role in policy.IsReversed ? [] : Stronger)
         {
             string more = Has(_present, role, "SUPERUSER") ? "is a superuser" : "bypasses row security";
             Warn($"Role \"{role}\" {more} on the target, unlike on the source, and keeps the target's password; run no application as it.");
@@ -240,6 +247,8 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
 
         var unknown = Roles(_wanted).Where(role => !_sourceShows && !IsKept(role) && Has(_wanted, role, "LOGIN")
             && Present(new(Password, role, "", "", "", "")) is { Value: "" }).Select(Sql.Identifier).ToList();
+        Warn(policy.IsReversed && !_sourceShows
+            ? $"{HiddenPasswords}; repeat any change of one since the cutover on the target." : null);
         Warn(unknown is [] || policy.IsTrial ? null
             : $"{HiddenPasswords}; set those of {string.Join(", ", unknown)} on the target with ALTER ROLE.");
     }

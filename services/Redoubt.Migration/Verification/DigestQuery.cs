@@ -31,7 +31,7 @@ internal static class DigestQuery
         UNION ALL SELECT conrelid, ROW(conname, contype, condeferrable, condeferred, convalidated, confrelid, confupdtype, confdeltype,
           conkey, confkey, conbin)::text FROM pg_constraint
         UNION ALL SELECT adrelid, ROW(adnum, adbin)::text FROM pg_attrdef
-        UNION ALL SELECT tgrelid, x::text FROM pg_trigger x WHERE NOT tgisinternal
+        UNION ALL SELECT tgrelid, x::text FROM pg_trigger x WHERE NOT tgisinternal AND tgname <> '{Scope.OwnSchema}'
         UNION ALL SELECT ev_class, x::text FROM pg_rewrite x WHERE {Created}
         UNION ALL SELECT polrelid, x::text FROM pg_policy x
         UNION ALL SELECT inhrelid, x::text FROM pg_inherits x

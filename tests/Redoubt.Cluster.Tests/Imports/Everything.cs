@@ -170,7 +170,7 @@ internal static class Everything
         Assert.True(dump.ExitCode == 0, dump.Error);
         List<string> lines = [];
         int rows = -1;
-        foreach (string line in dump.Output.Split('\n').Where(line => line.Split(' ') is not ["CREATE", "TRIGGER", "redoubt_import", ..]))
+        foreach (string line in dump.Output.Split('\n').Where(line => !line.Contains("TRIGGER redoubt_import", StringComparison.Ordinal)))
         {
             if (rows >= 0 && line == @"\.")
             {

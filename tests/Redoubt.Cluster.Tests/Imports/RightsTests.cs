@@ -96,6 +96,30 @@ public sealed class RightsTests
     }
 
     [Fact]
+    public async Task An_export_and_its_way_back_name_who_would_gain()
+    {
+        await using var export = await StockImport.StartAsync(17, Admin);
+        await export.Other.ExecuteAsync("CREATE ROLE readers; CREATE ROLE tenant LOGIN IN ROLE readers; ALTER ROLE admin NOBYPASSRLS");
+        await export.Other.ExecuteAsync("UPDATE pg_authid SET rolname = 'root' WHERE oid = 10");
+        await export.Other.ExecuteAsync("CREATE ROLE postgres ROLE admin", user: "root");
+        await export.Cluster.ExecuteAsync("""
+            CREATE ROLE readers; CREATE ROLE clerk; CREATE FUNCTION f() RETURNS int SECURITY DEFINER RETURN 1;
+            ALTER FUNCTION f OWNER TO clerk
+            """);
+        export.Change(order => order with { Id = "out", Direction = ImportDirection.Export, Reverse = true });
+        Assert.Equal("membership of role tenant in readers", Assert.Single(await export.ObstaclesAsync()).Skip);
+
+        await export.Other.ExecuteAsync("DROP ROLE tenant", user: "root");
+        await export.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
+        await export.Other.ExecuteAsync("ALTER FUNCTION f OWNER TO postgres", user: "root");
+        Assert.Contains("owner of routine public.f()", await export.RefusalAsync(ImportGoal.Rollback), StringComparison.Ordinal);
+        export.Skip("owner of routine public.f()");
+        await export.ReachAsync(ImportGoal.Rollback, ImportPhases.RolledBack);
+        await export.WarningAsync("hides its passwords");
+        Assert.Equal("clerk", await export.Cluster.QueryAsync<string>("SELECT proowner::regrole::text FROM pg_proc WHERE proname = 'f'"));
+    }
+
+    [Fact]
     public async Task A_role_that_serves_other_databases_of_the_old_server_is_not_changed_and_refuses_the_rollback()
     {
         await using var import = await StockImport.StartAsync(17);

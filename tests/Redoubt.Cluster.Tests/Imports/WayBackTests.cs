@@ -13,13 +13,14 @@ public sealed class WayBackTests
         CREATE TABLE events (day int PRIMARY KEY, kind varchar CHECK (kind IN ('a', 'b'))) PARTITION BY LIST (day);
         CREATE VIEW days AS SELECT day FROM events;
         CREATE FUNCTION small(n int) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT n < 9';
+        CREATE FUNCTION even(n int) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT n % 2 = 0'; ALTER TABLE events ADD CHECK (even(day));
         CREATE TABLE doomed (id int PRIMARY KEY CHECK (small(id)))
         """;
 
     private const string Migration = """
         BEGIN READ WRITE; ALTER TABLE events ADD note text; CREATE TABLE events_2 PARTITION OF events FOR VALUES IN (2);
         CREATE TABLE kinds (id serial PRIMARY KEY); INSERT INTO kinds DEFAULT VALUES; DROP TABLE doomed; DROP FUNCTION small;
-        INSERT INTO versions VALUES (2); COMMIT
+        ALTER FUNCTION even SET search_path = public; INSERT INTO versions VALUES (2); COMMIT
         """;
 
     [Theory]
@@ -58,11 +59,33 @@ public sealed class WayBackTests
         import.Change(order => order with { Reverse = true });
         await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
         await import.Other.ExecuteAsync("BEGIN READ WRITE; CREATE OR REPLACE VIEW days AS SELECT day FROM events WHERE day > 1; COMMIT");
+        Assert.Contains("The target's schema has changed", await import.RefusalAsync(ImportGoal.Rollback), StringComparison.Ordinal);
         await import.Cluster.ExecuteAsync("CREATE OR REPLACE VIEW days AS SELECT day FROM events WHERE day > 2");
 
         Assert.Contains("view public.days differs", await import.RefusalAsync(ImportGoal.Rollback), StringComparison.Ordinal);
         await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Complete);
         await import.WarningAsync("may lack commits");
+    }
+
+    [Fact]
+    public async Task A_rollback_replaces_a_late_write_only_with_consent_and_passes_a_policy_that_was_forced_since()
+    {
+        const string Later = """
+            BEGIN READ WRITE; CREATE UNLOGGED TABLE carts (n int); ALTER TABLE t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY
+            """;
+        await using var import = await StockImport.StartAsync(17);
+        await import.Other.ExecuteAsync("CREATE ROLE web; CREATE TABLE t (id int PRIMARY KEY); ALTER TABLE t OWNER TO web");
+        import.Change(order => order with { Reverse = true });
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
+        await import.Other.ExecuteAsync($"{Later}; INSERT INTO carts VALUES (1); COMMIT");
+        await import.Cluster.ExecuteAsync($"{Later}; TRUNCATE t; INSERT INTO t VALUES (1); COMMIT");
+
+        Assert.EndsWith("--skip 'postgres:late writes'", await import.RefusalAsync(ImportGoal.Rollback), StringComparison.Ordinal);
+        Assert.Equal(1, await import.Other.QueryAsync<int>("TABLE carts"));
+        import.Skip("postgres:late writes");
+        var report = await import.ReachAsync(ImportGoal.Rollback, ImportPhases.RolledBack);
+        Assert.StartsWith("Table public.carts", Assert.Single(report.Warnings!, w => w.Contains("a write")), StringComparison.Ordinal);
+        Assert.Equal(1, await import.Other.QueryAsync<int>("TABLE t"));
     }
 
     [Theory]
@@ -84,7 +107,7 @@ public sealed class WayBackTests
         Assert.Equal("cannot execute INSERT in database \"postgres\", which has moved", refused.MessageText);
         await old.ExecuteAsync("BEGIN READ WRITE; SELECT lo_create(0); COMMIT", user: "web");
         await import.WarningAsync("Database \"postgres\" of the old server took a write");
-        await old.ExecuteAsync("BEGIN READ WRITE; INSERT INTO t VALUES (0); COMMIT");
+        await old.ExecuteAsync("BEGIN READ WRITE; SET session_replication_role = replica; INSERT INTO t VALUES (0); COMMIT");
         var report = await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Complete);
         Assert.Contains(report.Warnings!, warning => warning.StartsWith("Table public.t in database", StringComparison.Ordinal));
 

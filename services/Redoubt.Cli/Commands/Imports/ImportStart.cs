@@ -134,7 +134,10 @@ internal static class ImportStart
     {
         if (status.HasReached(ImportGoal.Follow) != true)
         {
-            throw new CliException(status.Failure());
+            // An error is shown by its first and last line only.
+            string[] lines = status.Failure().Split('\n');
+            Array.ForEach(lines[..^1], Console.Error.WriteLine);
+            throw new CliException(lines[^1]);
         }
 
         foreach (string line in status.FindingLines().Concat(status.WarningLines()))
