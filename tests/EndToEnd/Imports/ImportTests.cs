@@ -34,7 +34,7 @@ public sealed class ImportTests(InstalledFixture installed)
             // The Secret may come late.
             await Target.KubectlAsync(
                 null, "-n", shop.Namespace, "create", "secret", "generic", "old-server",
-                $"--from-literal=uri=postgresql://postgres:{Password}@old/postgres");
+                $"--from-literal=uri=host=old user=postgres password={Password}");
             await shop.UntilAsync("the copy", async () => (await shop.ConditionAsync("CutOver")).Reason == "Following");
             await shop.UntilAsync("the phase", async () => (string?)(await shop.ReadAsync())["status"]!["phase"] == "Importing");
             Assert.Contains("shop: Importing", await shop.PluginAsync("status", "shop"));

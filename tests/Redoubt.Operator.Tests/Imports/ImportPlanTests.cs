@@ -131,7 +131,8 @@ public sealed class ImportPlanTests
         var seen = Observations.Of(Following);
         seen = Answer(seen, OrderIn(seen.Reconcile())!, ImportPhases.Complete);
         Change(seen, _ => null);
-        var plan = seen.Reporting(r => r with { Compute = r.Compute! with { PendingRestart = ["wal_level"] } }).Reconcile();
+        string[] pending = ["wal_level", "max_worker_processes"];
+        var plan = seen.Reporting(r => r with { Compute = r.Compute! with { PendingRestart = [.. pending] } }).Reconcile();
         Assert.Empty(plan.Acts());
         Assert.Null(OrderIn(plan));
     }

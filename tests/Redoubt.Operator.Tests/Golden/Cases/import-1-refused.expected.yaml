@@ -1,5 +1,6 @@
 steps:
   - 'annotate Pod demo-compute-1 with redoubt.dev/import-hash: its order has changed'
+  - 'annotate Pod demo-compute-1 with redoubt.dev/config-hash: parameters have changed'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
