@@ -51,6 +51,12 @@ public sealed class PostgresServer
             start.Environment.Remove(name);
         }
 
+        // The child is another user. Its libpq gives TLS up if it may not look for a certificate in root's home.
+        if (Environment.IsPrivilegedProcess)
+        {
+            start.Environment.Remove("HOME");
+        }
+
         SystemAuthorities.GiveTo(start.Environment);
         foreach (var (name, value) in environment)
         {

@@ -101,7 +101,7 @@ public sealed class ServerUri
             ["Options"] = this["options"],
             ["Timeout"] = timeout > LongestTimeout ? LongestTimeout : timeout,
             ["TCP Keepalive"] = this["keepalives"] is { } keepalives ? keepalives == "1" : null,
-            ["TCP Keepalive Time"] = this["keepalives_idle"],
+            ["TCP Keepalive Time"] = this["keepalives_idle"] ?? (this["keepalives_interval"] is null ? null : "15"), // Npgsql needs both
             ["TCP Keepalive Interval"] = this["keepalives_interval"],
             ["SSL Mode"] = SslMode.Replace("-", ""),
             ["SSL Negotiation"] = this["sslnegotiation"],

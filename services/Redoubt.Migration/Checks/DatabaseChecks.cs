@@ -72,6 +72,12 @@ internal static class DatabaseChecks
               EXISTS (SELECT FROM pg_attribute JOIN hashed_by_oid ON type = atttypid WHERE attrelid = c.oid AND attnum = ANY (partattrs))
               OR EXISTS (SELECT FROM pg_opclass WHERE oid = ANY (partclass) AND opcintype = 'anyenum'::regtype)) ORDER BY 1
             """),
+        (Severity.ReverseBlocker, "skipped-reference", $"""
+            SELECT format('Table %s is left out, and deletes from %s would break its foreign key.', {Table}, confrelid::regclass),
+              format('Run: ALTER TABLE %s DROP CONSTRAINT %I;', {Table}, conname)
+            FROM {Scope.Relations} JOIN pg_constraint ON conrelid = c.oid AND contype = 'f'
+            WHERE {Scope.Skipped} AND confrelid IN (SELECT c.oid FROM {Scope.Relations} WHERE {Scope.UserRelation}) ORDER BY 1
+            """),
         (Severity.Blocker, "extension-storage", """
             SELECT format('Extension %I keeps rows where logical replication cannot follow them.', extname),
               'Move this database with the extension''s own tools, and leave it out here.'

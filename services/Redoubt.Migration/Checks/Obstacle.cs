@@ -18,7 +18,7 @@ public sealed record Obstacle(Severity Severity, string Code, string? Database, 
     public string? Skip => Subject is null ? null : Skips.NameOf(Database, Subject);
 
     /// <summary>Whether it is a warning that still holds after the cutover.</summary>
-    public bool Lasts => Code is "stored-text" or "column-order";
+    public bool Lasts => Code is "stored-text" or "column-order" or "hidden-setting";
 
     /// <summary>The fix, and how to do without the subject.</summary>
     public string Advice => Skip is null ? Fix : $"{Fix} To leave it out: --skip {UserText.ShellWord(Skip)}";

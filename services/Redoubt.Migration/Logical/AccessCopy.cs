@@ -109,19 +109,34 @@ internal sealed class AccessCopy(ImportRun run)
         return string.Join('\n', facts.Values.Select(fact => fact.Key + fact.Version).Order(StringComparer.Ordinal));
     }
 
-    /// <summary>Release 0.3.0 has recorded nothing for the way back. Only the rights that the new server lacks count as changes.</summary>
+    /// <summary>
+    /// Release 0.3.0 has recorded only the roles that it created, which are brought up to date. On the way back the other roles only lose
+    /// the rights that the new server lacks, and no setting or password is removed: the copy may have failed to bring it.
+    /// </summary>
     private async Task<Dictionary<string, string>> FirstCarriedAsync(
         NpgsqlConnection source, NpgsqlConnection target, string[] databases, CancellationToken cancellation)
     {
-        if (!run.Record.IsReversed)
+        if (!run.Record.HasRoles)
         {
             return [];
         }
 
-        run.Record.Roles = null;
+        HashSet<string> created = [.. run.Record.Roles ?? []];
         var (now, old) = (await FactsAsync(source, databases, cancellation), await FactsAsync(target, databases, cancellation));
-        var rights = old.Values.Where(fact => fact.IsRight && now.ContainsKey(RoleFact.KeyOf(fact.Role)));
-        return Versions(now.Values.UnionBy(rights, fact => fact.Key));
+        var removed = old.Values.Where(fact => !now.ContainsKey(fact.Key) && fact.Kind != RoleFact.Password)
+            .Select(fact => fact with { Value = "" }); // the target's OID must not be taken for one of the source
+        if (!run.Record.IsReversed)
+        {
+            return Versions(removed.Where(fact => created.Contains(fact.Role)));
+        }
+
+        run.Record.Roles = null;
+        run.Warn("Roles that were created and settings that were reset while release 0.3.0 ran are not carried back; repeat those.");
+        var revoked = removed.Where(fact => (fact.IsRight || fact.Kind == RoleFact.Exists)
+            && (created.Contains(fact.Role) || now.ContainsKey(RoleFact.KeyOf(fact.Role))));
+        var settled = now.Values.Where(fact => !created.Contains(fact.Role) || fact.Kind == RoleFact.Exists
+            || fact is { Kind: RoleFact.Password, Value: "" });
+        return Versions(settled.Concat(revoked));
     }
 
     private async Task<List<Obstacle>> CopyPrivilegesAsync(DatabaseRecord database, RoleCopy roles, CancellationToken cancellation)

@@ -48,6 +48,9 @@ internal sealed partial class ImportRecord
     /// <summary>All that the user has left out so far.</summary>
     public List<string>? Skip { get; set; }
 
+    /// <summary>What the user asked to leave out when it was too late.</summary>
+    public List<string>? DeclinedSkip { get; set; }
+
     public ImportVerification? Verification { get; set; }
 
     /// <summary>When the source was locked, in Unix milliseconds.</summary>

@@ -76,7 +76,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             IsRefused = RefusalOf(order) is not null,
             HasFailure = record.Failure is not null,
             IsFailed = record.Failure?.Request == request,
-            HasNewSkips = order.Skip?.Except(record.Skip ?? []).Any() == true,
+            HasNewSkips = LateSkips.NewAmong(order.Skip, record).Length > 0,
             IsVerifyDue = order.VerifyRequest is { } asked && asked != record.Verification?.Request,
             IsChecked = _checked == request,
             IsPrepared = _prepared == request,
@@ -127,7 +127,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         {
             Step.Check => CheckAsync(cancellation),
             Step.Begin => BeginAsync(cancellation),
-            Step.RecordSkips => RecordSkipsAsync(cancellation),
+            Step.RecordSkips => LateSkips.RecordAsync(_run, LateSkips.NewAmong(_order.Skip, _run.Record), Request, cancellation),
             Step.Resume => ResumeAsync(cancellation),
             Step.CopyRoles => CopyRolesAsync(cancellation),
             Step.Claim => _copy.ClaimAsync(_run.Next!, cancellation),
@@ -232,15 +232,6 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         _run.Require([.. _check.Obstacles.Where(obstacle => obstacle.Lasts)]);
         await _run.ForgetDigestsAsync(cancellation);
         await _run.SaveAsync(Stage.Copying, cancellation);
-    }
-
-    private Task RecordSkipsAsync(CancellationToken cancellation)
-    {
-        string[] more = [.. _order.Skip!.Except(_run.Record.Skip ?? [])];
-        string state = _run.Record.HasRoles ? "no longer copied or compared, so drop what the target has of it" : "left out";
-        _run.Warn($"This is {state}: {string.Join(", ", more)}.");
-        _run.Record.Skip = [.. _run.Record.Skip ?? [], .. more];
-        return _run.SaveAsync(cancellation);
     }
 
     /// <summary>A database whose slot is gone is copied again.</summary>

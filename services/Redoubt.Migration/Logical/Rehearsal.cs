@@ -89,7 +89,9 @@ internal sealed class Rehearsal(ImportRun run)
         var roles = (await RoleFact.NamesAsync(source, cancellation))
             .Where(role => present.Contains(role) || !run.Skips.Has(null, RoleFact.KeyOf(role)));
         await using var copy = await scratch.CreateAsync(dump, roles, cancellation);
-        string? path = (await ServerDefaults.ReadAsync(run.Source, database, cancellation)).GetValueOrDefault("search_path");
+        var defaults = await ServerDefaults.ReadAsync(run.Source, database, cancellation);
+        _found.AddRange(await ServerDefaults.UnknownAsync(run.Source, database, defaults.Keys, cancellation));
+        string? path = defaults.GetValueOrDefault("search_path");
         var load = new SchemaLoad(dump, copy) { Pins = await Holds.PinsAsync(source, path, cancellation) };
         string[] untried = scratch.KeepsNames ? [] : ["extension pg_cron", "comment on extension pg_cron"];
         await load.RunAsync(dump.Entries.Where(entry => !entry.IsOfDatabase && !untried.Contains(entry.Name)), cancellation);

@@ -54,7 +54,7 @@ internal sealed partial class SchemaMatch(ImportRun run)
                 Severity.Blocker, "schema-change", database.Name, $"{changed}, and the {name} differs between the servers.",
                 "Make the same change on both servers, or undo it.")
             {
-                Subject = name,
+                Subject = await LateSkips.ReplicatedAsync(source, database, [name], cancellation) is [] ? name : null,
             });
             run.Require([_refused[database.Name].Obstacle]);
         }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Npgsql;
+using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Logical;
@@ -7,26 +8,47 @@ namespace Redoubt.Migration.Logical;
 /// <summary>The parameters of a server's configuration that change what statements mean. No dump carries them.</summary>
 internal static partial class ServerDefaults
 {
-    /// <summary>One that a database or role sets is copied with that.</summary>
+    /// <summary>One that a database sets is copied with that.</summary>
     private const string Known = """
-        SELECT name, setting FROM pg_catalog.pg_settings WHERE source NOT IN ('database', 'user', 'database user', 'client') AND name IN (
+        pg_catalog.pg_settings s WHERE NOT EXISTS (
+          SELECT FROM pg_catalog.pg_db_role_setting LEFT JOIN pg_catalog.pg_database d ON d.oid = setdatabase, unnest(setconfig) own
+          WHERE setrole = 0 AND starts_with(own, s.name || '=') AND (datname = current_database() OR setdatabase = 0 AND source <> 'global')
+        ) AND name IN (
           'TimeZone', 'timezone_abbreviations', 'DateStyle', 'IntervalStyle', 'search_path', 'default_transaction_isolation',
           'default_text_search_config', 'standard_conforming_strings', 'backslash_quote', 'array_nulls', 'transform_null_equals',
           'bytea_output', 'extra_float_digits', 'xmlbinary', 'xmloption', 'lc_monetary', 'lc_numeric', 'lc_time', 'lo_compat_privileges')
         """;
 
-    /// <summary>An application's own, which only the files show.</summary>
-    private const string Custom = """
-        SELECT name, setting FROM pg_catalog.pg_file_settings
-        WHERE name LIKE '%.%' AND applied AND name NOT IN (SELECT name FROM pg_catalog.pg_settings)
+    /// <summary>The session has a value of its own, which hides the server's.</summary>
+    private const string IsHidden = "source IN ('user', 'database user', 'client')";
+
+    private const string Shown = $"SELECT name, setting FROM {Known} AND NOT {IsHidden}";
+
+    /// <summary>An application's own and the hidden ones, which only the files show.</summary>
+    private const string InFiles = $"""
+        SELECT coalesce(hidden.name, f.name), setting FROM pg_catalog.pg_file_settings f
+          LEFT JOIN (SELECT name FROM {Known} AND {IsHidden}) hidden ON lower(hidden.name) = lower(f.name)
+        WHERE applied AND (hidden.name IS NOT NULL OR f.name LIKE '%.%' AND f.name NOT IN (SELECT name FROM pg_catalog.pg_settings))
         """;
+
+    /// <summary>A warning about the hidden ones that <see cref="ReadAsync"/> did not find.</summary>
+    public static async Task<IEnumerable<Obstacle>> UnknownAsync(
+        Endpoint source, string database, IEnumerable<string> found, CancellationToken cancellation)
+    {
+        await using var session = await source.OpenAsApplicationAsync(database, cancellation);
+        var hidden = await session.TextsAsync($"SELECT name FROM {Known} AND {IsHidden}", cancellation);
+        return hidden.Except(found).Select(name => new Obstacle(
+            Severity.Warning, "hidden-setting", null,
+            $"The source's default for {name} is not carried over, because user \"{session.UserName}\" has a value that hides it.",
+            "Remove that from the role or the connection's options, or set the default on the source with ALTER DATABASE."));
+    }
 
     public static async Task<Dictionary<string, string>> ReadAsync(Endpoint side, string database, CancellationToken cancellation)
     {
         await using var session = await side.OpenAsApplicationAsync(database, cancellation);
         bool seesFiles = session.PostgresParameters["is_superuser"] == "on";
         var rows = await session.RowsAsync(
-            seesFiles ? $"{Known} UNION ALL {Custom}" : Known, row => (Name: row.GetString(0), Value: row.GetString(1)), cancellation);
+            seesFiles ? $"{Shown} UNION ALL {InFiles}" : Shown, row => (Name: row.GetString(0), Value: row.GetString(1)), cancellation);
         return rows.DistinctBy(row => row.Name).ToDictionary();
     }
 

@@ -29,8 +29,12 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         WHERE NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (class, id, 'e')) ORDER BY 3
         """;
 
+    private const string ActingAsOwner = """
+        SELECT tableoid, oid FROM pg_proc WHERE prosecdef UNION ALL SELECT tableoid, oid FROM pg_class WHERE relhasrules
+        """;
+
     private readonly Dictionary<string, PostgresException> _errors = [];
-    private readonly HashSet<(uint, uint)> _lenders = [];
+    private readonly HashSet<(uint, uint)> _lenders = [], _actingAsOwner = [];
     private List<string> _superusers = [], _targetSuperusers = [];
 
     /// <summary>The target's own roles, whose privileges stay.</summary>
@@ -81,22 +85,24 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
             _lenders.UnionWith(await source.RowsAsync(Lender, row => row.Address(), cancellation, role));
         }
 
+        _actingAsOwner.UnionWith(await source.RowsAsync(ActingAsOwner, row => row.Address(), cancellation));
+        var present = await PresentAsync(cancellation);
         var absent = await Skips.FindAsync(source, [.. skips.Names, .. Missing], cancellation);
         List<Securable> wanted = [];
         foreach (var original in await Securable.ListAsync(source, cancellation))
         {
-            wanted.AddRange(absent.Contains(original.Address) ? [] : [await SuccessorAsync(original, cancellation)]);
+            bool isAbsent = absent.Contains(original.Address) && !present.ContainsKey(original.Name);
+            wanted.AddRange(isAbsent ? [] : [await SuccessorAsync(original, cancellation)]);
         }
 
         // A new owner takes the old one's privileges over, so the owners come first.
         List<Change> left = [];
-        var present = await PresentAsync(cancellation);
         foreach (var compare in (Func<IEnumerable<Change>>[])[() => Owners(wanted, present), () => Privileges(wanted, present)])
         {
             List<Change> changes = [], before;
             for (int round = 0; round <= MostRounds; round++)
             {
-                (before, changes) = (changes, [.. compare().Where(change => !skips.Has(source.Database, change.Subject))]);
+                (before, changes) = (changes, [.. compare()]);
                 if (changes.Count == 0 || round == MostRounds || changes.Select(c => c.Text).SequenceEqual(before.Select(c => c.Text)))
                 {
                     break;
@@ -106,7 +112,8 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
                 present = await PresentAsync(cancellation);
             }
 
-            left.AddRange(changes);
+            // A skip accepts only what has failed: the object's other privileges are still revoked.
+            left.AddRange(changes.Where(change => change.IsEssential || !skips.Has(source.Database, change.Subject)));
         }
 
         return [.. left.Select(Describe).OfType<Obstacle>().DistinctBy(obstacle => obstacle.Subject ?? obstacle.Problem)];
@@ -151,6 +158,8 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
             yield return new($"owner of {original.Name}", lends ? [$"GRANT CREATE ON SCHEMA {original.Schema} TO {owner}", alter] : [alter])
             {
                 MayBeAbsent = copy is null,
+                IsEssential = _actingAsOwner.Contains(original.Address)
+                    && (copy?.Owner == target.UserName || _targetSuperusers.Contains(copy?.Owner ?? "")),
                 Warning = !_superusers.Contains(original.Owner) ? null
                     : $"The objects of the superuser \"{original.Owner}\" belong to \"{copy?.Owner}\" on the target.",
             };
@@ -198,7 +207,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
 
     private async Task ApplyAsync(List<Change> changes, CancellationToken cancellation)
     {
-        _errors.Clear();
+        changes.ForEach(change => _errors.Remove(change.Text));
         foreach (var some in changes.Chunk(ChangesPerCommit))
         {
             await target.ExecuteAsync("BEGIN; SET LOCAL lock_timeout = '5s'", cancellation);
@@ -226,14 +235,14 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         var (cause, fix) = error switch
         {
             _ when change.Statements is [] => ("that role has more rights on the target", "Give it another owner on the source."),
-            { Routine: "get_role_oid" } => (error.MessageText, "Create that role on the target."),
+            { Routine: "get_role_oid" } => (error.MessageText, "Create that role on the target, or use another on the source."),
             _ => (error?.MessageText ?? "the statement has no effect", $"Change that on the source, or allow this: {change.Text};"),
         };
         return change.Warning is { } warning
             ? new(Severity.Warning, "privilege", source.Database, warning, "Connect to the target as a superuser if that matters.")
             : new(Severity.Blocker, "privilege", source.Database, $"The {change.Subject} cannot be carried over: {cause}.", fix)
             {
-                Subject = change.Subject,
+                Subject = change.IsEssential ? null : change.Subject,
             };
     }
 
@@ -242,6 +251,9 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         public string Text => string.Join("; ", Statements);
 
         public bool MayBeAbsent { get; init; }
+
+        /// <summary>It cannot be skipped, because the object would act with an administrator's rights.</summary>
+        public bool IsEssential { get; init; }
 
         /// <summary>What to say if it fails, which then gives nobody a right; null: that is an obstacle.</summary>
         public string? Warning { get; init; }

@@ -69,6 +69,7 @@ internal sealed partial class SchemaLoad(SchemaDump dump, NpgsqlConnection targe
         {
             PostgresErrorCodes.InsufficientPrivilege => "Connect to the target as a user who may do that.",
             PostgresErrorCodes.ExternalRoutineException => "Install what it needs on the target.",
+            ['2', '2' or '3', ..] => "Correct its values on the source.",
             _ => $"Change it on the source, so that PostgreSQL {target.PostgreSqlVersion.Major} takes it with an empty search_path.",
         };
         bool blocks = entry.Type != "COMMENT";

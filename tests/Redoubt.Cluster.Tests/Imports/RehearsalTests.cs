@@ -89,6 +89,20 @@ public sealed class RehearsalTests
     }
 
     [Fact]
+    public async Task A_default_that_the_importing_user_overrides_is_read_from_the_files_or_named()
+    {
+        await using var import = await StockImport.StartAsync(17);
+        await import.Other.ExecuteAsync("ALTER SYSTEM SET timezone = 'Asia/Tokyo'");
+        await import.Other.ExecuteAsync("""
+            CREATE USER web; CREATE TABLE t (id int PRIMARY KEY); SELECT pg_reload_conf();
+            ALTER ROLE postgres SET timezone = 'UTC'; ALTER ROLE postgres SET xmlbinary = hex
+            """);
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        await import.WarningAsync("default for xmlbinary is not carried over");
+        await import.Cluster.ExecuteAsync("DO $$ BEGIN ASSERT current_setting('TimeZone') = 'Asia/Tokyo'; END $$", user: "web");
+    }
+
+    [Fact]
     public async Task An_export_is_rehearsed_with_the_targets_version_and_rights()
     {
         await using var export = await StockImport.StartAsync(17, Admin, clusterMajor: 18);

@@ -57,9 +57,9 @@ public sealed class UpgradedDumpTests
         Assert.Contains(expected, line => line.Contains("USING bloom", StringComparison.Ordinal));
         Assert.Contains(expected, line => line.Contains("setval('public.tickets'", StringComparison.Ordinal));
 
-        var result = await cluster.UpgradeAsync();
-        ClusterToUpgrade.AssertNeedsNoConsentOrRebuild(result);
-        Assert.Contains("public.scratch", ClusterToUpgrade.Findings(result, UpgradeFindingKinds.Notice), StringComparison.Ordinal);
+        var result = await cluster.UpgradeAsync("--force");
+        Assert.Single(result.Findings, finding => finding.Kind != UpgradeFindingKinds.Notice);
+        Assert.Contains("public.scratch", ClusterToUpgrade.Findings(result, UpgradeFindingKinds.Unlogged), StringComparison.Ordinal);
         Assert.Contains("\"amcheck\"", ClusterToUpgrade.Findings(result, UpgradeFindingKinds.Notice), StringComparison.Ordinal);
         Assert.Contains("ALTER EXTENSION \"amcheck\" UPDATE", result.Output, StringComparison.Ordinal);
         await Wait.UntilAsync(
