@@ -120,6 +120,30 @@ public sealed class RightsTests
     }
 
     [Fact]
+    public async Task Without_a_record_of_what_was_carried_a_dropped_role_and_a_reset_setting_still_go()
+    {
+        // Release 0.3.0 stored the digests alone.
+        const string Forget = """
+            DO $$ BEGIN EXECUTE format('COMMENT ON TABLESPACE pg_default IS %L',
+              regexp_replace(shobj_description(1663, 'pg_tablespace'), 'nroles', 'nunknown', 'g')); END $$
+            """;
+        await using var import = await StockImport.StartAsync(17);
+        await import.Other.ExecuteAsync("CREATE USER fired; CREATE USER app; ALTER ROLE app SET jit = off; CREATE SEQUENCE s");
+        await import.FollowAsync();
+        var killed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        import.IsKilled = () => killed.TrySetResult() || killed.Task.IsCompleted;
+        import.Change(order => order with { VerifyRequest = "saved" });
+        await killed.Task;
+        await import.Cluster.ExecuteAsync(Forget, "template1");
+        await import.Other.ExecuteAsync("DROP ROLE fired; ALTER ROLE app RESET jit");
+        import.IsKilled = null;
+
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        Assert.True(await import.Cluster.QueryAsync<bool>(
+            "SELECT to_regrole('fired') IS NULL AND rolconfig IS NULL FROM pg_roles WHERE rolname = 'app'"));
+    }
+
+    [Fact]
     public async Task A_role_that_serves_other_databases_of_the_old_server_is_not_changed_and_refuses_the_rollback()
     {
         await using var import = await StockImport.StartAsync(17);

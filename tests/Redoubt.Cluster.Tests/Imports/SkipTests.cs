@@ -32,7 +32,7 @@ public sealed class SkipTests
         await import.FollowAsync();
         await import.Other.ExecuteAsync("INSERT INTO users DEFAULT VALUES");
         import.Skip("table public.users");
-        await import.WarningAsync("'table public.users' are already replicated");
+        Assert.Contains("'table public.users' are already replicated", await import.RefusalAsync(), StringComparison.Ordinal);
 
         import.Change(order => order with { Reverse = true });
         Assert.EndsWith("DROP CONSTRAINT audit_who_fkey;", await import.RefusalAsync(ImportGoal.Cutover), StringComparison.Ordinal);
