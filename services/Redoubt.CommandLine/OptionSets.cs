@@ -16,9 +16,11 @@ internal static class OptionSets
         var minRows = Text("--min-rows", "N", "Only transactions that changed at least this many rows, or dropped or truncated something.");
         var limit = Text("--limit", "N", "Show only the newest N transactions; 0 shows all.");
         var database = Text("--database", "NAME", "Only transactions in this database (default: all).");
+        var branch = Text("--branch", "BRANCH", "List the transactions of this branch, whose IDs are its own.");
         var output = Output();
-        return new([since, until, table, minRows, limit, database, output], parsed => new HistoryArguments(HistoryVerb.List)
+        return new([since, until, table, minRows, limit, database, branch, output], parsed => new HistoryArguments(HistoryVerb.List)
         {
+            Branch = parsed.GetValue(branch),
             Since = parsed.GetValue(since),
             Until = parsed.GetValue(until),
             Table = parsed.GetValue(table),
@@ -31,14 +33,16 @@ internal static class OptionSets
 
     public static OptionSet<HistoryArguments> Recover()
     {
-        var xid = Text("--before", "XID", "Take the table as it was just before this transaction committed.");
-        var at = Text("--at", Point, "Take the table as it was at this point, such as '10 minutes ago'.");
-        var newName = Text("--as", "NAME", "Create the table under this name, beside the present one.");
+        var xid = Text("--before", "XID", "Take it as it was just before this transaction committed.");
+        var at = Text("--at", Point, "Take it as it was at this point, such as '10 minutes ago'.");
+        var newName = Text("--as", "NAME", "Create it under this name, beside the present one.");
         var replace = Flag("--replace", "Replace the present table's rows, after taking a snapshot.");
-        var database = Text("--database", "NAME", "The table's database (default: the one that has the table).");
+        var database = Text("--database", "NAME", "The database of the table or schema (default: the one that had it).");
+        var branch = Text("--branch", "BRANCH", "Recover in this branch, from its own history.");
         var output = Output();
-        return new([xid, at, newName, replace, database, output], parsed => new HistoryArguments(HistoryVerb.Recover)
+        return new([xid, at, newName, replace, database, branch, output], parsed => new HistoryArguments(HistoryVerb.Recover)
         {
+            Branch = parsed.GetValue(branch),
             Xid = parsed.GetValue(xid),
             At = parsed.GetValue(at),
             As = parsed.GetValue(newName),
@@ -56,9 +60,11 @@ internal static class OptionSets
         var table = Text("--table", "TABLE", "Compare only this table.");
         var limit = Text("--limit", "N", "Show at most N rows of each table; 0 shows all. Only for -o table.");
         var database = Text("--database", "NAME", "Compare only this database (default: all that have changed).");
+        var withScript = Flag("--with-script", "Let -o sql repeat what the branch's script has done, if that is no masking.");
         var output = Output("sql");
-        return new([from, to, branch, table, limit, database, output], parsed => new HistoryArguments(HistoryVerb.Diff)
+        return new([from, to, branch, table, limit, database, withScript, output], parsed => new HistoryArguments(HistoryVerb.Diff)
         {
+            WithScript = parsed.GetValue(withScript),
             From = parsed.GetValue(from),
             To = parsed.GetValue(to),
             Branch = parsed.GetValue(branch),
@@ -73,9 +79,24 @@ internal static class OptionSets
     {
         var apply = Flag("--apply", "Run the SQL in one transaction instead of printing it.");
         var skipConflicts = Flag("--skip-conflicts", "Leave rows that have changed since, and undo the rest.");
+        var changedColumns = Flag("--changed-columns", "Set back only the updated columns, also where others have changed since.");
+        var rowsOnly = Flag("--rows-only", "Undo the rows of a transaction that also ran DDL, and keep the DDL.");
+        var since = Text("--since", "TIME", "Without XID: undo the transactions from this time on that changed --table.");
+        var until = Text("--until", "TIME", "Without XID: the time of the last of them (default: now).");
+        var table = Text("--table", "TABLE", "Without XID: the table that they changed. Their rows in other tables are undone too.");
+        var database = Text("--database", "NAME", "Their database, if several have the table.");
+        var branch = Text("--branch", "BRANCH", "Undo transactions of this branch, whose IDs are its own.");
         var output = Output("sql");
-        return new([apply, skipConflicts, output], parsed => new HistoryArguments(HistoryVerb.Undo)
+        Option[] all = [apply, skipConflicts, changedColumns, rowsOnly, since, until, table, database, branch, output];
+        return new(all, parsed => new HistoryArguments(HistoryVerb.Undo)
         {
+            ChangedColumns = parsed.GetValue(changedColumns),
+            RowsOnly = parsed.GetValue(rowsOnly),
+            Since = parsed.GetValue(since),
+            Until = parsed.GetValue(until),
+            Table = parsed.GetValue(table),
+            Database = parsed.GetValue(database),
+            Branch = parsed.GetValue(branch),
             Apply = parsed.GetValue(apply),
             SkipConflicts = parsed.GetValue(skipConflicts),
             Output = parsed.GetValue(output),

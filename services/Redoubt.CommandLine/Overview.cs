@@ -27,8 +27,8 @@ internal static class Overview
             ("branch", "Manage writable copies that share their parent's pages"),
             ("history", "List committed transactions"),
             ("diff", "Show what differs between two points, or in a branch"),
-            ("undo", "Reverse a committed transaction"),
-            ("recover", "Bring a dropped or damaged table back")),
+            ("undo", "Reverse committed transactions"),
+            ("recover", "Bring back tables, a schema or a database")),
         .. Group(
             "Back up and move data",
             ("snapshot", "Create, list, delete and restore snapshots"),

@@ -24,6 +24,15 @@ public sealed record HistoryArguments(HistoryVerb Verb)
     /// <summary>The argument of <c>undo</c>, or <c>--before</c>.</summary>
     public string? Xid { get; init; }
 
+    /// <summary>More arguments of <c>undo</c>.</summary>
+    public IReadOnlyList<string> Xids { get; init; } = [];
+
+    /// <summary>The word after <c>recover</c>.</summary>
+    public RecoveryScope Scope { get; init; }
+
+    /// <summary>The arguments of <c>recover</c>, in place of <see cref="Table"/>.</summary>
+    public IReadOnlyList<string> Names { get; init; } = [];
+
     /// <summary><c>--since</c>.</summary>
     public string? Since { get; init; }
 
@@ -60,18 +69,34 @@ public sealed record HistoryArguments(HistoryVerb Verb)
     /// <summary><c>--skip-conflicts</c>.</summary>
     public bool SkipConflicts { get; init; }
 
+    /// <summary><c>--changed-columns</c>.</summary>
+    public bool ChangedColumns { get; init; }
+
+    /// <summary><c>--rows-only</c>.</summary>
+    public bool RowsOnly { get; init; }
+
+    /// <summary><c>--with-script</c>.</summary>
+    public bool WithScript { get; init; }
+
     /// <summary>Checks them.</summary>
     /// <param name="now">What relative times refer to.</param>
     /// <exception cref="FormatException">Wrong usage; the message is one sentence for the user.</exception>
     public HistoryRequest ToRequest(DateTimeOffset now)
     {
         now = now.AddTicks(-(now.UtcTicks % TimeSpan.TicksPerMicrosecond));
+        ulong[] xids = [.. Xids.Prepend(Xid).OfType<string>().Select(ReadXid).Distinct()];
+
+        // One table or one transaction keeps the members that an older cluster knows.
+        bool isOneTable = Scope == RecoveryScope.Table && Names.Count == 1;
         var request = new HistoryRequest(Verb)
         {
             Output = ReadOutput(),
             Database = Database,
-            Table = Table,
-            Xid = ReadXid(),
+            Table = isOneTable ? Names[0] : Table,
+            Scope = Scope,
+            Names = isOneTable || Names.Count == 0 ? null : [.. Names],
+            Xid = xids.Length > 0 ? xids[0] : null,
+            MoreXids = xids.Length > 1 ? xids[1..] : null,
             Since = ReadBound("--since", Since, now),
             Until = ReadBound("--until", Until, now),
             MinRows = ReadCount("--min-rows", MinRows, long.MaxValue),
@@ -83,6 +108,9 @@ public sealed record HistoryArguments(HistoryVerb Verb)
             Replace = Replace,
             Apply = Apply,
             SkipConflicts = SkipConflicts,
+            ChangedColumns = ChangedColumns,
+            RowsOnly = RowsOnly,
+            WithScript = WithScript,
         };
         return Contradiction(request, now) is { } sentence ? throw new FormatException(sentence) : request;
     }
@@ -174,28 +202,35 @@ public sealed record HistoryArguments(HistoryVerb Verb)
             + (Verb is HistoryVerb.Diff or HistoryVerb.Undo ? ", json or sql." : " or json.")),
     };
 
-    private ulong? ReadXid() => Xid is null ? null
-        : ulong.TryParse(Xid.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out ulong xid) && xid >= FirstXid ? xid
+    private static ulong ReadXid(string text) =>
+        ulong.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out ulong xid) && xid >= FirstXid ? xid
         : throw new FormatException(
-            $"{UserText.Quote(Xid)} is not a transaction ID; write the number that the history command or txid_current() prints.");
+            $"{UserText.Quote(text)} is not a transaction ID; write the number that the history command or txid_current() prints.");
 
     private string? Contradiction(HistoryRequest request, DateTimeOffset now) => Verb switch
     {
-        _ when new[] { Database, Table, As }.Any(name => name is not null && name.Trim().Length == 0) =>
+        _ when new[] { Database, Table, As }.Concat(Names).Any(name => name is not null && name.Trim().Length == 0) =>
             "A name is empty; give it a value.",
-        HistoryVerb.List when request.Since > now => Future("--since", Since!, request.Since.Value, now),
-        HistoryVerb.List when request.Since > request.Until => "--since is later than --until; swap them.",
-        HistoryVerb.Recover when Table is null => "Name the table to recover.",
+        _ when request.Since > now => Future("--since", Since!, request.Since.Value, now),
+        _ when request.Since > request.Until => "--since is later than --until; swap them.",
+        HistoryVerb.Recover when request.Recovered.Count == 0 => "Name the table to recover.",
+        HistoryVerb.Recover when Names.Count > 1 && Scope != RecoveryScope.Table => "Recover one schema or database at a time.",
+        HistoryVerb.Recover when Names.Count > 1 && As is not null => "--as names one new table; recover the tables one at a time.",
         HistoryVerb.Recover when (Xid is null) == (At is null) => "Give either --before XID or --at TIME|LSN|SNAPSHOT.",
         HistoryVerb.Recover when As is not null && Replace => "--as makes a new table and --replace refills the present one; give one.",
         HistoryVerb.Diff when (From is null) == (Branch is null) => "Give either --from TIME|LSN|SNAPSHOT or --branch NAME.",
         HistoryVerb.Diff when Branch is not null && To is not null => "--branch compares a branch as it is now; leave out --to.",
-        HistoryVerb.Diff when Branch is not null && !BranchName.IsValid(Branch) =>
+        _ when Branch is not null && !BranchName.IsValid(Branch) =>
             $"{UserText.Quote(Branch)} is not a valid branch name; {BranchName.Rule}.",
         HistoryVerb.Diff when IsReversed(request.From, request.To) => "--from is later than --to; swap them.",
         HistoryVerb.Diff when Limit is not null && request.Output != HistoryOutput.Table =>
             "--limit shortens only the table, and JSON and SQL have all rows; leave it out.",
-        HistoryVerb.Undo when Xid is null => "Name the transaction to undo.",
+        HistoryVerb.Diff when WithScript && (Branch is null || request.Output != HistoryOutput.Sql) =>
+            "--with-script is for --branch with -o sql; leave it out.",
+        HistoryVerb.Undo when request.Xid is null && (Since is null || Table is null) =>
+            "Name the transaction to undo, or choose several with --since, --until and --table.",
+        HistoryVerb.Undo when request.Xid is not null && (Since ?? Until ?? Table) is not null =>
+            "--since, --until and --table choose the transactions; give either them or IDs.",
         HistoryVerb.Undo when Apply && request.Output == HistoryOutput.Sql => "-o sql prints the script and --apply runs it; give one.",
         _ => null,
     };

@@ -24,10 +24,23 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>As <c>txid_current()</c> prints it: the transaction to undo, or before which a table is recovered.</summary>
     public ulong? Xid { get; init; }
 
-    /// <summary>List: the oldest commit time.</summary>
+    /// <summary>Undo: the transactions beside <see cref="Xid"/>.</summary>
+    public IReadOnlyList<ulong>? MoreXids { get; init; }
+
+    /// <summary>Recover: the kind of the objects.</summary>
+    public RecoveryScope Scope { get; init; }
+
+    /// <summary>Recover: the objects, unless <see cref="Table"/> is the only one.</summary>
+    public IReadOnlyList<string>? Names { get; init; }
+
+    /// <summary>Recover: the names of the tables, or of the one schema or database.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string> Recovered => Names ?? (Table is null ? [] : [Table]);
+
+    /// <summary>List, undo: the oldest commit time.</summary>
     public DateTimeOffset? Since { get; init; }
 
-    /// <summary>List: the newest commit time.</summary>
+    /// <summary>List, undo: the newest commit time.</summary>
     public DateTimeOffset? Until { get; init; }
 
     /// <summary>List: a transaction has changed at least so many rows.</summary>
@@ -42,8 +55,14 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>Diff: the later state; null: the present.</summary>
     public HistoryPoint? To { get; init; }
 
-    /// <summary>Diff: the branch that is compared with the point where it began.</summary>
+    /// <summary>The branch that stands in for the cluster. Diff compares it with the point where it began.</summary>
     public string? Branch { get; init; }
+
+    /// <summary>The superuser's password in <see cref="Branch"/>, for a command that writes there.</summary>
+    public string? BranchPassword { get; init; }
+
+    /// <summary>Diff: the SQL may repeat what the branch's own script has done.</summary>
+    public bool WithScript { get; init; }
 
     /// <summary>Recover: the new table's name as in SQL.</summary>
     public string? As { get; init; }
@@ -63,10 +82,21 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>Undo: rows in conflict are left as they are.</summary>
     public bool SkipConflicts { get; init; }
 
+    /// <summary>Undo: an updated row is found by its key, and only the columns that the update changed are set back.</summary>
+    public bool ChangedColumns { get; init; }
+
+    /// <summary>Undo: a transaction's DDL stays, and its rows are undone.</summary>
+    public bool RowsOnly { get; init; }
+
     /// <summary>Whether it changes the live database.</summary>
     [JsonIgnore]
     public bool Writes => Verb == HistoryVerb.Recover || Apply;
 
     /// <summary>A command line for a message, such as <c>./redoubt undo 8812 --apply --name shop</c>.</summary>
-    public string Advice(string arguments) => $"{Command ?? "redoubt"} {arguments} {ClusterArguments}".TrimEnd();
+    public string Advice(string arguments)
+    {
+        // Without it, a branch's transaction ID would name another transaction of the cluster.
+        bool isOnBranch = Branch is not null && arguments.Split(' ')[0] is "history" or "undo" or "recover";
+        return $"{Command ?? "redoubt"} {arguments}{(isOnBranch ? $" --branch {Branch}" : "")} {ClusterArguments}".TrimEnd();
+    }
 }

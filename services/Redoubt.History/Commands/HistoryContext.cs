@@ -33,10 +33,12 @@ internal sealed class HistoryContext : IAsyncDisposable
     /// <summary>The application's database.</summary>
     public string DefaultDatabase => _host.Live.Database ?? "postgres";
 
+    /// <summary>Where the command writes.</summary>
+    public LiveCluster Live => new(_host.Live, _host.Bin, Past, Request);
+
     /// <summary>A database of the live cluster, under its present name. It wakes a sleeping primary.</summary>
     /// <exception cref="HistoryException">It is dropped or closed, or the cluster cannot be reached or takes no writes.</exception>
-    public Task<Database> LiveAsync(uint databaseOid, CancellationToken cancellation) =>
-        new LiveCluster(_host.Live, _host.Bin, Past, Request).FindAsync(databaseOid, cancellation);
+    public Task<Database> LiveAsync(uint databaseOid, CancellationToken cancellation) => Live.FindAsync(databaseOid, cancellation);
 
     /// <summary>Takes a snapshot of the present.</summary>
     /// <returns>The sentence that says how to get back to it.</returns>

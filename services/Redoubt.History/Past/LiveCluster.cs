@@ -104,8 +104,8 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
         {
             Database = database.Name,
             ApplicationName = Database.ApplicationName,
-            Options = "-c event_triggers=off -c statement_timeout=0 -c search_path=pg_catalog,pg_temp",
         };
+        settings.Options += " -c event_triggers=off -c statement_timeout=0 -c search_path=pg_catalog,pg_temp";
         await using var session = new NpgsqlConnection(settings.ConnectionString);
         await session.OpenAsync(cancellation);
         const string IsLocked = "SELECT setting = 'on' AND source NOT IN ('user', 'database user') "
@@ -119,12 +119,14 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
 
     private string ConnectionString(string user)
     {
-        string password = live.LivePasswordFile is { } file && File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : "";
+        string password = request.BranchPassword
+            ?? (live.LivePasswordFile is { } file && File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : "");
         return new NpgsqlConnectionStringBuilder
         {
             Host = live.LiveHost,
             Port = live.LivePort,
             Username = user,
+            Options = request.Branch is null ? null : $"-c redoubt.branch={request.Branch}",
             Password = password.Length == 0 ? null : password,
             SslMode = live.LiveCaFile is not null ? SslMode.VerifyCA : password.Length == 0 ? SslMode.Allow : SslMode.Prefer,
             RootCertificate = live.LiveCaFile,

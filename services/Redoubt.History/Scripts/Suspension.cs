@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Scripts;
@@ -33,17 +34,55 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
         ORDER BY 1
         """;
 
+    /// <summary>The users' triggers and rules that are enabled in any way.</summary>
+    private const string Hooks = """
+        SELECT id, mode <> 'O', format('%s %I on %s', kind, name, t::regclass)
+        FROM (SELECT oid, tgrelid, 'trigger', tgname, tgenabled FROM pg_trigger WHERE NOT tgisinternal
+          UNION ALL SELECT oid, ev_class, 'rule', rulename, ev_enabled FROM pg_rewrite) f (id, t, kind, name, mode)
+        WHERE mode <> 'D' AND t IN (
+          SELECT unnest($1::text::oid[]) UNION SELECT relid FROM unnest($1::text::oid[]) p, pg_partition_ancestors(p))
+        ORDER BY 3
+        """;
+
+    /// <summary>Sentences that name what does not fire.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
+    /// <summary>
+    /// A trigger that is enabled ALWAYS or REPLICA relies on seeing every write, as that of an online rebuild does. One that the past
+    /// lacks has left no rows there that could stand for its effect.
+    /// </summary>
+    /// <exception cref="HistoryException">One of the tables has such a trigger or rule.</exception>
+    public static async Task RefuseNewerAsync(
+        NpgsqlConnection past, NpgsqlConnection live, IReadOnlyCollection<uint> tables, CancellationToken cancellation)
+    {
+        var known = (await HooksAsync(past, tables, cancellation)).Select(hook => hook.Oid).ToHashSet();
+        if ((await HooksAsync(live, tables, cancellation)).Find(hook => hook.IsForced && !known.Contains(hook.Oid)).Name is { } name)
+        {
+            throw new HistoryException(
+                $"Nothing was changed, because {name} is new, is enabled ALWAYS or REPLICA, and would miss the restored rows; "
+                + "wait until the tool that made it has ended, or disable it for this command.");
+        }
+    }
+
     /// <summary>Reads what the tables need. Their partitions count only if they are given.</summary>
     /// <param name="connection">A session of <see cref="Servers.Database.OpenAsync"/>.</param>
     /// <param name="written">The tables that statements name, or that rows are routed to.</param>
     /// <param name="updatedOrDeleted">Those of them in which rows are updated or deleted.</param>
     /// <param name="cancellation">Stops it.</param>
     public static async Task<Suspension> ReadAsync(
-        NpgsqlConnection connection, IEnumerable<uint> written, IEnumerable<uint> updatedOrDeleted, CancellationToken cancellation)
+        NpgsqlConnection connection, IReadOnlyCollection<uint> written, IEnumerable<uint> updatedOrDeleted, CancellationToken cancellation)
     {
         var rows = await connection.RowsAsync(
             Query, row => (Begin: row.GetString(0), End: row.GetString(1)), cancellation, CatalogRows.Oids(written),
             CatalogRows.Oids(updatedOrDeleted));
-        return new Suspension([.. rows.Select(row => row.Begin)], [.. rows.Select(row => row.End)]);
+        var hooks = await HooksAsync(connection, written, cancellation);
+        return new Suspension([.. rows.Select(row => row.Begin)], [.. rows.Select(row => row.End)])
+        {
+            Notes = hooks.Count == 0 ? [] : [$"These do not fire: {string.Join(", ", hooks.Select(hook => hook.Name))}."],
+        };
     }
+
+    private static Task<List<(uint Oid, bool IsForced, string Name)>> HooksAsync(
+        NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation) =>
+        connection.RowsAsync(Hooks, row => (row.Oid(0), row.GetBoolean(1), row.GetString(2)), cancellation, CatalogRows.Oids(tables));
 }

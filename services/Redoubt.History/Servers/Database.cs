@@ -74,5 +74,5 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
     public override string ToString() => Name;
 
     private static string Options(NpgsqlConnectionStringBuilder settings) =>
-        NeutralSession.Options([.. NeutralSession.Settings, .. ExactText, ("jit", "off")], settings.Username!);
+        NeutralSession.Options([.. NeutralSession.Settings, .. ExactText, ("jit", "off")], settings.Username!) + $" {settings.Options}";
 }

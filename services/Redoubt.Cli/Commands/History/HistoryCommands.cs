@@ -14,26 +14,45 @@ internal static class HistoryCommands
 
     public static Command Diff() => Complete(new("diff", Describe("diff", "--from '1 hour ago' --table orders")), OptionSets.Diff());
 
-    public static Command Recover()
+    public static Command Recover() => new("recover", Describe("recover", "table orders --before 8812 --as orders_old"))
     {
-        string description = Describe("recover", "table orders --before 8812 --as orders_old");
-        var table = new Argument<string>("TABLE") { Description = "The table's name at that point, as in SQL." };
-        var options = OptionSets.Recover();
-        return new Command("recover", description)
-        {
-            Complete(
-                new("table", description) { table },
-                options with { Read = parsed => options.Read(parsed) with { Table = parsed.GetValue(table) } }),
-        };
-    }
+        Recover(RecoveryScope.Table, "table", "orders", "Bring back dropped or damaged tables, with their indexes and constraints."),
+        Recover(RecoveryScope.Schema, "schema", "sales", "Bring back a dropped schema with all that it held."),
+        Recover(RecoveryScope.Database, "database", "shop", "Bring back a dropped database."),
+    };
 
     public static Command Undo()
     {
-        var xid = new Argument<string>("XID") { Description = "The transaction, as ./redoubt history or txid_current() prints it." };
+        var xids = Words("XID", "The transactions, as ./redoubt history or txid_current() prints them.", ArgumentArity.ZeroOrMore);
         var options = OptionSets.Undo();
         return Complete(
-            new("undo", Describe("undo", "8812 --apply")) { xid },
-            options with { Read = parsed => options.Read(parsed) with { Xid = parsed.GetValue(xid) } });
+            new("undo", Describe("undo", "8812 --apply")) { xids },
+            options with { Read = parsed => options.Read(parsed) with { Xids = parsed.GetValue(xids) ?? [] } });
+    }
+
+    private static Command Recover(RecoveryScope scope, string word, string example, string summary)
+    {
+        var names = Words(
+            word.ToUpperInvariant(), $"The {word}'s name at that point.",
+            scope == RecoveryScope.Table ? ArgumentArity.OneOrMore : ArgumentArity.ExactlyOne);
+        var options = OptionSets.Recover();
+        return Complete(
+            new(word, $"{summary}\n\nExample: ./redoubt recover {word} {example} --before 8812") { names },
+            options with { Read = parsed => options.Read(parsed) with { Scope = scope, Names = parsed.GetValue(names) ?? [] } });
+    }
+
+    /// <summary>The parser would take a misspelt option for one more word.</summary>
+    private static Argument<string[]> Words(string name, string description, ArgumentArity arity)
+    {
+        var words = new Argument<string[]>(name) { Description = description, Arity = arity };
+        words.Validators.Add(result =>
+        {
+            if (result.Tokens.FirstOrDefault(token => token.Value.StartsWith('-')) is { } option)
+            {
+                result.AddError($"Unrecognized command or argument '{option.Value}'.");
+            }
+        });
+        return words;
     }
 
     private static string Describe(string verb, string example) => $"{SharedVerbs.Summary(verb)}\n\nExample: ./redoubt {verb} {example}";

@@ -4,7 +4,7 @@ using Redoubt.Kubectl.CommandLine;
 
 namespace Redoubt.Kubectl.Verbs.History;
 
-/// <summary><c>kubectl redoubt recover table</c>.</summary>
+/// <summary><c>kubectl redoubt recover</c>.</summary>
 internal sealed class RecoverVerb() : PodVerb(OptionSets.Recover())
 {
     public override string Name => "recover";
@@ -15,20 +15,29 @@ internal sealed class RecoverVerb() : PodVerb(OptionSets.Recover())
     public override IReadOnlyList<string> Examples =>
         ["recover table orders --before 8812 --cluster shop", "recover shop table orders --at '10 minutes ago' --as orders_old"];
 
-    public override string Syntax => "[NAME] table TABLE";
+    public override string Syntax => "[NAME] table TABLE...|schema SCHEMA|database DATABASE";
 
     public override string SecondWord => "TABLE";
 
-    public override int MostWords => 3;
+    public override int MostWords => int.MaxValue;
 
     protected override (string? Cluster, HistoryArguments Arguments) ReadWords(Invocation invocation, HistoryArguments options)
     {
-        var (cluster, table) = invocation.Words switch
+        string[] words = [.. invocation.Words];
+        return words switch
         {
-            ["table", var only] => (null, only),
-            [var name, "table", var last] => ((string?)name, last),
-            _ => throw PluginException.Usage("Write recover table TABLE; see kubectl redoubt recover --help"),
+            [var name, var kind, _, ..] when ScopeOf(kind) is { } scope => (name, options with { Scope = scope, Names = words[2..] }),
+            [var kind, _, ..] when ScopeOf(kind) is { } scope => (null, options with { Scope = scope, Names = words[1..] }),
+            _ => throw PluginException.Usage(
+                "Write recover table TABLE, recover schema SCHEMA or recover database DATABASE; see kubectl redoubt recover --help"),
         };
-        return (cluster, options with { Table = table });
     }
+
+    private static RecoveryScope? ScopeOf(string word) => word switch
+    {
+        "table" => RecoveryScope.Table,
+        "schema" => RecoveryScope.Schema,
+        "database" => RecoveryScope.Database,
+        _ => null,
+    };
 }

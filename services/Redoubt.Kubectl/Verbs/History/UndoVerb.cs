@@ -14,10 +14,15 @@ internal sealed class UndoVerb() : PodVerb(OptionSets.Undo())
 
     public override IReadOnlyList<string> Examples => ["undo shop 8812", "undo shop 8812 --apply"];
 
-    public override string Syntax => "[NAME] XID";
+    public override string Syntax => "[NAME] [XID...]";
 
     public override string SecondWord => "XID";
 
+    public override int MostWords => int.MaxValue;
+
+    /// <summary>A cluster's name begins with a letter.</summary>
     protected override (string? Cluster, HistoryArguments Arguments) ReadWords(Invocation invocation, HistoryArguments options) =>
-        (invocation.Words is [var cluster, _] ? cluster : null, options with { Xid = invocation.Words is [.., var xid] ? xid : null });
+        invocation.Words is [[>= 'a' and <= 'z', ..] cluster, ..] && (invocation.Words is not [_] || options.Since is not null)
+            ? (cluster, options with { Xids = [.. invocation.Words.Skip(1)] })
+            : (null, options with { Xids = invocation.Words });
 }
