@@ -14,7 +14,7 @@ namespace Redoubt.Operator.Planning.Builders;
 /// </summary>
 public static class HistoryPodBuilder
 {
-    private const string LiveVolume = "history-live", LiveFolder = "/etc/redoubt/live", PasswordFile = "password";
+    private const string LiveVolume = HistoryPod.LiveVolume, LiveFolder = "/etc/redoubt/live", PasswordFile = "password";
     private const string CacheAnnotation = "redoubt.dev/cache-size", CacheFile = "cache-size";
 
     /// <summary>Of each of the two servers, which read most pages once.</summary>

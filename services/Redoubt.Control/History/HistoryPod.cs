@@ -15,6 +15,9 @@ public static class HistoryPod
     /// <summary>The argument by which the script's two processes find each other.</summary>
     public const string Folder = "/tmp";
 
+    /// <summary>The pod's volume with the superuser's Secret.</summary>
+    public const string LiveVolume = "history-live";
+
     /// <summary>The exit status of the container in an image without <see cref="Script"/>.</summary>
     public const int ImageTooOld = 5;
 }

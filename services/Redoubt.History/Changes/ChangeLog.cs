@@ -9,25 +9,28 @@ namespace Redoubt.History.Changes;
 
 /// <summary>What the WAL in storage tells of transactions and blocks. It needs no compute, and fails with a HistoryException.</summary>
 /// <param name="storage">With the root's certificate. The caller disposes it.</param>
-/// <param name="root">The cluster's volume.</param>
+/// <param name="root">The volume of the cluster, or of a branch.</param>
 internal sealed class ChangeLog(StorageClient storage, string root)
 {
-    private const string LongerWindow = "a longer history window (--history, or spec.history.window) keeps more from then on";
+    private ulong? _nextXid;
 
     /// <summary>For other questions.</summary>
     public HistoryCopies Copies { get; } = new(storage, root);
 
     /// <summary>A committed transaction. Its database is 0 if it has written nothing but its commit.</summary>
-    public async Task<Commit> FindAsync(ulong xid, CancellationToken cancellation)
+    public async Task<Commit> FindAsync(ulong xid, CancellationToken cancellation) => Commit.Of(await ReadAsync(xid, cancellation));
+
+    /// <summary>The same as storage tells it.</summary>
+    public async Task<CommittedTransaction> ReadAsync(ulong xid, CancellationToken cancellation)
     {
         FindTransactionReply found;
         try
         {
             found = await Copies.AskAsync((to, with) => to.FindTransactionAsync(new() { Root = root, Xid = xid }, with), cancellation);
         }
-        catch (PastGoneException e)
+        catch (PastGoneException)
         {
-            throw TooOld(xid, e.Message);
+            throw TooOld(xid);
         }
 
         return found.Fate switch
@@ -35,7 +38,7 @@ internal sealed class ChangeLog(StorageClient storage, string root)
             TransactionFate.Committed when found.Transaction is { Partial: true, Database: 0 } => throw new HistoryException(
                 $"Transaction {xid} made its changes before the history begins, so its database is not known; to see them, run `diff` "
                 + $"between the LSNs {new Lsn(found.Transaction.End - 1)} and {new Lsn(found.Transaction.End)}."),
-            TransactionFate.Committed => CommitOf(found.Transaction),
+            TransactionFate.Committed => found.Transaction,
             TransactionFate.Subtransaction => throw new HistoryException(
                 $"{xid} is a subtransaction of transaction {found.Transaction.Xid}; name that one."),
             TransactionFate.Aborted => throw new HistoryException(
@@ -46,20 +49,44 @@ internal sealed class ChangeLog(StorageClient storage, string root)
                 $"Transaction {xid} is prepared and has not committed; use ROLLBACK PREPARED with its name in pg_prepared_xacts."),
             TransactionFate.Future => throw new HistoryException(
                 $"This cluster has not committed a transaction {xid}: the newest in its WAL is {found.NextXid - 1}; "
-                + "check that the ID is this cluster's, and not a branch's."),
+                + "a branch has IDs of its own, and --branch names it."),
             _ when xid <= uint.MaxValue && found.NextXid > uint.MaxValue && WithEpoch(xid, found.NextXid) is var full && full != xid =>
                 throw new HistoryException(
                     $"Transaction {xid} is older than the history; if that is a row's xmin or xmax, which lack the epoch, name {full}."),
-            _ => throw TooOld(xid, found.HasOldestTime
-                ? string.Create(CultureInfo.InvariantCulture, $"it reaches back to {TransactionTime.ToMoment(found.OldestTime):u}")
-                : "it has no commit now"),
+            _ => throw TooOld(xid),
         };
     }
 
+    /// <summary>The transaction of a row's <c>xmin</c>, or the lower half of an XID; null if the history lacks it.</summary>
+    public async Task<Commit?> WriterAsync(uint xmin, CancellationToken cancellation)
+    {
+        Task<FindTransactionReply> AskAsync(ulong xid) =>
+            Copies.AskAsync((to, with) => to.FindTransactionAsync(new() { Root = root, Xid = xid }, with), cancellation);
+
+        try
+        {
+            ulong next = _nextXid ??= (await AskAsync(ulong.MaxValue)).NextXid;
+            var found = await AskAsync(next + (ulong)(int)(xmin - (uint)next));
+            return found.Fate is TransactionFate.Committed or TransactionFate.Subtransaction ? Commit.Of(found.Transaction) : null;
+        }
+        catch (PastGoneException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>How far the history reaches now.</summary>
+    public Task<HistoryReach> ReachAsync(CancellationToken cancellation) =>
+        Copies.AskAsync((to, with) => to.GetReachAsync(new() { Root = root }, with), cancellation);
+
     /// <summary>The blocks of its database in which the states before and after a commit may differ.</summary>
-    public async Task<ChangedBlocks> ChangedByAsync(Commit commit, CancellationToken cancellation) =>
-        await BlocksAsync(new() { Root = root, After = commit.End - 1, UpTo = commit.End, CommitsOnly = true }, cancellation) is { } all
-            ? all.GetValueOrDefault(commit.DatabaseOid) ?? new ChangedBlocks(new Dictionary<FileId, IReadOnlyList<BlockRange>>())
+    public Task<ChangedBlocks> ChangedByAsync(Commit commit, CancellationToken cancellation) =>
+        ChangedByAsync(commit.DatabaseOid, commit.End - 1, commit.End, cancellation);
+
+    /// <summary>The same for all commits that end above one LSN and at or below another.</summary>
+    public async Task<ChangedBlocks> ChangedByAsync(uint database, ulong after, ulong upTo, CancellationToken cancellation) =>
+        await BlocksAsync(new() { Root = root, After = after, UpTo = upTo, CommitsOnly = true }, cancellation) is { } all
+            ? all.GetValueOrDefault(database) ?? new ChangedBlocks(new Dictionary<FileId, IReadOnlyList<BlockRange>>())
             : ChangedBlocks.Any;
 
     /// <summary>The same for two states, by database. One that is absent has no change; null: the WAL is not kept.</summary>
@@ -82,32 +109,25 @@ internal sealed class ChangeLog(StorageClient storage, string root)
         }
     }
 
-    /// <summary>The transactions that have undone one, oldest first, among all that were acknowledged before the call.</summary>
-    public async Task<IReadOnlyList<Commit>> UndosOfAsync(Commit commit, CancellationToken cancellation)
+    /// <summary>The transactions after one that have a <see cref="Mark"/>, oldest first, among all that were acknowledged.</summary>
+    public async Task<IReadOnlyList<Commit>> MarkedAsync(ulong mark, Commit commit, CancellationToken cancellation)
     {
-        var request = new ListTransactionsRequest { Root = root, After = commit.End, Undoes = commit.Xid };
+        var request = new ListTransactionsRequest { Root = root, After = commit.End, Undoes = mark };
         try
         {
             var found = await Copies.AskAsync((to, with) => to.ListTransactionsAsync(request, with), cancellation);
-            return [.. found.Transactions.Where(undo => undo.Database == commit.DatabaseOid).Reverse().Select(CommitOf)];
+            return [.. found.Transactions.Where(undo => undo.Database == commit.DatabaseOid).Reverse().Select(Commit.Of)];
         }
-        catch (PastGoneException e)
+        catch (PastGoneException)
         {
-            throw TooOld(commit.Xid, e.Message);
+            throw TooOld(commit.Xid);
         }
     }
 
     /// <summary>The newest XID with the same lower 32 bits.</summary>
     private static ulong WithEpoch(ulong xid, ulong nextXid) => nextXid - 1 - (uint)(nextXid - 1 - xid);
 
-    private static HistoryException TooOld(ulong xid, string why) =>
-        new($"Transaction {xid} is older than the history ({why}); restore a backup instead, and note that {LongerWindow}.");
-
-    private static Commit CommitOf(CommittedTransaction found) =>
-        new(found.Xid, TransactionTime.ToMoment(found.Time), found.Database, found.End)
-        {
-            Undoes = found.Undoes.Count > 0 ? found.Undoes[0] : null,
-        };
+    private static HistoryException TooOld(ulong xid) => new($"Transaction {xid} is older than the history.") { IsTooOld = true };
 
     private static Dictionary<uint, ChangedBlocks> ByDatabase(ChangedBlocksReply[] replies)
     {
@@ -123,23 +143,8 @@ internal sealed class ChangeLog(StorageClient storage, string root)
         return databases;
     }
 
-    private static IReadOnlyList<BlockRange> Merged(IEnumerable<FileBlocks> parts)
-    {
-        var ranges = new List<BlockRange>();
-        foreach (var (first, count) in parts.SelectMany(part => part.Firsts.Zip(part.Counts)).OrderBy(range => range.First))
-        {
-            if (ranges is [.., var last] && first <= last.First + last.Count)
-            {
-                ranges[^1] = last with { Count = Math.Max(last.Count, first - last.First + count) };
-            }
-            else
-            {
-                ranges.Add(new BlockRange(first, count));
-            }
-        }
-
-        return ranges.AsReadOnly();
-    }
+    private static IReadOnlyList<BlockRange> Merged(IEnumerable<FileBlocks> parts) =>
+        BlockRange.Merge(parts.SelectMany(part => part.Firsts.Zip(part.Counts, (first, count) => new BlockRange(first, count))));
 
     private async Task<Dictionary<uint, ChangedBlocks>?> BlocksAsync(ChangedBlocksRequest request, CancellationToken cancellation)
     {

@@ -16,7 +16,7 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
     private (string Name, string Endpoint)[]? _order;
 
-    /// <summary>The cluster's volume.</summary>
+    /// <summary>The volume of the cluster, or of a branch.</summary>
     public string Root => root;
 
     /// <exception cref="PastGoneException">A copy says so, and no other one knows better.</exception>
@@ -50,6 +50,14 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
             : new HistoryException(problem is null && copies.Length > 0
                 ? "Storage runs a release that cannot read its history; upgrade the storage first."
                 : $"Storage cannot read its history now ({problem ?? "no process runs"}); check the cluster's status, and try again.");
+    }
+
+    /// <summary>Whether the first copy that answers knows of archived WAL.</summary>
+    public async Task<bool> IsArchivedAsync(CancellationToken cancellation)
+    {
+        var client = new SegmentService.SegmentServiceClient(storage.ChannelTo((_order ??= await RankAsync(cancellation))[0].Endpoint));
+        var state = await client.GetProcessStateAsync(new ProcessStateRequest(), null, DateTime.UtcNow + StateTimeout, cancellation);
+        return state.Segments.Any(segment => segment.Archived != 0 || segment.Archives);
     }
 
     private async Task<(string Name, string Endpoint)[]> RankAsync(CancellationToken cancellation)

@@ -20,8 +20,8 @@ internal static class DiffCommand
     public static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
     {
         var request = context.Request;
-        var (before, after) = request.Branch is { } branch
-            ? await context.Past.OpenBranchAsync(branch, cancellation)
+        var (before, after) = request.Branch is not null
+            ? await OpenBranchAsync(context, cancellation)
             : await context.Past.OpenBothAsync(request.From ?? new HistoryPoint(), request.To ?? new HistoryPoint(), cancellation);
         bool areUnrelated = request.Branch is null && before.SourceVolume != after.SourceVolume;
         if (request.Branch is null && !areUnrelated && before.Lsn > after.Lsn)
@@ -60,6 +60,37 @@ internal static class DiffCommand
         };
         await run.RunAsync([.. databases.Select(states => states with { AreUnrelated = areUnrelated })], cancellation);
         return 0;
+    }
+
+    /// <summary>A script that repeated a branch's masking would mask the cluster, so it starts from the state after that.</summary>
+    private static async Task<(PastServer, PastServer)> OpenBranchAsync(HistoryContext context, CancellationToken cancellation)
+    {
+        var request = context.Request;
+        var (origin, now) = await context.Past.OpenBranchAsync(cancellation);
+        uint[] scripts = [.. now.Scripts.Except(origin.Scripts)];
+        if (scripts.Length == 0)
+        {
+            return (origin, now);
+        }
+
+        if (request.Output != HistoryOutput.Sql || request.WithScript)
+        {
+            await context.Terminal.Notes.WriteLineAsync("This includes what the branch's script has done, such as masking.");
+            return (origin, now);
+        }
+
+        ulong end = 0;
+        foreach (uint xmin in scripts)
+        {
+            end = Math.Max(end, (await context.Log.WriterAsync(xmin, cancellation))?.End ?? throw new HistoryException(
+                $"The script of branch '{request.Branch}' ran before its history begins, so the SQL would repeat its masking; "
+                + "make the change on a branch of this branch, or add --with-script if it masks nothing."));
+        }
+
+        await origin.DisposeAsync();
+        await context.Terminal.Notes.WriteLineAsync(
+            "The SQL leaves out what the branch's script has done, such as masking; --with-script includes it.");
+        return (await context.Past.OpenAsync(new HistoryPoint { Lsn = end }, cancellation), now);
     }
 
     private static async Task<List<SchemaChange>> SharedAsync(

@@ -2,11 +2,13 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Grpc.Core;
 using Redoubt.Control.History;
+using Redoubt.Control.Values;
 using Redoubt.History.Changes;
 using Redoubt.History.Past;
 using Redoubt.History.Servers;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol;
+using Branch = Redoubt.Protocol.V1.Branch;
 
 namespace Redoubt.History.Commands;
 
@@ -15,11 +17,11 @@ internal sealed class HistoryContext : IAsyncDisposable
 {
     private readonly HistoryHost _host;
 
-    public HistoryContext(HistoryRequest request, Terminal terminal, HistoryHost host)
+    private HistoryContext(HistoryRequest request, Terminal terminal, HistoryHost host, Branch? branch)
     {
         (Request, Terminal, _host) = (request, terminal, host);
-        Log = new ChangeLog(host.Storage, host.Root);
-        Past = new PastServers(host.Storage, host.Root, host.Bin, host.Start, request);
+        Log = new ChangeLog(host.Storage, branch?.Volume ?? host.Root);
+        Past = new PastServers(host.Storage, host.Root, host.Bin, host.Start, request, branch);
     }
 
     public HistoryRequest Request { get; }
@@ -36,6 +38,24 @@ internal sealed class HistoryContext : IAsyncDisposable
     /// <summary>Where the command writes.</summary>
     public LiveCluster Live => new(_host.Live, _host.Bin, Past, Request);
 
+    /// <summary>With <c>--branch</c>, the log, the past and the live server are that branch's.</summary>
+    /// <exception cref="HistoryException">There is no such branch, or it runs another major version.</exception>
+    public static async Task<HistoryContext> OpenAsync(
+        HistoryRequest request, Terminal terminal, HistoryHost host, CancellationToken cancellation)
+    {
+        if (request.Branch is not { } name)
+        {
+            return new HistoryContext(request, terminal, host, null);
+        }
+
+        var branch = (await host.Storage.ListBranchesAsync(host.Root, [], cancellation)).Branches.FirstOrDefault(b => b.Name == name)
+            ?? throw new HistoryException($"There is no branch {UserText.Quote(name)}; {request.Advice("branch list")} lists them.");
+        return branch.PgVersion == 0
+            ? new HistoryContext(request, terminal, host, branch)
+            : throw new HistoryException($"Branch '{name}' runs PostgreSQL {branch.PgVersion}, and this command reads only states of the "
+                + "cluster's own major version; compare dumps of pg_dump instead.");
+    }
+
     /// <summary>A database of the live cluster, under its present name. It wakes a sleeping primary.</summary>
     /// <exception cref="HistoryException">It is dropped or closed, or the cluster cannot be reached or takes no writes.</exception>
     public Task<Database> LiveAsync(uint databaseOid, CancellationToken cancellation) => Live.FindAsync(databaseOid, cancellation);
@@ -45,7 +65,7 @@ internal sealed class HistoryContext : IAsyncDisposable
     /// <exception cref="HistoryException">Storage refuses, or does not answer.</exception>
     public async Task<string> KeepPresentAsync(CancellationToken cancellation)
     {
-        if (Request.SnapshotPrompt is { } prompt)
+        if (Request is { SnapshotPrompt: { } prompt, Branch: null })
         {
             await Terminal.Notes.WriteLineAsync(prompt);
             return await (_host.SnapshotAnswer ?? throw new InvalidOperationException("nobody can answer")).WaitAsync(cancellation);
@@ -55,7 +75,7 @@ internal sealed class HistoryContext : IAsyncDisposable
         string name = string.Create(CultureInfo.InvariantCulture, $"before-recover-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{suffix}");
         try
         {
-            await _host.Storage.CallAsync(_host.Root, new StorageCall.TakeSnapshot(_host.Root, name, ""), cancellation);
+            await _host.Storage.CallAsync(_host.Root, new StorageCall.TakeSnapshot(Log.Copies.Root, name, ""), cancellation);
         }
         catch (RpcException e)
         {
@@ -63,7 +83,8 @@ internal sealed class HistoryContext : IAsyncDisposable
                 $"No snapshot of the present can be taken ({e.Reason().TrimEnd('.')}), so nothing was replaced; use --as instead.", e);
         }
 
-        return $"Snapshot {name} keeps the replaced rows until you delete it; --at {name} --replace brings them back.";
+        string keeper = Request.Branch is null ? "it" : "the branch";
+        return $"Snapshot {name} keeps the replaced rows until you delete {keeper}; --at {name} --replace brings them back.";
     }
 
     public ValueTask DisposeAsync() => Past.DisposeAsync();

@@ -34,15 +34,8 @@ internal static class HistoryProgram
     {
         try
         {
-            await using var context = new HistoryContext(request, terminal, host);
-            return await (request.Verb switch
-            {
-                HistoryVerb.List => ListCommand.RunAsync(context, cancellation),
-                HistoryVerb.Recover => RecoverCommand.RunAsync(context, cancellation),
-                HistoryVerb.Diff => DiffCommand.RunAsync(context, cancellation),
-                HistoryVerb.Undo => UndoCommand.RunAsync(context, cancellation),
-                _ => throw new HistoryException("This release has no such command; use the command line of the cluster's release."),
-            });
+            await using var context = await HistoryContext.OpenAsync(request, terminal, host, cancellation);
+            return await RunAsync(context, cancellation);
         }
         catch (IOException e) when (e.HResult == BrokenPipe && !request.Writes)
         {
@@ -53,6 +46,25 @@ internal static class HistoryProgram
             string sentence = cancellation.IsCancellationRequested ? Interrupted(request) : Sentence(e, request);
             await terminal.Notes.WriteLineAsync(OneLine(sentence));
             return Failed;
+        }
+    }
+
+    private static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
+    {
+        try
+        {
+            return await (context.Request.Verb switch
+            {
+                HistoryVerb.List => ListCommand.RunAsync(context, cancellation),
+                HistoryVerb.Recover => RecoverCommand.RunAsync(context, cancellation),
+                HistoryVerb.Diff => DiffCommand.RunAsync(context, cancellation),
+                HistoryVerb.Undo => UndoCommand.RunAsync(context, cancellation),
+                _ => throw new HistoryException("This release has no such command; use the command line of the cluster's release."),
+            });
+        }
+        catch (HistoryException e) when (e.IsTooOld)
+        {
+            throw new HistoryException($"{e.Message} {await Beginning.ExplainAsync(context.Log, context.Request, cancellation)}", e);
         }
     }
 

@@ -26,10 +26,15 @@ internal static class ListCommand
 
         try
         {
-            var copies = log.Copies;
-            var reach = await copies.AskAsync((to, with) => to.GetReachAsync(new() { Root = copies.Root }, with), cancellation);
-            bool isAll = await PrintAsync(new HistoryList(copies, request, reach), request, terminal, cancellation);
-            if (isAll && reach.HasLostUntil && TransactionTime.ToMoment(reach.LostUntil) is var begin && request.Since <= begin)
+            var reach = await log.ReachAsync(cancellation);
+            long? count = await PrintAsync(new HistoryList(log.Copies, request, reach), request, terminal, cancellation);
+            if (count == 0)
+            {
+                await terminal.Notes.WriteLineAsync(
+                    $"The history has no such transaction. {await Beginning.ExplainAsync(log, request, cancellation)}");
+            }
+            else if (count is not null && reach.HasLostUntil && TransactionTime.ToMoment(reach.LostUntil) is var begin
+                && request.Since <= begin)
             {
                 await terminal.Notes.WriteLineAsync(string.Create(
                     CultureInfo.InvariantCulture,
@@ -44,8 +49,8 @@ internal static class ListCommand
         }
     }
 
-    /// <returns>False: the limit cut the list short.</returns>
-    private static async Task<bool> PrintAsync(HistoryList list, HistoryRequest request, Terminal terminal, CancellationToken cancellation)
+    /// <returns>The number of transactions; null if the limit cut the list short.</returns>
+    private static async Task<long?> PrintAsync(HistoryList list, HistoryRequest request, Terminal terminal, CancellationToken cancellation)
     {
         using var writer = new ListWriter(terminal.Output, asJson: request.Output == HistoryOutput.Json);
         long limit = request.Limit switch { null => UsualLimit, 0 => long.MaxValue, int given => given }, count = 0;
@@ -71,12 +76,7 @@ internal static class ListCommand
             await terminal.Notes.WriteLineAsync(
                 $"The list ends after the newest {Plural.Of(limit, "transaction")}; use --until for older ones, or --limit 0 for all.");
         }
-        else if (count == 0)
-        {
-            await terminal.Notes.WriteLineAsync(
-                $"The history has no such transaction; `{request.Advice("status")}` says how far back it reaches.");
-        }
 
-        return count <= limit;
+        return count <= limit ? count : null;
     }
 }

@@ -32,6 +32,9 @@ internal sealed class DatabaseDiff : IAsyncDisposable
 
     public List<LargeObjectChange> LargeObjects { get; private set; } = [];
 
+    /// <summary>By OID, the rewritten tables with added or altered columns whose effect on the old rows is not known.</summary>
+    public HashSet<uint> Converted { get; } = [];
+
     /// <summary>The tables and materialized views whose rows may differ.</summary>
     public IEnumerable<TablePair> Tables => Pairs.Where(pair => ReasonAgainst(pair) is null
         && (pair.MayDiffer(States.Changed) || (States.AreUnrelated && pair.Table.HasRows)));
@@ -57,6 +60,7 @@ internal sealed class DatabaseDiff : IAsyncDisposable
             if (await SchemaComparison.MayDifferAsync(reader, states.Changed, cancellation))
             {
                 await diff.CompareSchemasAsync(choice, cancellation);
+                await diff.FollowRewritesAsync(cancellation);
             }
 
             var moved = await SequenceChange.ReadAsync(reader, diff.Pairs, states.Changed, cancellation);
@@ -83,6 +87,26 @@ internal sealed class DatabaseDiff : IAsyncDisposable
     private static string? ReasonAgainst(TablePair pair) => pair.Table.Kind == 'f' ? "foreign"
         : pair.Table.Kind == 'r' && (pair.Table.IsUnlogged || pair.Before is { IsUnlogged: true }) ? "unlogged"
         : null;
+
+    private async Task FollowRewritesAsync(CancellationToken cancellation)
+    {
+        for (int i = 0; i < Pairs.Count; i++)
+        {
+            if (Pairs[i] is { Before: { Kind: 'r' } then, After: { } now } && then.File != now.File)
+            {
+                var rewrite = await Rewrite.ReadAsync(Reader.Before, then, Reader.After, now, cancellation);
+                Pairs[i] = new TablePair(then, rewrite.Table)
+                {
+                    UnknownColumns =
+                        [.. now.Columns.Where(column => rewrite.Unknown.Contains(column.Number) && then.Column(column.Number) is null)],
+                };
+                if (rewrite.Unknown.Count > 0)
+                {
+                    Converted.Add(now.Oid);
+                }
+            }
+        }
+    }
 
     private async Task CompareSchemasAsync(TableChoice? choice, CancellationToken cancellation)
     {

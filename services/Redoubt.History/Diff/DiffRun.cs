@@ -130,6 +130,13 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
                 $"The rows of {tables.Key} tables are not compared, in database {states.Name}: {string.Join(", ", tables)}."));
         }
 
+        foreach (var pair in (diff?.Tables ?? []).Where(pair => pair.UnknownColumns.Count > 0 && request.Output != HistoryOutput.Sql))
+        {
+            await terminal.Notes.WriteLineAsync(Printable.Text(
+                $"Table {pair.Table.Display} was rewritten, so the first values of its new column {pair.UnknownColumns[0].Name} "
+                + "are not known; all its rows are listed, with NULL as the earlier value."));
+        }
+
         if (diff is { Returned: [_, ..] returned })
         {
             await terminal.Notes.WriteLineAsync(Printable.Text(

@@ -19,6 +19,8 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
     private static readonly (string Name, string Value)[] SchemaSettings =
         [("check_function_bodies", "off"), ("default_tablespace", ""), ("default_table_access_method", "heap")];
 
+    private readonly ScriptChecks _checks = new(diff, cancellation);
+
     /// <summary>What the user must know before running it.</summary>
     public List<string> Notes { get; } = [];
 
@@ -35,6 +37,9 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
 
         await script.WriteAsync(
             SqlText.Comment($"Turns the earlier state of database {diff.States.Name} into the later one. Run it as a superuser.") + "\n");
+        await _checks.PlanAsync();
+        Notes.AddRange(_checks.Notes);
+        await BeginAsync();
         var sequences = diff.Sequences;
         if (diff.Schema.Count > 0 || diff.Pairs.Exists(pair => pair.Before is null || pair.After is null || IsRefreshed(pair)))
         {
@@ -42,14 +47,15 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         }
         else
         {
-            await script.WriteAsync(ChangeScript.Begin);
-            await RowsAsync(script, diff.Pairs);
+            Notes.AddRange(await RowScript.WriteAsync(script, diff, diff.Pairs, cancellation));
         }
 
         foreach (var one in diff.LargeObjects)
         {
             await one.WriteAsync(script, Reader, cancellation);
         }
+
+        await script.WriteAsync(await _checks.EndAsync());
 
         // They come last, because a rollback does not take them back.
         foreach (var one in sequences.ExceptBy(diff.Returned.Select(one => one.Sequence.Sql), one => one.Sequence.Sql))
@@ -60,12 +66,10 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         await script.WriteAsync("COMMIT;\n");
     }
 
-    private bool IsRefreshed(TablePair pair) => pair.Table.Kind == 'm' && (pair.MayDiffer(diff.States.Changed) || Reader.AreUnrelated);
+    private async Task BeginAsync() =>
+        await script.WriteAsync(ChangeScript.Begin + ScriptChecks.Begin("start", "rows", "end") + await _checks.StartAsync());
 
-    private Task RowsAsync(TextWriter output, List<TablePair> pairs) => ChangeScript.WriteAsync(
-        output, Reader.Before,
-        pairs.FindAll(pair => pair.After is { Kind: 'r', HasRows: true } && (pair.MayDiffer(diff.States.Changed) || Reader.AreUnrelated)),
-        pair => diff.RowsAsync(pair, cancellation), cancellation);
+    private bool IsRefreshed(TablePair pair) => pair.Table.Kind == 'm' && (pair.MayDiffer(diff.States.Changed) || Reader.AreUnrelated);
 
     private async Task<List<SequenceChange>> RehearseAsync()
     {
@@ -79,7 +83,6 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         var schema = diff.Schema.Count > 0 && diff.Dumps is var (earlier, wanted)
             ? new SchemaScript(copy, diff.States.Before, Reader.After, earlier, wanted, cancellation)
             : null;
-        await script.WriteAsync(ChangeScript.Begin);
         if (schema is not null)
         {
             await BeginSchemaAsync(copy, schema);
@@ -90,7 +93,8 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
             var pairs = await PairsAsync(copy);
             await using var transaction = await session.BeginTransactionAsync(cancellation);
             await using var rehearsed = new RehearsedWriter(script, copy, cancellation);
-            await RowsAsync(rehearsed, pairs);
+            await session.ExecuteAsync(ScriptChecks.Begin("rows"), cancellation);
+            Notes.AddRange(await RowScript.WriteAsync(rehearsed, diff, pairs, cancellation));
             await transaction.CommitAsync(cancellation);
         }
         catch (PostgresException e) when (!e.IsTransient)
@@ -119,12 +123,13 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         if (labels.Adds)
         {
             Notes.Add("The script has two transactions, because a new enum label can be used only after its commit.");
-            await script.WriteAsync($"COMMIT;\n\n{ChangeScript.Begin}");
+            await script.WriteAsync($"{ScriptChecks.Passed("rows")};\n{ScriptChecks.Passed("end")};\nCOMMIT;\n\n");
+            await BeginAsync();
         }
 
         await script.WriteAsync(
             string.Concat(SchemaSettings.Select(one => $"SET LOCAL {one.Name} = {SqlText.Literal(one.Value)};\n")) + "\n");
-        await schema.BeforeRowsAsync();
+        await schema.BeforeRowsAsync(diff.Pairs.Select(pair => pair.After).OfType<Table>().ToDictionary(table => table.Oid));
     }
 
     /// <summary>No statement writes a materialized view, so one that is stale in the later state cannot be reached.</summary>

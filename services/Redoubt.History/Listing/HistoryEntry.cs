@@ -1,3 +1,4 @@
+using Redoubt.History.Changes;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.History.Listing;
@@ -7,6 +8,9 @@ namespace Redoubt.History.Listing;
 /// <param name="Database">Its name at that time.</param>
 internal sealed record HistoryEntry(CommittedTransaction Commit, string Database)
 {
+    /// <summary>The transactions that it is an undo of.</summary>
+    public List<ulong> Undone { get; } = [.. Commit.Undoes.Where(Mark.IsXid)];
+
     public List<TableRows> Tables { get; } = [];
 
     public List<string> Dropped { get; } = [];

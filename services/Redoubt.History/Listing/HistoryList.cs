@@ -14,7 +14,9 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
     private const uint FirstPage = 128, LongestPage = 8192;
     private readonly CommitNamer _namer = new(copies, (PgVersion)reach.PgVersion);
     private readonly long? _since = request.Since is { } since ? TransactionTime.Of(since) : null;
-    private bool _isCutShort;
+
+    /// <summary>The window has moved past transactions before they were listed.</summary>
+    public bool IsCutShort { get; private set; }
 
     /// <exception cref="HistoryException">The history has no such table or database, or storage does not answer.</exception>
     public async IAsyncEnumerable<HistoryEntry> EntriesAsync([EnumeratorCancellation] CancellationToken cancellation)
@@ -59,7 +61,7 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
             }
             catch (PastGoneException)
             {
-                _isCutShort = true;
+                IsCutShort = true;
                 yield break;
             }
 
@@ -105,10 +107,13 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
             await AdvanceAsync(entries.GetAsyncEnumerator(cancellation));
         }
 
-        if (!_isCutShort && _since is null && !searches.Values.Any(search => search.HasFound))
+        if (!IsCutShort && _since is null && !searches.Values.Any(search => search.HasFound))
         {
-            throw new HistoryException(
-                $"The history has no table {SqlNames.Printable(table)}; check the name, and put one with capitals in double quotes.");
+            throw new HistoryException($"The history has no table {SqlNames.Printable(table)}: it was dropped earlier, or has another "
+                + "name; one with capitals needs double quotes.")
+            {
+                IsTooOld = true,
+            };
         }
 
         while (heads.TryDequeue(out var newest, out _))

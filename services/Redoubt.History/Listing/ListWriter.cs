@@ -49,9 +49,10 @@ internal sealed class ListWriter(Stream output, bool asJson) : IDisposable
         SqlNames.Printable(string.Join("; ", Changes(entry))),
     ];
 
-    private static IEnumerable<string> Changes(HistoryEntry entry) =>
+    /// <summary>What a transaction did, in phrases.</summary>
+    public static IEnumerable<string> Changes(HistoryEntry entry) =>
     [
-        .. entry.Commit.Undoes.Select(xid => $"undo of {xid}"),
+        .. entry.Undone.Take(1).Select(xid => $"undo of {xid}{(entry.Undone.Count > 1 ? $" and {entry.Undone.Count - 1} more" : "")}"),
         .. entry.DroppedDatabases.Select(name => $"dropped database {name}"),
         .. entry.Dropped.Select(name => $"dropped {name}"),
         .. entry.Truncated.Select(name => $"truncated {name}"),
@@ -107,9 +108,12 @@ internal sealed class ListWriter(Stream output, bool asJson) : IDisposable
         WriteNames("truncated", entry.Truncated);
         WriteNames("rewritten", entry.Rewritten);
         WriteNames("droppedDatabases", entry.DroppedDatabases);
-        if (commit.Undoes is [var undone, ..])
+        if (entry.Undone is [var undone, ..])
         {
             _json.WriteNumber("undoes", undone);
+            _json.WriteStartArray("undoesAll");
+            entry.Undone.ForEach(_json.WriteNumberValue);
+            _json.WriteEndArray();
         }
 
         if (commit.Partial)

@@ -22,6 +22,9 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
     /// <summary>Whether transactions were prepared in that state. They are rolled back here.</summary>
     public bool HadPreparedTransactions { get; private set; }
 
+    /// <summary>The <c>xmin</c> of each script of a branch that has run in that state.</summary>
+    public IReadOnlyList<uint> Scripts { get; private set; } = [];
+
     /// <summary>The superuser's name in that state.</summary>
     public string Superuser => new NpgsqlConnectionStringBuilder(server.ConnectionString).Username!;
 
@@ -45,6 +48,9 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
             row => (Oid: (uint)row.GetInt64(0), Name: row.GetString(1), IsOpen: row.GetBoolean(2)),
             cancellation);
         _databases = [.. databases.Select(database => (database.Oid, database.Name))];
+        Scripts = await session.RowsAsync(
+            "SELECT xmin::text::int8 FROM pg_shseclabel WHERE objoid = 0 AND starts_with(provider, 'redoubt script ')",
+            row => (uint)row.GetInt64(0), cancellation);
         var prepared = await session.RowsAsync(
             "SELECT dbid::int8, gid FROM pg_prepared_xact()", row => (Oid: (uint)row.GetInt64(0), Gid: row.GetString(1)), cancellation);
         HadPreparedTransactions = prepared.Count > 0;

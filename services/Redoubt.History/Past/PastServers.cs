@@ -15,13 +15,16 @@ namespace Redoubt.History.Past;
 /// <param name="bin">Folder with PostgreSQL's programs.</param>
 /// <param name="start">Starts PostgreSQL on a temporary branch.</param>
 /// <param name="request">For advice in messages.</param>
+/// <param name="source">The branch whose states are meant; null: the cluster's.</param>
 internal sealed class PastServers(
-    StorageClient storage, string root, string bin, Func<Branch, CancellationToken, Task<IBranchServer>> start, HistoryRequest request)
+    StorageClient storage, string root, string bin, Func<Branch, CancellationToken, Task<IBranchServer>> start, HistoryRequest request,
+    Branch? source)
     : IAsyncDisposable
 {
     private readonly ConcurrentQueue<PastServer> _opened = [];
     private readonly CancellationTokenSource _end = new();
-    private Task _ahead = Task.CompletedTask;
+    private readonly Lock _gate = new();
+    private Task<PastServer>? _present;
 
     /// <summary>All that were opened, also those that have ended.</summary>
     public IEnumerable<PastServer> Opened => _opened;
@@ -41,37 +44,35 @@ internal sealed class PastServers(
                 : Failure(e);
         }
 
-        return await StartAsync(branch, cancellation);
+        var server = await StartAsync(branch, cancellation);
+        bool couldUnmask = source is not null && request.Verb != HistoryVerb.Diff && point != new HistoryPoint();
+        return couldUnmask && (await PresentAsync().WaitAsync(cancellation)).Scripts.Except(server.Scripts).Any()
+            ? throw new HistoryException($"That point lies before the script of branch '{source!.Name}' ran, so its rows may be unmasked; "
+                + $"choose a later one from {request.Advice("history")}.")
+            : server;
     }
 
-    /// <summary>Begins to open a state that may be needed later. Nobody has to wait for it: disposing gives it up.</summary>
-    public Task<PastServer> OpenAheadAsync(HistoryPoint point)
+    /// <summary>The state at the first call. Nobody has to wait for it: disposing gives it up.</summary>
+    public Task<PastServer> PresentAsync()
     {
-        var opening = Task.Run(() => OpenAsync(point, _end.Token), CancellationToken.None);
-        _ahead = Task.WhenAll(_ahead, opening);
-        return opening;
+        lock (_gate)
+        {
+            return _present ??= Task.Run(() => OpenAsync(new HistoryPoint(), _end.Token), CancellationToken.None);
+        }
     }
 
     /// <summary>Opens two at once.</summary>
     public Task<(PastServer, PastServer)> OpenBothAsync(HistoryPoint a, HistoryPoint b, CancellationToken cancellation) =>
         BothAsync(token => OpenAsync(a, token), token => OpenAsync(b, token), cancellation);
 
-    /// <summary>A branch as it began, and as it is. Its own compute is not touched.</summary>
-    public async Task<(PastServer Origin, PastServer Now)> OpenBranchAsync(string name, CancellationToken cancellation)
+    /// <summary>The branch as it began, and as it is. Its own compute is not touched.</summary>
+    public async Task<(PastServer Origin, PastServer Now)> OpenBranchAsync(CancellationToken cancellation)
     {
         try
         {
-            var branch = (await storage.ListBranchesAsync(root, [], cancellation)).Branches.FirstOrDefault(b => b.Name == name)
-                ?? throw new HistoryException($"There is no branch {UserText.Quote(name)}; {request.Advice("branch list")} lists them.");
-            if (branch.PgVersion != 0)
-            {
-                throw new HistoryException($"Branch '{name}' runs PostgreSQL {branch.PgVersion}, and diff compares only states of the "
-                    + "cluster's own major version; compare dumps of pg_dump instead.");
-            }
-
             return await BothAsync(
-                async token => await StartAsync(await LeaseOriginAsync(branch, token), token),
-                async token => await StartAsync(await TakeAsync(new() { ParentVolume = branch.Volume }, token), token),
+                async token => await StartAsync(await LeaseOriginAsync(source!, token), token),
+                async token => await StartAsync(await TakeAsync(new() { ParentVolume = source!.Volume }, token), token),
                 cancellation);
         }
         catch (RpcException e)
@@ -83,7 +84,7 @@ internal sealed class PastServers(
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
-        await _ahead.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_present ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _end.Dispose();
         await Task.WhenAll(_opened.Select(server => server.DisposeAsync().AsTask()));
     }
@@ -119,12 +120,9 @@ internal sealed class PastServers(
         }
 
         string words = e.Status.Detail.TrimEnd('.');
-        return new HistoryException(
-            $"{char.ToUpperInvariant(words[0])}{words[1..]}"
-            + (e.StatusCode == StatusCode.OutOfRange && !words.Contains("--history", StringComparison.Ordinal)
-                ? ". A history window (up --history, spec.history.window) keeps more from now on."
-                : "."),
-            e);
+        return e.StatusCode == StatusCode.OutOfRange
+            ? new HistoryException("That point is older than the history.", e) { IsTooOld = true }
+            : new HistoryException($"{char.ToUpperInvariant(words[0])}{words[1..]}.", e);
     }
 
     private async Task<BranchLease> LeaseAsync(HistoryPoint point, CancellationToken cancellation)
@@ -133,7 +131,7 @@ internal sealed class PastServers(
         {
             try
             {
-                return await TakeAsync(new() { ParentVolume = root, Snapshot = snapshot }, cancellation);
+                return await TakeAsync(new() { ParentVolume = source?.Volume ?? root, Snapshot = snapshot }, cancellation);
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.NotFound && point.Time is not null)
             {
@@ -141,7 +139,7 @@ internal sealed class PastServers(
             }
         }
 
-        var wanted = new CreateBranchRequest { ParentVolume = root };
+        var wanted = new CreateBranchRequest { ParentVolume = source?.Volume ?? root };
         if (point.Lsn is { } lsn)
         {
             wanted.Lsn = lsn;

@@ -28,19 +28,34 @@ internal static class RowQueries
     /// <summary>Selects <c>ctid</c> and <c>xmin</c> of the rows in ranges, in the order of the file.</summary>
     public static string Versions(Table table) => InRanges(table, "t.ctid, t.xmin");
 
-    /// <summary>Selects a sort key, <c>ctid</c>, <c>xmin</c> and the values, in the order of the first two.</summary>
-    public static string Values(TablePair pair, bool earlier, bool inRanges)
+    /// <summary>Selects a sort key, <c>ctid</c>, <c>xmin</c>, <see cref="Row.Inexact"/> and the values, ordered by the first two.</summary>
+    public static string Values(TablePair pair, bool earlier, bool inRanges, bool byVersion, bool isUtf8)
     {
         var table = earlier ? pair.Before! : pair.After!;
         string[] values =
         [
             .. pair.Columns.Select((column, i) => (earlier ? pair.EarlierColumns[i] : column) is { } stored
-                ? $"t.{stored.Sql}"
+                ? $"t.{stored.Sql}{stored.TextCast}"
                 : $"{SqlText.Literal(column.Missing)}::text"),
         ];
-        string list = string.Join(", ", [SortKey(pair, values), "t.ctid", "t.xmin", .. values]);
+        string key = SortKey(pair, values) + (byVersion && pair.Key.Count == 0 ? " || xidsend(t.xmin)" : "");
+        string inexact = Inexact((earlier ? pair.EarlierColumns : pair.Columns).OfType<Column>(), values, isUtf8);
+        string list = string.Join(", ", [key, "t.ctid", "t.xmin", inexact, .. values]);
         return (inRanges ? InRanges(table, list) : $"SELECT {list} FROM ONLY {table.Sql} t WHERE t.ctid = ANY ($1::tid[])")
             + " ORDER BY 1, 2";
+    }
+
+    /// <summary>The server itself tries the way back: from UTF-8, and from the text of nested XML.</summary>
+    private static string Inexact(IEnumerable<Column> columns, string[] values, bool isUtf8)
+    {
+        string text = $"ROW({string.Join(", ", values)})::text";
+        string[] losses =
+        [
+            .. isUtf8 ? [] : (string[])[$"convert_from(convert_to({text}, 'UTF8'), 'UTF8') <> {text} COLLATE \"C\""],
+            .. columns.Where(column => column.HasNestedXml).Select(column =>
+                $"record_image_ne(ROW(t.{column.Sql}), ROW({SqlText.TextOf($"t.{column.Sql}")}::{column.Type}))"),
+        ];
+        return losses.Length == 0 ? "NULL" : $"CASE WHEN {string.Join(" OR ", losses)} THEN sha256(convert_to({text}, 'SQL_ASCII')) END";
     }
 
     /// <summary><c>OFFSET 0</c> keeps the subquery, so that each range is one TID range scan.</summary>

@@ -57,8 +57,12 @@ internal sealed class RowReader : IAsyncDisposable
 
     /// <summary>The rows of the table itself, without partitions or children, in the order of their keys' texts.</summary>
     /// <exception cref="HistoryException">A value cannot be expressed in UTF-8.</exception>
+    public IAsyncEnumerable<RowChange> ReadAsync(TablePair pair, ChangedBlocks changed, CancellationToken cancellation) =>
+        ReadAsync(pair, changed, byVersion: false, cancellation);
+
+    /// <summary>With <paramref name="byVersion"/>, a row differs exactly if it was written, whatever its texts are.</summary>
     public async IAsyncEnumerable<RowChange> ReadAsync(
-        TablePair pair, ChangedBlocks changed, [EnumeratorCancellation] CancellationToken cancellation)
+        TablePair pair, ChangedBlocks changed, bool byVersion, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (!AreUnrelated && !pair.MayDiffer(changed))
         {
@@ -66,18 +70,18 @@ internal sealed class RowReader : IAsyncDisposable
         }
 
         await Task.WhenAll(Before.ExecuteAsync(Session, cancellation), After.ExecuteAsync(Session, cancellation));
-        bool shares = pair.SharesTuples && !AreUnrelated;
+        bool shares = (byVersion ? pair.SharesFile : pair.SharesTuples) && !AreUnrelated;
         var ranges = RowQueries.Ranges((shares ? changed.Of(pair.Table.File!.Value) : null) ?? RowQueries.Whole);
         var tuples = shares ? await VersionsAsync(pair, ranges, cancellation) : null;
-        await using var before = ValuesAsync(pair, true, tuples?.Before ?? ranges, tuples is null, cancellation)
+        await using var before = ValuesAsync(pair, true, tuples?.Before ?? ranges, tuples is null, byVersion, cancellation)
             .GetAsyncEnumerator(cancellation);
-        await using var after = ValuesAsync(pair, false, tuples?.After ?? ranges, tuples is null, cancellation)
+        await using var after = ValuesAsync(pair, false, tuples?.After ?? ranges, tuples is null, byVersion, cancellation)
             .GetAsyncEnumerator(cancellation);
         bool[] has = await Task.WhenAll(before.MoveNextAsync().AsTask(), after.MoveNextAsync().AsTask());
         while (has[0] || has[1])
         {
             int order = !has[0] ? 1 : !has[1] ? -1 : string.CompareOrdinal(before.Current.Key, after.Current.Key);
-            if (order != 0 || !before.Current.Row.Values.AsSpan().SequenceEqual(after.Current.Row.Values))
+            if (order != 0 || pair.UnknownColumns.Count > 0 || Differ(before.Current.Row, after.Current.Row, byVersion))
             {
                 yield return new RowChange(order <= 0 ? before.Current.Row : null, order >= 0 ? after.Current.Row : null);
             }
@@ -92,6 +96,9 @@ internal sealed class RowReader : IAsyncDisposable
         await Before.DisposeAsync();
         await After.DisposeAsync();
     }
+
+    private static bool Differ(Row old, Row now, bool byVersion) =>
+        byVersion ? old.Xmin != now.Xmin : old.Inexact != now.Inexact || !old.Values.AsSpan().SequenceEqual(now.Values);
 
     private static long Position(NpgsqlTid tid) => ((long)tid.BlockNumber << 16) | tid.OffsetNumber;
 
@@ -150,14 +157,17 @@ internal sealed class RowReader : IAsyncDisposable
     }
 
     private async IAsyncEnumerable<(string Key, Row Row)> ValuesAsync(
-        TablePair pair, bool earlier, NpgsqlTid[] tids, bool areRanges, [EnumeratorCancellation] CancellationToken cancellation)
+        TablePair pair, bool earlier, NpgsqlTid[] tids, bool areRanges, bool byVersion,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         if ((earlier ? pair.Before : pair.After) is not { HasRows: true } table || tids.Length == 0)
         {
             yield break;
         }
 
-        await using var command = RowQueries.Command(earlier ? Before : After, RowQueries.Values(pair, earlier, areRanges), tids);
+        var session = earlier ? Before : After;
+        bool isUtf8 = session.PostgresParameters["server_encoding"] == "UTF8";
+        await using var command = RowQueries.Command(session, RowQueries.Values(pair, earlier, areRanges, byVersion, isUtf8), tids);
         command.AllResultTypesAreUnknown = true;
         NpgsqlDataReader? opened = null;
         await NextAsync(async () => (opened = await command.ExecuteReaderAsync(cancellation)).HasRows, table);
@@ -168,11 +178,14 @@ internal sealed class RowReader : IAsyncDisposable
             string?[] values = new string?[pair.Columns.Count];
             for (int i = 0; i < values.Length; i++)
             {
-                values[i] = reader.IsDBNull(i + 3) ? null : reader.GetString(i + 3);
+                values[i] = reader.IsDBNull(i + 4) ? null : reader.GetString(i + 4);
             }
 
-            yield return (
-                reader.GetString(0), new Row(reader.GetString(1), uint.Parse(reader.GetString(2), CultureInfo.InvariantCulture), values));
+            var row = new Row(reader.GetString(1), uint.Parse(reader.GetString(2), CultureInfo.InvariantCulture), values)
+            {
+                Inexact = reader.IsDBNull(3) ? null : reader.GetString(3),
+            };
+            yield return (reader.GetString(0), row);
         }
     }
 }

@@ -30,6 +30,9 @@ internal static class SqlText
     public static string TextOf(string expression) =>
         $"(CASE WHEN pg_catalog.num_nulls({expression}) = 0 THEN pg_catalog.format('%s', {expression}) END COLLATE pg_catalog.\"C\")";
 
+    /// <summary>An aggregate over the texts of a value, which does not depend on the order of the rows. NULL does not count.</summary>
+    public static string Checksum(string expression) => $"coalesce(sum(hashtextextended(({expression})::text COLLATE \"C\", 0)), 0)";
+
     private static bool IsControl(char c) => c is < ' ' or '\x7f';
 
     private static string Escape(string text, char quote, string prefix)

@@ -54,7 +54,9 @@ internal static class TableCatalog
               SELECT t.typbasetype UNION ALL SELECT t.typelem
               UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0
               UNION ALL SELECT rngsubtype FROM pg_range WHERE t.oid IN (rngtypid, rngmultitypid)) part (type)
-            WHERE part.type >= 16384)
+            WHERE part.type >= 16384 OR part.type IN ('xml'::regtype, 'xml[]'::regtype))
+        SELECT top, 'xml' FROM used WHERE type = 'xml'::regtype
+        UNION ALL
         SELECT top, concat(e.oid, '=', enumlabel) FROM used JOIN pg_enum e ON enumtypid = type
         UNION ALL
         SELECT top, concat(type, ':', ARRAY(

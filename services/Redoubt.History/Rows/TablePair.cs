@@ -4,7 +4,7 @@ namespace Redoubt.History.Rows;
 
 /// <summary>
 /// One table in two states, and how its rows are compared: in the stored columns of the later state. In the earlier state, an added
-/// column has the value that <c>ADD COLUMN</c> gave it without a rewrite, or else NULL.
+/// column has the value that <c>ADD COLUMN</c> gave it if that is known, or else NULL.
 /// </summary>
 internal sealed class TablePair
 {
@@ -37,6 +37,9 @@ internal sealed class TablePair
     /// <summary>For each of <see cref="Columns"/>, the same column in the earlier state; null if it was added.</summary>
     public IReadOnlyList<Column?> EarlierColumns { get; }
 
+    /// <summary>Added columns whose first values are not known. Each row then counts as updated.</summary>
+    public IReadOnlyList<Column> UnknownColumns { get; init; } = [];
+
     /// <summary>Indexes into <see cref="Columns"/>. Empty unless both states have the same key: rows are then a multiset.</summary>
     public IReadOnlyList<int> Key { get; }
 
@@ -44,7 +47,10 @@ internal sealed class TablePair
     public bool ReadsAlike { get; }
 
     /// <summary>A tuple that was not written between the states shows no difference.</summary>
-    public bool SharesTuples => Before is { HasRows: true } && After is { HasRows: true } && Before.File == After.File && ReadsAlike;
+    public bool SharesTuples => SharesFile && ReadsAlike;
+
+    /// <summary>Both states have its rows, and it was neither truncated nor rewritten.</summary>
+    public bool SharesFile => Before is { HasRows: true } && After is { HasRows: true } && Before.File == After.File;
 
     /// <summary>Pairs the tables of two states by OID, in the order of their names.</summary>
     public static List<TablePair> Of(IReadOnlyDictionary<uint, Table> before, IReadOnlyDictionary<uint, Table> after) =>

@@ -6,7 +6,8 @@ namespace Redoubt.History.Schemas;
 
 /// <summary>
 /// The steps that drop, add and convert columns of tables and composite types, which are matched by name. Each has a condition, because
-/// a parent's step also changes its children. A conversion need not give the later values: the rows are compared after it.
+/// a parent's step also changes its children. A conversion only makes room for the later values: the script writes
+/// each of them, and first proves that the table has no other rows.
 /// </summary>
 /// <param name="Drops">They come first.</param>
 /// <param name="Changes">By the OID of the table or type in the later state.</param>
@@ -16,8 +17,7 @@ internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes
         SELECT CASE relkind WHEN 'c' THEN reltype ELSE c.oid END, c.oid::regclass::text, relkind = 'c', attname::text,
           format_type(atttypid, atttypmod), attcollation::regcollation::text, attcollation <> typcollation,
           CASE WHEN attgenerated <> '' THEN format(' GENERATED ALWAYS AS (%s) %s', pg_get_expr(adbin, adrelid),
-              CASE attgenerated WHEN 's' THEN 'STORED' ELSE 'VIRTUAL' END)
-            WHEN atthasmissing THEN format(' DEFAULT %L', array_to_string(attmissingval, '')) ELSE '' END,
+              CASE attgenerated WHEN 's' THEN 'STORED' ELSE 'VIRTUAL' END) ELSE '' END,
           pg_get_expr(adbin, adrelid)
         FROM pg_class c LEFT JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped
           LEFT JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
@@ -27,7 +27,12 @@ internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes
         ORDER BY c.oid, attnum
         """;
 
-    public static async Task<ColumnSteps> PlanAsync(NpgsqlConnection copy, NpgsqlConnection later, CancellationToken cancellation)
+    /// <param name="copy">A session in the copy.</param>
+    /// <param name="later">A session in the later state.</param>
+    /// <param name="tables">The later tables, which may know a <see cref="Column.Missing"/> that the catalog has forgotten.</param>
+    /// <param name="cancellation">Stops it.</param>
+    public static async Task<ColumnSteps> PlanAsync(
+        NpgsqlConnection copy, NpgsqlConnection later, IReadOnlyDictionary<uint, Table> tables, CancellationToken cancellation)
     {
         var before = (await copy.RowsAsync(Columns, Read, cancellation)).ToLookup(row => row.Table.Name, row => row.Column);
         List<Step> drops = [];
@@ -54,7 +59,9 @@ internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes
                 {
                     // A domain may refuse NULL.
                     string add = $"ADD {noun} {column.Sql} {column.Declared}";
-                    changes.Add((oid, Of(column, $"NOT {Has(column)}", add + column.Filling, $"{add} DEFAULT {column.Default ?? "NULL"}")));
+                    string? missing = tables.GetValueOrDefault(oid)?.Columns.First(each => each.Name == column.Name).Missing;
+                    string filling = missing is null ? column.Filling : $" DEFAULT {SqlText.Literal(missing)}";
+                    changes.Add((oid, Of(column, $"NOT {Has(column)}", add + filling, $"{add} DEFAULT {column.Default ?? "NULL"}")));
                 }
                 else if ((old.Type, old.Collation) != (column.Type, column.Collation))
                 {
@@ -81,7 +88,7 @@ internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes
             row.IsDBNull(8) ? null : row.GetString(8))
     );
 
-    /// <summary><c>Filling</c> is the clause that gives the rows that exist their value.</summary>
+    /// <summary><c>Filling</c> is the clause that generates it, or empty.</summary>
     private sealed record Definition(string Name, string Type, string Collation, bool NamesCollation, string Filling, string? Default)
     {
         public string Sql => SqlText.Name(Name);

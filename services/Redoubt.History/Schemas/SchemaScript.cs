@@ -44,12 +44,12 @@ internal sealed class SchemaScript(
     }
 
     /// <summary>Afterwards the copy has the later tables and columns, and nothing that refuses the later rows.</summary>
-    public async Task BeforeRowsAsync()
+    public async Task BeforeRowsAsync(IReadOnlyDictionary<uint, Table> tables)
     {
         await new Renames(copy, cancellation).RunAsync(later);
         await UnsetAsync(PropertyQueries.Links);
         await copy.RunAsync(Drops(await DumpAsync()), cancellation);
-        var columns = await ColumnSteps.PlanAsync(copy.Session, later, cancellation);
+        var columns = await ColumnSteps.PlanAsync(copy.Session, later, tables, cancellation);
         await copy.RunAsync(columns.Drops, cancellation);
         await UnsetAsync(PropertyQueries.Constraints);
         await UnsetAsync(PropertyQueries.Contents);

@@ -26,40 +26,13 @@ internal static class ChangeScript
             Database.ExactText.Concat(Settings).Select(setting => $"SET LOCAL {setting.Name} = "
                 + $"{(setting.Name == "search_path" ? setting.Value : SqlText.Literal(setting.Value))};\n"));
 
-    /// <summary>Writes the statements that turn each <c>Before</c> into its <c>After</c>, without <see cref="Begin"/> and COMMIT.</summary>
-    /// <param name="output">Gets them.</param>
-    /// <param name="connection">Has the tables as the script will find them. It may be one that <paramref name="read"/> uses.</param>
-    /// <param name="tables">Tables and partitions that hold rows themselves.</param>
-    /// <param name="read">Gives the rows of one.</param>
-    /// <param name="cancellation">Stops it.</param>
-    public static async Task WriteAsync(
-        TextWriter output, NpgsqlConnection connection, IReadOnlyList<TablePair> tables,
-        Func<TablePair, IAsyncEnumerable<RowChange>> read, CancellationToken cancellation)
-    {
-        var targets = await TargetTable.ReadAsync(connection, [.. tables.Select(pair => pair.Table.Oid)], cancellation);
-        List<TableChanges> staged = [];
-        foreach (var pair in tables)
-        {
-            var changes = new TableChanges(targets[pair.Table.Oid], staged.Count + 1, pair.Key.Count > 0);
-            var rows = read(pair)
-                .Select(row => changes.Add(row.Before?.Values, row.After?.Values, changes.IsKeyed ? null : row.Before?.Tid));
-            await WriteRowsAsync(output, changes, rows.OfType<StagedRow>(), cancellation);
-            staged.AddRange(changes.Count > 0 ? [changes] : []);
-        }
-
-        if (staged.Count > 0)
-        {
-            await output.WriteAsync(Block(await ChangePlan.ReadAsync(connection, staged, cancellation), [], [], byValue: true));
-        }
-    }
-
     /// <summary>Writes the statements that stage rows. Without rows it writes nothing.</summary>
     public static async Task WriteRowsAsync(
         TextWriter output, TableChanges changes, IAsyncEnumerable<StagedRow> rows, CancellationToken cancellation)
     {
         string columns = string.Join(", ", changes.Target.Written.Select(column => column.Column.Name));
         string head = $"\n{SqlText.Comment($"{changes.Target.Table.Display} ({columns})")}\n{changes.Create(dropOnCommit: true)};\n";
-        await foreach (string sql in changes.FillAsync(rows, cancellation))
+        await foreach (string sql in changes.FillAsync(rows, withOrigins: false, cancellation))
         {
             await output.WriteAsync($"{head}{sql};\n");
             head = "";
@@ -82,15 +55,20 @@ internal static class ChangeScript
         static IEnumerable<string> Write(TableChanges table) =>
             [$"PERFORM {table.Target.OwnersPath}", .. table.Writes().Select(write => write.Sql), ResetPath];
 
-        string body = Section("Other writers wait until the commit.", [.. plan.Tables.Select(ChangePlan.Lock), .. guards])
+        string body = Section("Other writers wait until the commit.", [.. plan.Tables.Select(ChangePlan.Lock), .. guards, Outcome.Create])
             + Section("Each present row must be there, unchanged.", plan.Tables.Where(t => t.Count > t.Inserts).SelectMany(Locate))
             + Section("No trigger or rule fires, and published tables need an identity.", plan.Suspension.Begin)
             + Section("The changes. Functions in constraints get the search_path of the table's owner.", plan.Tables.SelectMany(Write))
             + Section("The definitions are restored.", plan.Suspension.End)
+            + Section("The tables must have the wanted rows now.", plan.Tables.Select(Outcome.Guard))
             + Section("Foreign keys and deferrable constraints must hold.", plan.Checks.Select(check => check.Guard))
-            + Section("The log records what this transaction is.", last);
+            + Section("The result is recorded.", last);
         return $"\nDO {DollarQuoted($"\n#variable_conflict use_column\nBEGIN{body}END\n")};\n";
     }
+
+    /// <summary>A statement that runs statements of PL/pgSQL.</summary>
+    public static string Do(params IEnumerable<string> statements) =>
+        $"DO {DollarQuoted($"\n#variable_conflict use_column\nBEGIN\n{string.Concat(statements.Select(sql => $"  {sql};\n"))}END\n")}";
 
     /// <summary>A string constant whose tag does not occur in <paramref name="body"/>.</summary>
     public static string DollarQuoted(string body)

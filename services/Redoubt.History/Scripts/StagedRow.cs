@@ -6,4 +6,11 @@ namespace Redoubt.History.Scripts;
 /// <param name="Tid">Where the present row probably is.</param>
 /// <param name="Present">What the table must have; null for an insert.</param>
 /// <param name="Wanted">What it gets; null for a delete.</param>
-internal sealed record StagedRow(long Number, string Action, string? Tid, string?[]? Present, string?[]? Wanted);
+internal sealed record StagedRow(long Number, string Action, string? Tid, string?[]? Present, string?[]? Wanted)
+{
+    /// <summary>The <c>xmin</c> that the present row must have; null: any.</summary>
+    public long? Version { get; init; }
+
+    /// <summary>The version that the wanted values come from. A script does not have it.</summary>
+    public (uint Xmin, string Tid)? Origin { get; init; }
+}

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Npgsql;
 using Redoubt.History.Rows;
+using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Scripts;
 
@@ -17,7 +19,7 @@ internal sealed class TableChanges
     private readonly int[] _kept;
     private readonly int[] _guarded;
     private readonly SortedSet<int> _updated = [];
-    private readonly UniqueIndex? _key;
+    private UniqueIndex? _key;
     private long _replaces;
 
     /// <param name="target">A table or partition that holds rows itself.</param>
@@ -60,18 +62,17 @@ internal sealed class TableChanges
 
     public long Count => Inserts + Updates + Deletes;
 
-    /// <summary>Sets the <c>tid</c> of each present row, or NULL if the table does not have it by its key or at that place.</summary>
-    public string Locate
-    {
-        get
-        {
-            var match = _key?.Parts.Select(part => part.Comparison.Of(
-                Target.Column(part.Column).In("t"), Target.Value(Target.Column(part.Column), "s.present"), part.Collation));
-            return $"UPDATE {Stage} s SET tid = (\n    SELECT t.ctid FROM {Target.Rows} t WHERE "
-                + $"{string.Join(" AND ", match ?? ["t.ctid = s.tid"])} AND s.present = {Target.Texts("t")} LIMIT 1)\n"
-                + "    WHERE s.present IS NOT NULL";
-        }
-    }
+    /// <summary>For a query: the row <c>t</c> that has the key of the staged row <c>s</c>, or else its place.</summary>
+    public string Lookup => $"FROM {Target.Rows} t WHERE " + string.Join(
+        " AND ",
+        _key?.Parts.Select(part => part.Comparison.Of(
+            Target.Column(part.Column).In("t"), Target.Value(Target.Column(part.Column), "s.present"), part.Collation))
+        ?? ["t.ctid = s.tid"]);
+
+    /// <summary>Sets the <c>tid</c> of each present row, or NULL if <see cref="Lookup"/> finds none or another version.</summary>
+    public string Locate => $"UPDATE {Stage} s SET tid = (\n    SELECT t.ctid {Lookup}\n"
+        + $"      AND (s.version IS NULL OR s.version = t.xmin::text::int8) AND s.present = {Target.Texts("t")} LIMIT 1)\n"
+        + "    WHERE s.present IS NOT NULL";
 
     /// <summary>Without a key: gives each row that is not at its place an equal row of its own. It reads the table only then.</summary>
     public string LocateByValue => $"""
@@ -95,14 +96,15 @@ internal sealed class TableChanges
 
     /// <summary>The statement that creates <see cref="Stage"/>.</summary>
     public string Create(bool dropOnCommit) =>
-        $"CREATE TEMPORARY TABLE {Stage} (n bigint, action text, tid tid, present text[], wanted text[])"
-        + (dropOnCommit ? " ON COMMIT DROP" : "");
+        $"CREATE TEMPORARY TABLE {Stage} (n bigint, action text, tid tid, version bigint, present text[], wanted text[]"
+        + (dropOnCommit ? ") ON COMMIT DROP" : ", origin bigint, origin_tid tid)");
 
     /// <summary>Counts a change and decides how it is made; null if it changes no column that can be written.</summary>
     /// <param name="present">The texts of the columns that are not virtual; null for an insert.</param>
     /// <param name="wanted">The same; null for a delete.</param>
     /// <param name="tid">Where the present row probably is.</param>
-    public StagedRow? Add(string?[]? present, string?[]? wanted, string? tid)
+    /// <param name="evenIfEqual">It is never null.</param>
+    public StagedRow? Add(string?[]? present, string?[]? wanted, string? tid, bool evenIfEqual = false)
     {
         string?[]? from = Keep(present), to = Keep(wanted);
         if (from is null || to is null)
@@ -111,7 +113,7 @@ internal sealed class TableChanges
             return new StagedRow(Count, from is null ? "insert" : "delete", tid, from, to);
         }
 
-        if (from.AsSpan().SequenceEqual(to))
+        if (!evenIfEqual && from.AsSpan().SequenceEqual(to))
         {
             return null;
         }
@@ -127,17 +129,45 @@ internal sealed class TableChanges
         return new StagedRow(Count, "update", tid, from, to);
     }
 
+    /// <summary>For when rows are added that need not differ in the key.</summary>
+    public void ForgetKey() => _key = null;
+
+    /// <summary>Decides and counts as <see cref="Add"/> does, after SQL has changed <see cref="Stage"/>. No row may follow.</summary>
+    public async Task RecountAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        static string Differs(int i) => $"present[{i + 1}] IS DISTINCT FROM wanted[{i + 1}]";
+        string action = "CASE WHEN present IS NULL THEN 'insert' WHEN wanted IS NULL THEN 'delete' "
+            + $"WHEN {string.Join(" OR ", ["present = wanted", .. _guarded.Select(Differs)])} THEN 'replace' ELSE 'update' END";
+        await connection.ExecuteAsync($"UPDATE {Stage} SET action = {action} WHERE action <> {action}; {Analyze}", cancellation);
+        string columns = string.Join(", ", Target.Written.Select((_, i) => $"bool_or({Differs(i)})"));
+        var actions = (await connection.RowsAsync(
+            $"SELECT action, count(*), ARRAY[{columns}]::bool[] FROM {Stage} GROUP BY action",
+            row => (row.GetString(0), (Rows: row.GetInt64(1), Differs: row.GetFieldValue<bool[]>(2))), cancellation)).ToDictionary();
+        long Of(string name) => actions.GetValueOrDefault(name).Rows;
+        (Inserts, Deletes, Updates, _replaces) = (Of("insert"), Of("delete"), Of("update") + Of("replace"), Of("replace"));
+        _updated.Clear();
+        _updated.UnionWith(Enumerable.Range(0, Target.Written.Count).Where(i => Of("update") > 0 && actions["update"].Differs[i]));
+    }
+
     /// <summary>The statements, each of a bounded size, that put rows into <see cref="Stage"/>.</summary>
     public async IAsyncEnumerable<string> FillAsync(
-        IAsyncEnumerable<StagedRow> rows, [EnumeratorCancellation] CancellationToken cancellation)
+        IAsyncEnumerable<StagedRow> rows, bool withOrigins, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var sql = new StringBuilder();
+        string columns = "n, action, tid, version, present, wanted" + (withOrigins ? ", origin, origin_tid" : "");
         int count = 0;
         await foreach (var row in rows.WithCancellation(cancellation))
         {
-            sql.Append(count == 0 ? $"INSERT INTO {Stage} (n, action, tid, present, wanted) VALUES\n" : ",\n")
-                .Append(CultureInfo.InvariantCulture, $"  ({row.Number}, '{row.Action}', {SqlText.Literal(row.Tid)}, {Array(row.Present)},")
-                .Append(row.Present is null || row.Wanted is null ? " " : "\n    ").Append(Array(row.Wanted)).Append(')');
+            sql.Append(count == 0 ? $"INSERT INTO {Stage} ({columns}) VALUES\n" : ",\n")
+                .Append(CultureInfo.InvariantCulture, $"  ({row.Number}, '{row.Action}', {SqlText.Literal(row.Tid)}, ")
+                .Append(row.Version is { } version ? $"{version}" : "NULL").Append(", ").Append(Array(row.Present)).Append(',')
+                .Append(row.Present is null || row.Wanted is null ? " " : "\n    ").Append(Array(row.Wanted));
+            if (withOrigins)
+            {
+                sql.Append(row.Origin is var (xmin, tid) ? $", {xmin}, '{tid}'" : ", NULL, NULL");
+            }
+
+            sql.Append(')');
             if (++count == BatchRows || sql.Length > BatchCharacters)
             {
                 yield return sql.ToString();
@@ -157,7 +187,7 @@ internal sealed class TableChanges
     {
         (string, string) Write(string condition, string head, string keyword, string? join) => (condition, oneRow
             ? head + (join is null ? "" : $" WHERE {join}")
-            : $"{head}\n    {keyword} {Stage} s WHERE {condition}{(join is null ? "" : $" AND {join}")}");
+            : Outcome.Recorded(this, $"{head}\n    {keyword} {Stage} s WHERE {condition}{(join is null ? "" : $" AND {join}")}"));
         string Wanted(TargetColumn column) => Target.Value(column, "s.wanted").Sql;
 
         if (Deletes + _replaces > 0)
@@ -175,7 +205,7 @@ internal sealed class TableChanges
         {
             string columns = Target.Written.Count == 0 ? "" : $" ({string.Join(", ", Target.Written.Select(column => column.Column.Sql))})";
             string values = string.Join(", ", Target.Written.Select(Wanted));
-            string insert = $"INSERT INTO {Target.Table.Sql}{columns} OVERRIDING SYSTEM VALUE\n    SELECT {values}";
+            string insert = $"INSERT INTO {Target.Table.Sql} AS t{columns} OVERRIDING SYSTEM VALUE\n    SELECT {values}";
             yield return Write("s.action IN ('insert', 'replace')", insert, "FROM", null);
         }
     }

@@ -84,8 +84,9 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
     ];
 
     /// <summary>The texts of <see cref="Written"/> in the row <paramref name="alias"/>.</summary>
-    public string Texts(string alias) =>
-        $"ARRAY[{string.Join(',', Written.Select(column => $"\n      {SqlText.TextOf($"{alias}.{column.Column.Sql}")}"))}]::text[]";
+    public string Texts(string alias) => "ARRAY["
+        + string.Join(',', Written.Select(column => $"\n      {SqlText.TextOf($"{alias}.{column.Column.Sql}{column.Column.TextCast}")}"))
+        + "]::text[]";
 
     /// <summary>A column's value in a row that is given as an array of the texts of <see cref="Written"/>.</summary>
     public Operand Value(TargetColumn column, string texts) => column.IsGenerated

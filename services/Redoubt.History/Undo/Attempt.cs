@@ -41,6 +41,11 @@ internal static class Attempt
             }
         }
 
+        if (failures.Count == 0)
+        {
+            await connection.ExecuteAsync(ChangeScript.Do(plan.Tables.Select(Outcome.Guard)), cancellation);
+        }
+
         // While some writes are missing, the checks would blame rows that are right.
         foreach (var check in failures.Count == 0 ? plan.Checks : [])
         {

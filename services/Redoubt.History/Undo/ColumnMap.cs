@@ -11,8 +11,6 @@ namespace Redoubt.History.Undo;
 /// </summary>
 internal sealed class ColumnMap
 {
-    private const uint Text = 25, Varchar = 1043;
-
     private readonly List<Func<string?[], string?>> _columns = [];
 
     private ColumnMap()
@@ -23,22 +21,24 @@ internal sealed class ColumnMap
     public string? Obstacle { get; private set; }
 
     /// <summary>Compares a table's definitions.</summary>
-    /// <param name="past">The session of the state after the commit.</param>
-    /// <param name="pair">The table then.</param>
+    /// <param name="past">The session of a past state.</param>
+    /// <param name="then">The table there.</param>
+    /// <param name="columns">For each value of a row, its column there.</param>
     /// <param name="target">The session of the present.</param>
     /// <param name="now">The table now.</param>
     /// <param name="cancellation">Stops it.</param>
     public static async Task<ColumnMap> ReadAsync(
-        NpgsqlConnection past, TablePair pair, NpgsqlConnection target, TargetTable now, CancellationToken cancellation)
+        NpgsqlConnection past, Table then, IReadOnlyList<Column?> columns, NpgsqlConnection target, TargetTable now,
+        CancellationToken cancellation)
     {
         var map = new ColumnMap();
-        bool isRewritten = pair.Table.File != now.Table.File;
-        var altered = isRewritten ? await AlteredAsync(past, target, pair.Table.Oid, cancellation) : [];
+        var rewrite = await Rewrite.ReadAsync(past, then, target, now.Table, cancellation);
         foreach (var present in now.Columns.Where(column => column.Column.Generated != 'v'))
         {
-            var column = present.Column;
+            var column = rewrite.Table.Column(present.Column.Number)!;
+            bool isUnknown = rewrite.Unknown.Contains(column.Number);
             string name = $"column {column.Name} of table {now.Table.Display}";
-            var (at, old) = pair.Columns.Index().FirstOrDefault(then => then.Item.Number == column.Number);
+            var (at, old) = columns.Index().FirstOrDefault(each => each.Item?.Number == column.Number);
             if (present.IsGenerated)
             {
                 map._columns.Add(_ => null);
@@ -46,18 +46,17 @@ internal sealed class ColumnMap
             else if (old is null)
             {
                 map._columns.Add(_ => column.Missing);
-                map.Obstacle ??= column.Missing is null && isRewritten
+                map.Obstacle ??= isUnknown
                     ? $"{name} was added and the table rewritten since, so the column's value in the old rows is not known"
                     : null;
             }
-            else if ((old.TypeOid, old.TypeModifier) != (column.TypeOid, column.TypeModifier)
-                && (isRewritten || !(old.TypeOid == column.TypeOid || (old.TypeOid, column.TypeOid) is (Text or Varchar, Text or Varchar))))
+            else if ((old.TypeOid, old.TypeModifier) != (column.TypeOid, column.TypeModifier) && (isUnknown || !old.HoldsAlike(column)))
             {
                 map.Obstacle ??= $"{name} has changed its type from {old.Type} to {column.Type} since";
             }
-            else if (altered.Contains(column.Number))
+            else if (isUnknown)
             {
-                // ALTER TYPE … USING can keep the type and change every value. On a column with a missing value any rewrite looks so.
+                // ALTER TYPE … USING can keep the type and change every value.
                 map.Obstacle ??= $"{name} was altered and the table rewritten since, which may have changed the column's values";
             }
             else if (old.TypeFacts.IsSubsetOf(column.TypeFacts))
@@ -79,16 +78,6 @@ internal sealed class ColumnMap
 
     /// <summary>The texts of the present columns that are not virtual.</summary>
     public string?[]? Of(Row? row) => row is null ? null : [.. _columns.Select(value => value(row.Values))];
-
-    /// <summary>Numbers of the columns whose catalog row has been written since.</summary>
-    private static async Task<HashSet<int>> AlteredAsync(
-        NpgsqlConnection past, NpgsqlConnection target, uint table, CancellationToken cancellation)
-    {
-        Task<List<(int Number, string Xmin)>> VersionsAsync(NpgsqlConnection connection) => connection.RowsAsync(
-            $"SELECT attnum::int4, xmin::text FROM pg_attribute WHERE attrelid = '{table}'", row => (row.GetInt32(0), row.GetString(1)),
-            cancellation);
-        return [.. (await VersionsAsync(target)).Except(await VersionsAsync(past)).Select(column => column.Number)];
-    }
 
     /// <summary>The present label for each earlier one; none unless the type is an enum.</summary>
     private static async Task<Dictionary<string, string>> LabelsAsync(

@@ -19,7 +19,7 @@ internal sealed class Conflicts(NpgsqlConnection connection)
     public async Task AddAsync(Check check, CancellationToken cancellation, params object[] arguments)
     {
         await using var command = connection.Command(
-            $"WITH moved AS (DELETE FROM {check.Changes.Stage} s WHERE {check.Condition} RETURNING s.*) "
+            $"WITH moved AS (DELETE FROM {check.Changes.Stage} s WHERE {check.Condition} RETURNING n, action, tid, present, wanted) "
             + $"INSERT INTO {Table} SELECT {check.Changes.Number}, *, {Rows.SqlText.Literal(check.Reason)} FROM moved",
             arguments);
         Count += await command.ExecuteNonQueryAsync(cancellation);

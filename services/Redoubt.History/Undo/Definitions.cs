@@ -6,7 +6,7 @@ using Redoubt.Migration.Servers;
 namespace Redoubt.History.Undo;
 
 /// <summary>A checksum of what the statements assume about tables. It is read first, and compared under the locks.</summary>
-internal sealed class Definitions(Dictionary<uint, long> sums)
+internal sealed class Definitions
 {
     /// <summary>For the tables <c>t</c>. A label counts for all of them, which saves following types through domains and arrays.</summary>
     private const string Facts = """
@@ -20,19 +20,21 @@ internal sealed class Definitions(Dictionary<uint, long> sums)
 
     private const string Sum = "sum(hashtext(concat(t::oid, fact) COLLATE \"C\"))";
 
+    private readonly Dictionary<uint, long> _sums = [];
+
     /// <summary>Reads those of the tables that exist.</summary>
-    public static async Task<Definitions> ReadAsync(NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
+    public async Task AddAsync(NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
     {
         var rows = await connection.RowsAsync(
             $"SELECT t::oid, {Sum} FROM unnest($1::text::oid[]::regclass[]) t, {Facts} GROUP BY 1", row => (row.Oid(0), row.GetInt64(1)),
             cancellation, CatalogRows.Oids(tables));
-        return new Definitions(rows.ToDictionary());
+        rows.ForEach(row => _sums.TryAdd(row.Item1, row.Item2));
     }
 
     /// <summary>PL/pgSQL that raises an error if one of the tables has changed.</summary>
     public string Guard(IReadOnlyList<TableChanges> tables) =>
         $"IF (SELECT {Sum} FROM unnest(ARRAY[{string.Join(", ", tables.Select(table => SqlText.Literal(table.Target.Table.Display)))}]"
-        + $"::regclass[]) t, {Facts}) <> {tables.Sum(table => sums.GetValueOrDefault(table.Target.Table.Oid))} THEN\n"
+        + $"::regclass[]) t, {Facts}) <> {tables.Sum(table => _sums.GetValueOrDefault(table.Target.Table.Oid))} THEN\n"
         + "    RAISE 'A table or an enum has been altered since this undo was prepared, so nothing was changed; run undo again.';"
         + "\n  END IF";
 }

@@ -9,22 +9,25 @@ using Redoubt.Migration.Servers;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Undoes one transaction (decision 0208). It refuses DDL, stages the inverse rows, locks the tables, and locates the rows. Then it tries
-/// the writes until they succeed, setting aside the rows that fail. It keeps the last attempt only if the user asked for that. The rows
-/// stay in the session's temporary tables until it is disposed, for <see cref="UndoReport"/>.
+/// Undoes transactions (decisions 0208 and 0248). It stages the inverse rows, traces those that have moved, locks the tables, and locates
+/// the rows. Then it tries the writes until they succeed, setting aside the rows that fail. It keeps the last attempt only if the user
+/// asked for that. The rows stay in the session's temporary tables until it is disposed, for <see cref="UndoReport"/>.
 /// </summary>
 internal sealed class Reversal : IAsyncDisposable
 {
     private const int MostAttempts = 100;
 
-    private NpgsqlConnection? _session;
+    private readonly Workspace _workspace;
 
-    private Reversal(UndoOrder order) => Order = order;
+    private Reversal(UndoOrder order) => (Order, _workspace) = (order, new Workspace(order.Target));
 
     public UndoOrder Order { get; }
 
     /// <summary>Has the stages and the conflicts. There is none unless <see cref="Plan"/> has tables.</summary>
-    public NpgsqlConnection Session => _session ?? throw new InvalidOperationException("No row was staged.");
+    public NpgsqlConnection Session => _workspace.Session;
+
+    /// <summary>The name of the transactions' database.</summary>
+    public string Database { get; private set; } = "";
 
     /// <summary>Its tables are those that the transaction changed, also if all their rows are in conflict.</summary>
     public ChangePlan Plan { get; private set; } = new([], new Suspension([], []), []);
@@ -41,8 +44,8 @@ internal sealed class Reversal : IAsyncDisposable
     /// <summary>There are conflicts, and the user has not allowed skipping them.</summary>
     public bool IsBlocked => ConflictCount > 0 && !Order.Request.SkipConflicts;
 
-    /// <summary>It has stopped before the locks: it inserts rows without a key, some of which an earlier undo may have left.</summary>
-    public bool CouldDuplicate => Order.WasRedone && Plan.Tables.Any(table => !table.IsKeyed && table.Inserts > 0);
+    /// <summary>It has stopped before the locks: it inserts rows, some of which an earlier undo may have left.</summary>
+    public bool CouldDuplicate => Order.Standings.Any(standing => standing.IsPartlyRedone) && Plan.Tables.Any(table => table.Inserts > 0);
 
     /// <summary>The undo's own transaction, if it has committed.</summary>
     public ulong? AppliedAs { get; private set; }
@@ -50,8 +53,8 @@ internal sealed class Reversal : IAsyncDisposable
     /// <summary>Sentences about what is not restored.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>The call that tells the log which transaction is undone.</summary>
-    public string Mark => $"pg_logical_emit_message(true, '{Commit.UndoPrefix}', '{Order.Commit.Xid}')";
+    /// <summary>What the undo tells the log.</summary>
+    public IEnumerable<ulong> Marks => Order.Commits.Select(commit => commit.Xid).Concat(ConflictCount == 0 ? [Mark.Whole] : []);
 
     /// <exception cref="HistoryException">It is refused or has failed.</exception>
     public static async Task<Reversal> RunAsync(UndoOrder order, CancellationToken cancellation)
@@ -76,56 +79,99 @@ internal sealed class Reversal : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => _session?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => _workspace.DisposeAsync();
 
     private async Task RunAsync(CancellationToken cancellation)
     {
-        await using var reader = await RowReader.OpenAsync(Order.Before, Order.After, cancellation);
-        await SchemaChanges.RefuseAsync(Order, reader, cancellation);
-        var tables = await reader.TablesAsync(cancellation);
-        string[] unlogged = [.. tables.Where(pair => pair.Table is { Kind: 'r', IsUnlogged: true }).Select(pair => pair.Table.Display)];
-        if (unlogged.Length > 0)
-        {
-            Notes.Add($"Unlogged tables have no history, so changes to them are not undone: {string.Join(", ", unlogged.Take(10))}"
-                + (unlogged.Length > 10 ? $" and {unlogged.Length - 10} more." : "."));
-        }
-
-        TablePair[] pairs = [.. tables.Where(pair => pair.MayDiffer(Order.Changed))];
-        if (pairs.Length == 0)
+        var inverse = new Inverse(Order, _workspace);
+        var stages = await inverse.StageAsync(cancellation);
+        Database = inverse.Database!;
+        Notes.AddRange(inverse.Notes.Distinct());
+        if (stages.Count == 0)
         {
             return;
         }
 
-        _session = await (await Order.Target(cancellation)).OpenAsync(cancellation);
-        var versions = Order.Request.SkipConflicts ? new RowVersions(Session, reader) : null;
-        await Session.ExecuteAsync(
-            string.Concat(ChangeScript.Settings.Select(setting => $"SET {setting.Name} = '{setting.Value}';"))
-            + $"SET idle_in_transaction_session_timeout = '60s'; {Conflicts.Create}; {(versions is null ? "" : RowVersions.Create)}",
-            cancellation);
-        var definitions = await Definitions.ReadAsync(Session, pairs.Select(pair => pair.Table.Oid), cancellation);
-        var staging = new Staging(Order, reader, Session, versions);
-        Plan = await ChangePlan.ReadAsync(Session, await staging.RunAsync(pairs, cancellation), cancellation);
-        Notes.AddRange(staging.Notes);
+        var versions = Order.Request.SkipConflicts ? new RowVersions(_workspace) : null;
+        var carried = await PrepareAsync(stages, versions, cancellation);
+        Plan = await ChangePlan.ReadAsync(Session, stages.Select(stage => stage.Changes), cancellation);
         if (Plan.Tables.Count > 0 && !CouldDuplicate)
         {
             var conflicts = new Conflicts(Session);
-            await staging.FindLostLargeObjectsAsync(Plan.Tables, conflicts, cancellation);
-            Guard = definitions.Guard(Plan.Tables);
+            await inverse.AddConflictsAsync(conflicts, cancellation);
+            Notes.AddRange([.. Plan.Suspension.Notes, .. await LaggingSequences.NotesAsync(Session, Plan, cancellation)]);
+            Guard = _workspace.Definitions.Guard(Plan.Tables);
             await TableLocks.BeginAsync(Session, Plan, Guard, Order.LockWait, cancellation);
             await Order.RefuseRepeat(cancellation);
-            await LocateAsync(conflicts, cancellation);
+            await LocateAsync(conflicts, carried, cancellation);
+            await FindRecoveredAsync(conflicts, cancellation);
             await AttemptAsync(conflicts, versions, cancellation);
             ConflictCount = conflicts.Count;
             await FinishAsync(cancellation);
         }
     }
 
-    private async Task LocateAsync(Conflicts conflicts, CancellationToken cancellation)
+    /// <summary>Makes the stages expect the versions that stand for theirs now.</summary>
+    private async Task<Dictionary<TableChanges, ChangedColumns>> PrepareAsync(
+        List<Stage> stages, RowVersions? versions, CancellationToken cancellation)
+    {
+        List<Stage> moved = [];
+        foreach (var stage in stages.Where(stage => stage.Changes.Count > stage.Changes.Inserts))
+        {
+            string isLost = $"SELECT count(*) > 0 FROM {stage.Changes.Stage} s WHERE {stage.Changes.IsGone.Condition}";
+            moved.AddRange(await Session.ScalarAsync<bool>($"{stage.Changes.Locate}; {isLost}", cancellation) ? [stage] : []);
+        }
+
+        var later = new LaterWrites(Order, _workspace, moved.ConvertAll(stage => stage.Oid));
+        Dictionary<TableChanges, ChangedColumns> carried = [];
+        foreach (var stage in stages)
+        {
+            await (moved.Contains(stage) ? new Lineage(_workspace, later, stage).TraceAsync(cancellation) : Task.CompletedTask);
+            if (Order.Request.ChangedColumns && stage.Changes.IsKeyed)
+            {
+                await (carried[stage.Changes] = new ChangedColumns(_workspace, later, stage)).PrepareAsync(cancellation);
+            }
+            else if (Order.Request.ChangedColumns && moved.Contains(stage))
+            {
+                Notes.Add($"Table {stage.Changes.Target.Table.Display} has no lasting key, so --changed-columns cannot follow its rows.");
+            }
+
+            await stage.FinishAsync(cancellation);
+            await (versions?.LinkEqualAsync(stage.Changes, cancellation) ?? Task.CompletedTask);
+        }
+
+        await (versions?.FinishAsync(cancellation) ?? Task.CompletedTask);
+        return carried;
+    }
+
+    private async Task LocateAsync(Conflicts conflicts, Dictionary<TableChanges, ChangedColumns> carried, CancellationToken cancellation)
     {
         foreach (var table in Plan.Tables.Where(table => table.Count > table.Inserts))
         {
-            await Session.ExecuteAsync(table.IsKeyed ? table.Locate : $"{table.Locate};\n{table.LocateByValue}", cancellation);
+            await Session.ExecuteAsync(table.Locate, cancellation);
+            await (carried.GetValueOrDefault(table)?.RebaseAsync(cancellation) ?? Task.CompletedTask);
             await conflicts.AddAsync(table.IsGone, cancellation);
+        }
+
+        if (carried.Values.Sum(table => table.Unproven) is > 0 and var rows)
+        {
+            Notes.Add($"For {PlainText.Rows(rows)}, only the key and the changed columns are compared, and not the versions in between: "
+                + $"more than {ChangedColumns.MostWriters} transactions have written them, or one has just now.");
+        }
+    }
+
+    /// <summary>A deleted row leaves no version to compare, so only the log can tell that it is back already.</summary>
+    private async Task FindRecoveredAsync(Conflicts conflicts, CancellationToken cancellation)
+    {
+        ulong last = Order.Standings.Select(standing => standing.Latest).Concat(Order.Commits).Max(commit => commit.End);
+        foreach (var table in Plan.Tables.Where(table => table.Inserts > 0))
+        {
+            var recoveries = await Order.Timeline.MarkedAsync(Mark.Replaced(table.Target.Table.Oid), Order.Commits[0], cancellation);
+            if (recoveries.FirstOrDefault(recovery => Mark.SourceOf(recovery) < last) is { } found)
+            {
+                string reason = $"transaction {found.Xid} has recovered the table from an earlier point since";
+                await conflicts.AddAsync(new Check(table, "s.present IS NULL", reason), cancellation);
+            }
         }
     }
 
@@ -149,7 +195,7 @@ internal sealed class Reversal : IAsyncDisposable
             if (attempt == MostAttempts)
             {
                 string table = failures[0].Changes.Target.Table.Display;
-                throw Order.Refusal($"each skipped row of table {table} puts further rows in conflict", table);
+                throw Order.TableRefusal($"each skipped row of table {table} puts further rows in conflict", table);
             }
 
             await Session.ExecuteAsync("ROLLBACK TO attempt; RELEASE attempt", cancellation);
@@ -170,7 +216,7 @@ internal sealed class Reversal : IAsyncDisposable
     {
         bool applies = Order.Request.Apply && !IsBlocked && RowCount > 0;
         await Session.ExecuteAsync(
-            string.Join(";\n", [applies ? $"SELECT {Mark}" : "ROLLBACK TO attempt", .. Plan.Suspension.End]), cancellation);
+            string.Join(";\n", [applies ? $"SELECT {Mark.Call(Marks)}" : "ROLLBACK TO attempt", .. Plan.Suspension.End]), cancellation);
         string xid = (await Session.ScalarAsync<string>("SELECT pg_current_xact_id()::text", cancellation))!;
         try
         {

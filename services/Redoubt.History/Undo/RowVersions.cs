@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
 using Redoubt.Migration.Servers;
@@ -11,15 +12,17 @@ namespace Redoubt.History.Undo;
 /// chain. A move between partitions has none, so it is recognized by the values outside the partition key. Rows that may be versions of
 /// each other, but cannot be paired, are all linked.
 /// </summary>
-internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
+internal sealed class RowVersions(Workspace workspace)
 {
-    public const string Create = """
-        CREATE TEMPORARY TABLE pg_temp.redoubt_updates (stage int, old tid, new tid);
-        CREATE TEMPORARY TABLE pg_temp.redoubt_origins (stage int, n bigint, old tid);
-        CREATE TEMPORARY TABLE pg_temp.redoubt_links (stage int, n bigint, other_stage int, other_n bigint);
-        CREATE INDEX ON pg_temp.redoubt_links (stage, n)
+    /// <summary>Pairs of rows, each by its <see cref="TableChanges.Number"/> and its own. A row that was merged away still links.</summary>
+    public const string Links = "pg_temp.redoubt_links";
+
+    public const string Create = $"""
+        CREATE TEMPORARY TABLE {Updates} (stage int, old tid, new tid);
+        CREATE TEMPORARY TABLE {Links} (stage int, n bigint, other_stage int, other_n bigint)
         """;
 
+    private const string Updates = "pg_temp.redoubt_updates";
     private const int Batch = 20_000;
 
     private const string PartitionKey = """
@@ -29,10 +32,8 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
           JOIN pg_attribute own ON own.attrelid = $1::text::oid AND own.attname = k.attname
         """;
 
-    private readonly List<(long Number, string Tid)> _origins = [];
-
     /// <summary>Reads a table's update chains. A past state has no vacuum, but a scan may prune them, so this comes first.</summary>
-    public async Task ReadChainsAsync(TablePair pair, int stage, UndoOrder order, CancellationToken cancellation)
+    public async Task ReadChainsAsync(RowReader reader, TablePair pair, int stage, ChangedBlocks changed, CancellationToken cancellation)
     {
         await reader.Before.ExecuteAsync("SET enable_seqscan = off", cancellation);
         await using var command = RowQueries.Command(
@@ -40,7 +41,7 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
             "SELECT s.ctid::text FROM generate_series(1, cardinality($1::tid[]), 2) r (i), LATERAL ("
             + $"SELECT t.ctid FROM ONLY {pair.Table.Sql} t "
             + "WHERE t.ctid >= ($1::tid[])[r.i] AND t.ctid < ($1::tid[])[r.i + 1] AND t.xmax <> 0 OFFSET 0) s",
-            RowQueries.Ranges(order.Changed.Of(pair.Table.File!.Value) ?? RowQueries.Whole));
+            RowQueries.Ranges(changed.Of(pair.Table.File!.Value) ?? RowQueries.Whole));
         await using var rows = await command.ExecuteReaderAsync(cancellation);
         List<string> batch = [];
         for (bool more = true; more; batch.Clear())
@@ -53,101 +54,61 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
             var updates = await reader.After.RowsAsync(
                 "SELECT o::text, n::text FROM unnest($1::text[]::tid[]) o, currtid2($2, o) n WHERE n <> o",
                 row => (Old: row.GetString(0), New: row.GetString(1)), cancellation, batch.ToArray(), pair.Table.Display);
-            await target.ExecuteAsync(
-                $"INSERT INTO pg_temp.redoubt_updates SELECT {stage}, * FROM unnest($1::text[]::tid[], $2::text[]::tid[])",
+            await workspace.Session.ExecuteAsync(
+                $"INSERT INTO {Updates} SELECT {stage}, * FROM unnest($1::text[]::tid[], $2::text[]::tid[])",
                 cancellation, updates.Select(update => update.Old).ToArray(), updates.Select(update => update.New).ToArray());
         }
     }
 
-    /// <summary>Notes where the wanted version of a staged row was.</summary>
-    public void Add(long number, string tid) => _origins.Add((number, tid));
-
-    /// <summary>Stores what <see cref="Add"/> has noted.</summary>
-    public async Task FlushAsync(TableChanges changes, CancellationToken cancellation)
+    /// <summary>Links the rows of the interval that was staged last, while they have the tuple IDs of its states.</summary>
+    public async Task LinkAsync(RowReader reader, Interval interval, IReadOnlyList<Stage> stages, CancellationToken cancellation)
     {
-        await target.ExecuteAsync(
-            $"INSERT INTO pg_temp.redoubt_origins SELECT {changes.Number}, * FROM unnest($1, $2::text[]::tid[])", cancellation,
-            _origins.Select(origin => origin.Number).ToArray(), _origins.Select(origin => origin.Tid).ToArray());
-        _origins.Clear();
+        foreach (var family in stages.GroupBy(stage => stage.Pair.Table.Root))
+        {
+            await (interval.HasChains && family.All(stage => stage.Pair.SharesFile)
+                ? LinkByChainsAsync(reader, [.. family], cancellation)
+                : LinkAllAsync(family, cancellation));
+        }
     }
 
-    /// <summary>Links the rows of all stages, while those still have the tuple IDs of the later state.</summary>
-    public async Task LinkAsync(IReadOnlyList<(TablePair Pair, TableChanges Changes)> tables, CancellationToken cancellation)
+    /// <summary>Makes one row of the delete and the insert of an update that kept all values, and forgets the chains.</summary>
+    public async Task EndIntervalAsync(IEnumerable<Stage> stages, CancellationToken cancellation)
     {
-        await target.ExecuteAsync("ANALYZE pg_temp.redoubt_updates, pg_temp.redoubt_origins", cancellation);
-        foreach (var (_, changes) in tables)
+        foreach (var stage in stages.Where(stage => stage.Pair.Key.Count == 0))
         {
-            await target.ExecuteAsync(
-                $"""
-                INSERT INTO pg_temp.redoubt_links SELECT stage, o.n, stage, s.n
-                FROM pg_temp.redoubt_origins o JOIN pg_temp.redoubt_updates u USING (stage, old) JOIN {changes.Stage} s ON s.tid = u.new
-                WHERE stage = {changes.Number} AND s.n <> o.n
-                """,
-                cancellation);
+            await stage.MergeAsync($"SELECT s.n, o.n, o.wanted, o.origin {Chained(stage, "")} AND s.present = o.wanted", cancellation);
         }
 
-        await target.ExecuteAsync("ANALYZE pg_temp.redoubt_links", cancellation);
-        foreach (var family in tables.GroupBy(table => table.Pair.Table.Root).Where(family => family.Count() > 1))
-        {
-            List<string> loose = [];
-            foreach (var (pair, changes) in family)
-            {
-                loose.Add($"""
-                    SELECT {changes.Number}, n, action, {await IdentityAsync(pair, changes, cancellation)} FROM {changes.Stage} s
-                    WHERE (present IS NULL OR wanted IS NULL)
-                      AND NOT EXISTS (SELECT FROM pg_temp.redoubt_links l WHERE l.stage = {changes.Number} AND l.n = s.n)
-                      AND NOT EXISTS (SELECT FROM pg_temp.redoubt_links l WHERE l.other_stage = {changes.Number} AND l.other_n = s.n)
-                    """);
-            }
-
-            // A delete and an insert that are left over may be a move with other changes, and then the pairs may be chance too.
-            await target.ExecuteAsync(
-                $"""
-                WITH loose AS (
-                  SELECT *, row_number() OVER (PARTITION BY identity, action ORDER BY stage, n) AS k
-                  FROM ({string.Join("\nUNION ALL ", loose)}) l (stage, n, action, identity)),
-                pairs AS (
-                  SELECT min(stage) AS stage, (array_agg(n ORDER BY stage, n))[1] AS n, max(stage) AS other_stage,
-                    (array_agg(n ORDER BY stage, n))[2] AS other_n, min(action) AS action
-                  FROM loose GROUP BY identity, k)
-                INSERT INTO pg_temp.redoubt_links
-                SELECT stage, n, other_stage, other_n FROM pairs WHERE other_n IS NOT NULL
-                UNION ALL
-                SELECT stage, n, first_value(stage) OVER (), first_value(n) OVER () FROM loose
-                WHERE (SELECT count(DISTINCT action) > 1 FROM pairs WHERE other_n IS NULL)
-                  AND (SELECT count(DISTINCT stage) > 1 FROM loose)
-                """,
-                cancellation);
-        }
-
-        // After SET v = v + 1, most new versions equal the old versions of other rows. Those are not staged, so the chains have gaps.
-        foreach (var (_, changes) in tables)
-        {
-            await target.ExecuteAsync(
-                $"""
-                INSERT INTO pg_temp.redoubt_links
-                SELECT {changes.Number}, coalesce(o.n, s.n), {changes.Number}, min(coalesce(o.n, s.n)) OVER ()
-                FROM pg_temp.redoubt_updates u LEFT JOIN pg_temp.redoubt_origins o USING (stage, old)
-                  LEFT JOIN {changes.Stage} s ON s.tid = u.new
-                WHERE u.stage = {changes.Number} AND (o.n IS NULL) <> (s.n IS NULL)
-                """,
-                cancellation);
-        }
-
-        await target.ExecuteAsync(
-            "INSERT INTO pg_temp.redoubt_links SELECT other_stage, other_n, stage, n FROM pg_temp.redoubt_links", cancellation);
+        await workspace.Session.ExecuteAsync($"TRUNCATE {Updates}", cancellation);
     }
+
+    /// <summary>Nothing tells equal rows of one transaction apart. If it matters which is gone, all are linked.</summary>
+    public Task LinkEqualAsync(TableChanges changes, CancellationToken cancellation) => changes.IsKeyed
+        ? Task.CompletedTask
+        : workspace.JoinAsync(
+            $"""
+            INSERT INTO {Links} SELECT {changes.Number}, min(n), {changes.Number}, unnest(array_agg(n))
+            FROM {changes.Stage} LEFT JOIN (
+                SELECT n, true FROM {Links} WHERE stage = {changes.Number}
+                UNION SELECT other_n, true FROM {Links} WHERE other_stage = {changes.Number}) l (n, linked) USING (n)
+            WHERE present IS NOT NULL GROUP BY version, present HAVING count(*) > 1 AND count(linked) + count(wanted) > 0
+            """,
+            cancellation);
+
+    /// <summary>Prepares <see cref="SpreadAsync"/>, after the last link.</summary>
+    public Task FinishAsync(CancellationToken cancellation) => workspace.Session.ExecuteAsync(
+        $"INSERT INTO {Links} SELECT other_stage, other_n, stage, n FROM {Links}; CREATE INDEX ON {Links} (stage, n)", cancellation);
 
     /// <summary>Adds the other versions of the rows in conflict.</summary>
     public async Task SpreadAsync(IEnumerable<TableChanges> tables, Conflicts conflicts, CancellationToken cancellation)
     {
-        var linked = await target.RowsAsync(
+        var linked = await workspace.Session.RowsAsync(
             $"""
             WITH RECURSIVE reached (stage, n) AS (
               SELECT stage, n FROM {Conflicts.Table}
               UNION
               SELECT l.* FROM reached r,
-                LATERAL (SELECT other_stage, other_n FROM pg_temp.redoubt_links WHERE stage = r.stage AND n = r.n OFFSET 0) l)
+                LATERAL (SELECT other_stage, other_n FROM {Links} WHERE stage = r.stage AND n = r.n OFFSET 0) l)
             SELECT stage, array_agg(n) FROM (TABLE reached EXCEPT SELECT stage, n FROM {Conflicts.Table}) r GROUP BY stage
             """,
             row => (Stage: row.GetInt32(0), Rows: row.GetFieldValue<long[]>(1)),
@@ -159,9 +120,14 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
         }
     }
 
+    /// <summary>For a query: each update with the staged rows <c>o</c> of its old version and <c>s</c> of its new one.</summary>
+    private static string Chained(Stage stage, string join) => $"FROM {Updates} u {join} JOIN {stage.LastPart} o ON o.origin_tid = u.old "
+        + $"{join} JOIN {stage.LastPart} s ON s.tid = u.new WHERE u.stage = {stage.Changes.Number}";
+
     /// <summary>The texts that stay when a row moves: its key without the partition key, or else all other columns.</summary>
-    private async Task<string> IdentityAsync(TablePair pair, TableChanges changes, CancellationToken cancellation)
+    private static async Task<string> IdentityAsync(RowReader reader, Stage stage, CancellationToken cancellation)
     {
+        var (pair, changes) = (stage.Pair, stage.Changes);
         var moving = await reader.After.RowsAsync(PartitionKey, row => row.GetInt32(0), cancellation, $"{pair.Table.Oid}");
         int[] key = [.. pair.Table.Key.Except(moving)];
         var texts = changes.Target.Written.Index()
@@ -169,5 +135,75 @@ internal sealed class RowVersions(NpgsqlConnection target, RowReader reader)
             .OrderBy(column => column.Item.Column.Name, StringComparer.Ordinal)
             .Select(column => $"(coalesce(present, wanted))[{column.Index + 1}]");
         return $"ARRAY[{string.Join(", ", texts)}]::text[]";
+    }
+
+    /// <summary>Without chains, any delete and any insert may be one row.</summary>
+    private Task<int> LinkAllAsync(IEnumerable<Stage> family, CancellationToken cancellation)
+    {
+        var loose = family.Select(stage =>
+            $"SELECT {stage.Changes.Number}, n, action FROM {stage.LastPart} s WHERE present IS NULL OR wanted IS NULL");
+        return workspace.JoinAsync(
+            $"""
+            WITH loose (stage, n, action) AS ({string.Join(" UNION ALL ", loose)})
+            INSERT INTO {Links} SELECT stage, n, first_value(stage) OVER (), first_value(n) OVER () FROM loose
+            WHERE (SELECT count(DISTINCT action) > 1 FROM loose)
+            """,
+            cancellation);
+    }
+
+    private async Task LinkByChainsAsync(RowReader reader, Stage[] family, CancellationToken cancellation)
+    {
+        foreach (var (stage, number) in family.Select(stage => (stage, stage.Changes.Number)))
+        {
+            await workspace.JoinAsync(
+                $"INSERT INTO {Links} SELECT {number}, o.n, {number}, s.n {Chained(stage, "")} AND s.n <> o.n", cancellation);
+        }
+
+        if (family.Length > 1)
+        {
+            await LinkMovesAsync(reader, family, cancellation);
+        }
+
+        // After SET id = id + 1, most new versions may equal the old ones of their keys. Those are not staged, so the chains have gaps.
+        foreach (var (stage, number) in family.Select(stage => (stage, stage.Changes.Number)))
+        {
+            await workspace.JoinAsync(
+                $"INSERT INTO {Links} SELECT {number}, coalesce(o.n, s.n), {number}, min(coalesce(o.n, s.n)) OVER () "
+                + $"{Chained(stage, "LEFT")} AND (o.n IS NULL) <> (s.n IS NULL)",
+                cancellation);
+        }
+    }
+
+    private async Task LinkMovesAsync(RowReader reader, Stage[] family, CancellationToken cancellation)
+    {
+        List<string> loose = [];
+        foreach (var (stage, number) in family.Select(stage => (stage, stage.Changes.Number)))
+        {
+            loose.Add($"""
+                SELECT {number}, n, action, {await IdentityAsync(reader, stage, cancellation)} FROM {stage.LastPart} s
+                WHERE (present IS NULL OR wanted IS NULL)
+                  AND NOT EXISTS (SELECT FROM {Links} l WHERE l.stage = {number} AND l.n = s.n)
+                  AND NOT EXISTS (SELECT FROM {Links} l WHERE l.other_stage = {number} AND l.other_n = s.n)
+                """);
+        }
+
+        // A delete and an insert that are left over may be a move with other changes, and then the pairs may be chance too.
+        await workspace.JoinAsync(
+            $"""
+            WITH loose AS (
+              SELECT *, row_number() OVER (PARTITION BY identity, action ORDER BY stage, n) AS k
+              FROM ({string.Join("\nUNION ALL ", loose)}) l (stage, n, action, identity)),
+            pairs AS (
+              SELECT min(stage) AS stage, (array_agg(n ORDER BY stage, n))[1] AS n, max(stage) AS other_stage,
+                (array_agg(n ORDER BY stage, n))[2] AS other_n, min(action) AS action
+              FROM loose GROUP BY identity, k)
+            INSERT INTO {Links}
+            SELECT stage, n, other_stage, other_n FROM pairs WHERE other_n IS NOT NULL
+            UNION ALL
+            SELECT stage, n, first_value(stage) OVER (), first_value(n) OVER () FROM loose
+            WHERE (SELECT count(DISTINCT action) > 1 FROM pairs WHERE other_n IS NULL)
+              AND (SELECT count(DISTINCT stage) > 1 FROM loose)
+            """,
+            cancellation);
     }
 }

@@ -1,16 +1,18 @@
 using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Refuses a transaction that changed more than rows. It compares the catalogs' rows in the two states, so that temporary objects,
+/// Finds what transactions changed beside rows. It compares the catalogs' rows in the two states, so that temporary objects,
 /// statistics, and DDL that the transaction itself took back do not count.
 /// </summary>
 internal static class SchemaChanges
 {
     private const string Relations = "1259";
+    private const string Dropped = "dropped", Refiled = "truncated or rewrote", Narrowed = "dropped a column of";
 
     private const string Catalogs = """
         SELECT oid, coalesce(nullif(reltablespace, 0), (SELECT dattablespace FROM pg_database WHERE datname = current_database())),
@@ -26,7 +28,7 @@ internal static class SchemaChanges
 
     /// <summary>A past state has passwords of its own, so only the transaction's own version of a role shows a new one.</summary>
     private const string Shared = """
-        SELECT 'role ' || quote_ident(rolname), concat(to_jsonb(r) - 'rolpassword', r.xmin::text = $1) FROM pg_authid r
+        SELECT 'role ' || quote_ident(rolname), concat(to_jsonb(r) - 'rolpassword', r.xmin::text = ANY ($1)) FROM pg_authid r
         UNION ALL SELECT 'the members of role ' || roleid::regrole, to_jsonb(m)::text FROM pg_auth_members m
         UNION ALL SELECT 'the settings of a role or database', to_jsonb(s)::text FROM pg_db_role_setting s
         UNION ALL SELECT 'the privileges of parameter ' || parname, paracl::text FROM pg_parameter_acl
@@ -54,63 +56,83 @@ internal static class SchemaChanges
         "relhastriggers", "relhassubclass",
     ];
 
-    /// <exception cref="Servers.HistoryException">It did, and the message names an object.</exception>
-    public static async Task RefuseAsync(UndoOrder order, RowReader reader, CancellationToken cancellation)
+    /// <returns>Null if they changed only rows. Otherwise what follows "it", and what the user can do.</returns>
+    public static async Task<(string Text, string? Advice)?> FindAsync(
+        UndoOrder order, Interval interval, RowReader reader, CancellationToken cancellation)
     {
-        var objects = await ChangedObjectsAsync(order, reader, cancellation);
-        if (objects.Count > 0)
+        var (objects, large) = await ChangedObjectsAsync(interval.Changed, reader, cancellation);
+        var before = await IdentifyAsync(reader.Before, objects.Keys, cancellation);
+        var after = await IdentifyAsync(reader.After, objects.Keys, cancellation);
+        var changes = (
+            from change in objects.Values.Zip(before, after)
+            let known = change.Second ?? change.Third
+            where known is { IsTemporary: false }
+            let verb = change.Second is null ? "created" : change.Third is null ? Dropped : change.First
+            let isLostSchema = verb == Dropped && known!.Value.Type == "schema"
+            orderby !isLostSchema, change.Second?.Type != "table", verb == "altered",
+                known!.Value.Type != "table", known.Value.Type == "type"
+            select (Verb: verb, known.Value.Type, known.Value.Name)).ToList();
+        if (changes.Count > 0)
         {
-            var before = await IdentifyAsync(reader.Before, objects.Keys, cancellation);
-            var after = await IdentifyAsync(reader.After, objects.Keys, cancellation);
-            var changes = (
-                from change in objects.Values.Zip(before, after)
-                let known = change.Second ?? change.Third
-                where known is { IsTemporary: false }
-                let isOldTable = change.Second?.Type == "table"
-                let verb = change.Second is null ? "created" : change.Third is null ? "dropped" : change.First
-                orderby !isOldTable, verb == "altered", known!.Value.Type != "table", known.Value.Type == "type"
-                select (Text: $"{verb} {known.Value.Type} {known.Value.Name}", Table: isOldTable ? known.Value.Name : null)).ToList();
-            if (changes.Count > 0)
-            {
-                string[] tables = [.. changes.Where((change, i) => i == 0 || change.Table is not null).Select(change => change.Text)];
-                string more = tables.Length > 5 ? $" and changed {tables.Length - 5} more tables" : "";
-                throw order.Refusal($"it {string.Join(", ", tables.Take(5))}{more}", changes[0].Table);
-            }
+            var named = changes.Where((change, i) => i == 0 || change is { Type: "table", Verb: not "created" }).ToList();
+            string more = named.Count > 5 ? $" and changed {named.Count - 5} more tables" : "";
+            return (string.Join(", ", named.Take(5).Select(one => $"{one.Verb} {one.Type} {one.Name}")) + more, AdviceFor(order, changes));
+        }
+
+        if (large is not null)
+        {
+            return (large, null);
         }
 
         // Two databases of one server share these.
-        if (order.Before.ConnectionString != order.After.ConnectionString)
+        if ((reader.Before.Host, reader.Before.Port) == (reader.After.Host, reader.After.Port))
         {
-            Task<List<(string Name, string)>> ReadAsync(NpgsqlConnection connection) => connection.RowsAsync(
-                Shared, row => (row.GetString(0), row.GetString(1)), cancellation, $"{(uint)order.Commit.Xid}");
-            var both = await Task.WhenAll(ReadAsync(reader.Before), ReadAsync(reader.After));
-            if (both[0].Except(both[1]).Concat(both[1].Except(both[0])).FirstOrDefault().Name is { } name)
-            {
-                throw order.Refusal($"it changed {name}", null);
-            }
+            return null;
         }
+
+        string[] xids = [.. interval.Commits.Select(commit => $"{(uint)commit.Xid}")];
+        Task<List<(string Name, string)>> ReadAsync(NpgsqlConnection connection) =>
+            connection.RowsAsync(Shared, row => (row.GetString(0), row.GetString(1)), cancellation, [xids]);
+        var both = await Task.WhenAll(ReadAsync(reader.Before), ReadAsync(reader.After));
+        return both[0].Except(both[1]).Concat(both[1].Except(both[0])).FirstOrDefault().Name is { } name
+            ? ($"changed {name}", AdviceFor(order, []))
+            : null;
     }
 
-    /// <summary>By catalog and OID, what happened to each object if it exists in both states.</summary>
-    private static async Task<Dictionary<(string Class, string Id), string>> ChangedObjectsAsync(
-        UndoOrder order, RowReader reader, CancellationToken cancellation)
+    private static string AdviceFor(UndoOrder order, List<(string Verb, string Type, string Name)> changes)
+    {
+        var damaged = changes.FindAll(change => change is { Type: "table", Verb: Dropped or Refiled or Narrowed });
+        string replace = damaged.Exists(table => table.Verb != Dropped) ? " --replace" : "";
+        return changes switch
+        {
+            [(Dropped, "schema", var schema), ..] => $"{order.Recovery("schema", [schema])} to get it back",
+            _ when damaged.Count > 0 => $"{order.Recovery("table", damaged.Select(table => table.Name), replace)} to get "
+                + $"{(damaged.Count == 1 ? "the table as it was" : "the tables as they were")}, or add --rows-only to keep the DDL",
+            _ => $"run \"{order.Again("--rows-only")}\" to undo its rows and keep that",
+        };
+    }
+
+    /// <summary>By catalog and OID, what happened to each object if it exists in both states; and what to the first large object.</summary>
+    private static async Task<(Dictionary<(string Class, string Id), string>, string?)> ChangedObjectsAsync(
+        ChangedBlocks changed, RowReader reader, CancellationToken cancellation)
     {
         var files = await reader.After.RowsAsync(
             Catalogs,
-            row => (Oid: row.GetFieldValue<uint>(0), File: new Changes.FileId(row.GetFieldValue<uint>(1), row.GetFieldValue<uint>(2))),
+            row => (Oid: row.GetFieldValue<uint>(0), File: new FileId(row.GetFieldValue<uint>(1), row.GetFieldValue<uint>(2))),
             cancellation);
-        uint[] written = [.. files.Where(catalog => order.Changed.Of(catalog.File) is not { Count: 0 }).Select(catalog => catalog.Oid)];
+        uint[] written = [.. files.Where(catalog => changed.Of(catalog.File) is not { Count: 0 }).Select(catalog => catalog.Oid)];
         Dictionary<(string, string), string> objects = [];
+        string? large = null;
         if (written.Length == 0)
         {
-            return objects;
+            return (objects, large);
         }
 
         var states = await Task.WhenAll(
             TableCatalog.ReadAsync(reader.Before, written, cancellation), TableCatalog.ReadAsync(reader.After, written, cancellation));
         foreach (var pair in TablePair.Of(states[0], states[1]).OrderBy(pair => pair.Table.Oid != TableCatalog.LargeObjects))
         {
-            await foreach (var change in reader.ReadAsync(pair, order.Changed, cancellation))
+            await foreach (var change in reader.ReadAsync(pair, changed, cancellation))
             {
                 string[] columns =
                 [
@@ -121,12 +143,10 @@ internal static class SchemaChanges
                     .Select(column => (change.Before ?? change.After)!.Values[column.Index]).FirstOrDefault();
                 if (pair.Table.Oid is TableCatalog.LargeObjects or TableCatalog.LargeObjectPages)
                 {
-                    string large = $"large object {Value("loid") ?? Value("oid")}";
-                    throw order.Refusal(
-                        pair.Table.Oid == TableCatalog.LargeObjects && change.After is null
-                            ? $"it deleted {large}, which only \"recover table\" brings back, with the rows that name it"
-                            : $"it changed {large}",
-                        null);
+                    large ??= pair.Table.Oid == TableCatalog.LargeObjects && change.After is null
+                        ? $"deleted large object {Value("oid")}, which only \"recover table\" brings back, with the rows that name it"
+                        : $"changed large object {Value("loid") ?? Value("oid")}";
+                    break;
                 }
 
                 if (!columns.All(Hints.Contains))
@@ -135,12 +155,17 @@ internal static class SchemaChanges
                         : (Value("classoid") ?? Value("classid")) is { } catalog ? (catalog, Value("objoid") ?? Value("objid")!)
                         : Value("oid") is { } oid ? ($"{pair.Table.Oid}", oid)
                         : (Relations, $"{pair.Table.Oid}");
-                    objects[id] = columns.Contains("relfilenode") ? "truncated or rewrote" : objects.GetValueOrDefault(id, "altered");
+                    objects[id] = change.Before switch
+                    {
+                        not null when columns.Contains("relfilenode") => Refiled,
+                        not null when columns.Contains("attisdropped") => Narrowed,
+                        _ => objects.GetValueOrDefault(id, "altered"),
+                    };
                 }
             }
         }
 
-        return objects;
+        return (objects, large);
     }
 
     private static Task<List<(string Type, string Name, bool IsTemporary)?>> IdentifyAsync(

@@ -1,117 +1,132 @@
 using System.Runtime.CompilerServices;
-using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>Streams the inverse of a transaction's rows into temporary tables of the target. It locks no table there.</summary>
-/// <param name="order">The transaction.</param>
-/// <param name="reader">Of its two states.</param>
-/// <param name="target">The session that keeps the temporary tables.</param>
-/// <param name="versions">Null unless conflicts are skipped.</param>
-internal sealed class Staging(UndoOrder order, RowReader reader, NpgsqlConnection target, RowVersions? versions)
+/// <summary>Streams the inverse of intervals' rows into temporary tables of the present, in the present columns.</summary>
+/// <param name="workspace">Has those tables.</param>
+/// <param name="linksRows">Conflicts may be skipped; see <see cref="RowVersions"/>.</param>
+/// <param name="keepsEqual">Also a row with a key is staged if it was written with the values that it had.</param>
+internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqual)
 {
+    private readonly Dictionary<uint, Stage> _stages = [];
+    private readonly RowVersions _versions = new(workspace);
+
+    /// <summary>Those with rows, in the order of their tables' names.</summary>
+    public List<Stage> Stages =>
+        [.. _stages.Values.Where(stage => stage.Parts.Count > 0).OrderBy(stage => stage.Pair.Table.Display, StringComparer.Ordinal)];
+
     /// <summary>Sentences about values that the undo does not restore.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>Stages the rows of tables that may differ, and returns the tables that have any.</summary>
-    /// <exception cref="Servers.HistoryException">Rows cannot be carried over to the present schema.</exception>
-    public async Task<List<TableChanges>> RunAsync(IReadOnlyList<TablePair> pairs, CancellationToken cancellation)
-    {
-        var tables = await TargetTable.ReadAsync(target, [.. pairs.Select(pair => pair.Table.Oid)], cancellation);
-        List<(TablePair Pair, TableChanges Changes)> staged = [];
-        foreach (var (index, pair) in pairs.Index())
-        {
-            if (pair.Table.Kind == 'm' || !tables.TryGetValue(pair.Table.Oid, out var now))
-            {
-                if (await reader.ReadAsync(pair, order.Changed, cancellation).AnyAsync(cancellation))
-                {
-                    throw pair.Table.Kind == 'm'
-                        ? order.Refusal($"it refreshed materialized view {pair.Table.Display}", null)
-                        : order.Refusal($"table {pair.Table.Display} has been dropped since", pair.Table.Display);
-                }
+    /// <summary>Why rows cannot be carried over to the present, as the end of a sentence. The stages are then incomplete.</summary>
+    public (string Reason, Table Table)? Obstacle { get; private set; }
 
-                continue;
+    /// <summary>Stages an interval that is older than those before.</summary>
+    /// <param name="interval">Whose rows.</param>
+    /// <param name="reader">Of its states.</param>
+    /// <param name="pairs">Tables that have rows in both states, and that the workspace has.</param>
+    /// <param name="cancellation">Stops it.</param>
+    /// <returns>The stages that got rows.</returns>
+    public async Task<List<Stage>> AddAsync(
+        Interval interval, RowReader reader, IEnumerable<TablePair> pairs, CancellationToken cancellation)
+    {
+        List<Stage> filled = [];
+        foreach (var pair in pairs.TakeWhile(_ => Obstacle is null))
+        {
+            if (!_stages.TryGetValue(pair.Table.Oid, out var stage))
+            {
+                stage = _stages[pair.Table.Oid] = new Stage(workspace, workspace.NewStage(workspace.Tables[pair.Table.Oid]!), pair);
             }
 
-            bool isKeyed = pair.Key.Count > 0 && pair.Table.Key.Order().SequenceEqual(now.Table.Key.Order());
-            var changes = new TableChanges(now, index + 1, isKeyed);
-            await StageAsync(pair, changes, cancellation);
-            staged.AddRange(changes.Count > 0 ? [(pair, changes)] : []);
-        }
-
-        await (versions?.LinkAsync(staged, cancellation) ?? Task.CompletedTask);
-        return [.. staged.Select(table => table.Changes)];
-    }
-
-    /// <summary>Finds the rows that would name a large object which existed then and has been deleted since.</summary>
-    public async Task FindLostLargeObjectsAsync(IEnumerable<TableChanges> tables, Conflicts conflicts, CancellationToken cancellation)
-    {
-        foreach (var table in tables)
-        {
-            foreach (var (i, column) in table.Target.Written.Index().Where(column => column.Item.BaseType == "oid"))
+            long count = stage.Changes.Count;
+            stage.Pair = pair;
+            await FillAsync(interval, reader, stage, cancellation);
+            if (stage.Changes.Count > count)
             {
-                string value = $"s.wanted[{i + 1}]", isRestored = $"{value} IS DISTINCT FROM s.present[{i + 1}]";
-                string[] absent = await target.ScalarAsync<string[]>(
-                    $"SELECT array_agg(DISTINCT {value}) FROM {table.Stage} s WHERE {value} IS NOT NULL AND {isRestored} "
-                    + $"AND NOT EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = {value}::oid)",
-                    cancellation) ?? [];
-                var lost = await reader.Before.TextsAsync(
-                    "SELECT oid::text FROM pg_largeobject_metadata WHERE oid = ANY ($1::text[]::oid[])", cancellation, [absent]);
-                string reason = $"the large object in its column {column.Column.Name} has been deleted since";
-                await conflicts.AddAsync(new Check(table, $"{value} = ANY ($1) AND {isRestored}", reason), cancellation, [lost.ToArray()]);
+                stage.Parts.Add((count, stage.Changes.Count));
+                filled.Add(stage);
             }
         }
+
+        await (linksRows ? _versions.LinkAsync(reader, interval, filled, cancellation) : Task.CompletedTask);
+        await _versions.EndIntervalAsync(filled, cancellation);
+        foreach (var stage in filled)
+        {
+            await (linksRows ? _versions.LinkEqualAsync(stage.Changes, cancellation) : Task.CompletedTask);
+            await stage.ComposeAsync(stage.Parts[^1], cancellation);
+        }
+
+        return filled;
     }
 
-    private async Task StageAsync(TablePair pair, TableChanges changes, CancellationToken cancellation)
+    private async Task FillAsync(Interval interval, RowReader reader, Stage stage, CancellationToken cancellation)
     {
-        var map = await ColumnMap.ReadAsync(reader.After, pair, target, changes.Target, cancellation);
-        await (versions?.ReadChainsAsync(pair, changes.Number, order, cancellation) ?? Task.CompletedTask);
-        string create = $"{changes.Create(dropOnCommit: false)};\n";
-        await foreach (string sql in changes.FillAsync(InverseAsync(pair, map, changes, cancellation), cancellation))
+        var (pair, changes) = (stage.Pair, stage.Changes);
+        if (pair.Key.Count == 0 || !pair.Table.Key.Order().SequenceEqual(changes.Target.Table.Key.Order()))
         {
-            await target.ExecuteAsync(create + sql, cancellation);
-            await (versions?.FlushAsync(changes, cancellation) ?? Task.CompletedTask);
+            changes.ForgetKey();
+        }
+
+        if (interval.HasChains && pair.SharesFile && (linksRows || pair.Key.Count == 0))
+        {
+            await _versions.ReadChainsAsync(reader, pair, changes.Number, interval.Changed, cancellation);
+        }
+
+        var after = await ColumnMap.ReadAsync(reader.After, pair.Table, pair.Columns, workspace.Session, changes.Target, cancellation);
+        var before = await ColumnMap.ReadAsync(
+            reader.Before, pair.Before!, pair.EarlierColumns, workspace.Session, changes.Target, cancellation);
+        if ((after.Obstacle ?? before.Obstacle) is { } reason)
+        {
+            Obstacle = await reader.ReadAsync(pair, interval.Changed, cancellation).AnyAsync(cancellation) ? (reason, pair.Before!) : null;
+            return;
+        }
+
+        // A rewrite that kept all values is no change of rows.
+        if (!pair.SharesFile && !keepsEqual && !await reader.ReadAsync(pair, interval.Changed, cancellation).AnyAsync(cancellation))
+        {
+            return;
+        }
+
+        string create = changes.Count == 0 ? $"{changes.Create(dropOnCommit: false)};\n" : "";
+        var rows = InverseAsync(
+            reader.ReadAsync(pair, interval.Changed, byVersion: true, cancellation), stage, before, after, cancellation);
+        await foreach (string sql in changes.FillAsync(rows, withOrigins: true, cancellation))
+        {
+            await workspace.Session.ExecuteAsync(create + sql, cancellation);
             create = "";
-        }
-
-        if (changes.Count > 0)
-        {
-            await target.ExecuteAsync(changes.Analyze, cancellation);
         }
     }
 
     private async IAsyncEnumerable<StagedRow> InverseAsync(
-        TablePair pair, ColumnMap map, TableChanges changes, [EnumeratorCancellation] CancellationToken cancellation)
+        IAsyncEnumerable<RowChange> rows, Stage stage, ColumnMap before, ColumnMap after,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var (pair, changes) = (stage.Pair, stage.Changes);
         var dropped = pair.Columns.Index().Where(column => changes.Target.Table.Column(column.Item.Number) is null).ToList();
-        await foreach (var change in reader.ReadAsync(pair, order.Changed, cancellation))
+        await foreach (var (old, now) in rows.WithCancellation(cancellation))
         {
-            if (map.Obstacle is not null)
+            if ((old?.Inexact ?? now?.Inexact) is not null)
             {
-                throw order.Refusal(map.Obstacle, pair.Table.Display);
+                Obstacle = ($"a value in table {pair.Table.Display} would not keep its bytes as UTF-8 text", pair.Before!);
+                yield break;
             }
 
-            for (int i = dropped.Count - 1; i >= 0 && change.Before is not null; i--)
+            for (int i = dropped.Count - 1; i >= 0 && old is not null; i--)
             {
-                if (change.Before.Values[dropped[i].Index] != change.After?.Values[dropped[i].Index])
+                if (old.Values[dropped[i].Index] != now?.Values[dropped[i].Index])
                 {
                     Notes.Add($"Column {dropped[i].Item.Name} of {pair.Table.Display} has been dropped since, and is not restored.");
                     dropped.RemoveAt(i);
                 }
             }
 
-            if (changes.Add(map.Of(change.After), map.Of(change.Before), change.After?.Tid) is { } row)
+            if (changes.Add(after.Of(now), before.Of(old), now?.Tid, keepsEqual || !changes.IsKeyed) is { } row)
             {
-                if (change.Before is not null)
-                {
-                    versions?.Add(row.Number, change.Before.Tid);
-                }
-
-                yield return row;
+                yield return row with { Version = now?.Xmin, Origin = old is null ? null : (old.Xmin, old.Tid) };
             }
         }
     }

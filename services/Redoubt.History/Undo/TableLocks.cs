@@ -38,7 +38,7 @@ internal static class TableLocks
 
                 wanted = null;
                 await connection.ExecuteAsync(
-                    string.Join(";\n", [$"DO {ChangeScript.DollarQuoted($"BEGIN {guard}; END")}", .. plan.Suspension.Begin]), cancellation);
+                    string.Join(";\n", [ChangeScript.Do(guard), Outcome.Create, .. plan.Suspension.Begin]), cancellation);
                 await connection.ExecuteAsync($"SET LOCAL lock_timeout = {Math.Max(1, (long)wait.TotalMilliseconds)}", cancellation);
                 return;
             }

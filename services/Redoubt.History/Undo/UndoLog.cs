@@ -1,53 +1,86 @@
 using Redoubt.History.Changes;
-using Redoubt.History.Servers;
 
 namespace Redoubt.History.Undo;
 
 /// <summary>
 /// Reads from the log whether a transaction is undone now. A transaction, its undos, theirs and so on each take back the one before,
-/// whichever of them they name. So the latest of them all decides.
+/// whichever of them they name. So the latest of them all decides. An instance asks for each transaction's undos once.
 /// </summary>
-/// <param name="find">As <see cref="ChangeLog.FindAsync"/>.</param>
-/// <param name="undosOf">As <see cref="ChangeLog.UndosOfAsync"/>.</param>
+/// <param name="find">As <see cref="ChangeLog.WriterAsync"/>.</param>
+/// <param name="marked">As <see cref="ChangeLog.MarkedAsync"/>.</param>
 internal sealed class UndoLog(
-    Func<ulong, CancellationToken, Task<Commit>> find, Func<Commit, CancellationToken, Task<IReadOnlyList<Commit>>> undosOf)
+    Func<uint, CancellationToken, Task<Commit?>> find, Func<ulong, Commit, CancellationToken, Task<IReadOnlyList<Commit>>> marked)
 {
-    /// <summary>The latest, which may be the transaction itself, and whether it has the opposite effect.</summary>
-    public async Task<(Commit Latest, bool IsOpposite)> LatestAsync(Commit commit, CancellationToken cancellation)
+    private readonly Dictionary<(ulong Xid, ulong End), Commit[]> _undos = [];
+    private readonly Dictionary<ulong, Commit> _known = [];
+
+    public UndoLog(ITimeline timeline)
+        : this(timeline.WriterAsync, timeline.MarkedAsync)
     {
-        var first = (Commit: commit, IsOpposite: false);
-        while (first.Commit.Undoes is { } undone)
-        {
-            first = (await EarlierAsync(undone, first.Commit, cancellation), !first.IsOpposite);
-        }
-
-        var latest = (Commit: commit, IsOpposite: false);
-        for (Stack<(Commit Commit, bool IsOpposite)> open = new([first]); open.TryPop(out var next);)
-        {
-            latest = next.Commit.End > latest.Commit.End ? next : latest;
-            foreach (var undo in await undosOf(next.Commit, cancellation))
-            {
-                open.Push((undo, !next.IsOpposite));
-            }
-        }
-
-        return latest;
     }
 
-    /// <summary>One that has left the history gets a stand-in, which finds its later undos. A failure of storage recurs then.</summary>
-    private async Task<Commit> EarlierAsync(ulong xid, Commit undo, CancellationToken cancellation)
+    /// <summary>An undo of several transactions counts as undone as soon as one of them is in force again.</summary>
+    public async Task<Standing> StandingAsync(Commit commit, CancellationToken cancellation)
     {
-        try
+        var roots = await RootsAsync(commit, cancellation);
+        var standing = new Standing(commit, false, roots.Select(root => root.Commit.Xid).ToHashSet());
+        foreach (var root in roots)
         {
-            if (await find(xid, cancellation) is var found && found.End < undo.End)
+            var latest = (Commit: commit, IsOpposite: false);
+            for (Stack<(Commit Commit, bool IsOpposite)> open = new([root]); open.TryPop(out var next);)
             {
-                return found;
+                bool isRepetition = !next.IsOpposite && next.Commit.End > commit.End;
+                standing = standing with
+                {
+                    IsPartlyRedone = standing.IsPartlyRedone || (isRepetition && !next.Commit.Marks.Contains(Mark.Whole)),
+                    IsShared = standing.IsShared || next.Commit.Undoes.Skip(1).Any(),
+                };
+                latest = next.Commit.End > latest.Commit.End ? next : latest;
+                foreach (var undo in await UndosOfAsync(next.Commit, cancellation))
+                {
+                    open.Push((undo, !next.IsOpposite));
+                }
             }
-        }
-        catch (HistoryException)
-        {
+
+            if (latest.IsOpposite)
+            {
+                return standing with { Latest = latest.Commit, IsUndone = true };
+            }
+
+            standing = latest.Commit.End > standing.Latest.End ? standing with { Latest = latest.Commit } : standing;
         }
 
-        return undo with { Xid = xid, End = undo.End - 1, Undoes = null };
+        return standing;
+    }
+
+    private async Task<List<(Commit Commit, bool IsOpposite)>> RootsAsync(Commit commit, CancellationToken cancellation)
+    {
+        List<(Commit, bool)> roots = [];
+        for (Stack<(Commit Commit, bool IsOpposite)> open = new([(commit, false)]); open.TryPop(out var next);)
+        {
+            roots.AddRange(next.Commit.Undoes.Any() ? [] : [next]);
+            foreach (ulong xid in next.Commit.Undoes)
+            {
+                // One that has left the history gets a stand-in, which finds its later undos.
+                var earlier = await find((uint)xid, cancellation) is { } found && found.End < next.Commit.End
+                    ? found
+                    : next.Commit with { Xid = xid, End = next.Commit.End - 1, Marks = [] };
+                open.Push((earlier, !next.IsOpposite));
+            }
+        }
+
+        return roots;
+    }
+
+    /// <summary>The undo of a long loop is the answer for each of its transactions, and is kept once.</summary>
+    private async Task<Commit[]> UndosOfAsync(Commit commit, CancellationToken cancellation)
+    {
+        if (!_undos.TryGetValue((commit.Xid, commit.End), out var undos))
+        {
+            var found = await marked(commit.Xid, commit, cancellation);
+            undos = _undos[(commit.Xid, commit.End)] = [.. found.Select(undo => _known.TryAdd(undo.Xid, undo) ? undo : _known[undo.Xid])];
+        }
+
+        return undos;
     }
 }

@@ -17,8 +17,7 @@ internal static class UndoReport
     /// <returns>The exit status.</returns>
     public static async Task<int> WriteAsync(Reversal reversal, Terminal terminal, CancellationToken cancellation)
     {
-        var request = reversal.Order.Request;
-        ulong xid = reversal.Order.Commit.Xid;
+        var (order, request) = (reversal.Order, reversal.Order.Request);
         var counts = await UndoScript.CountAsync(reversal, cancellation);
         foreach (string note in reversal.Notes)
         {
@@ -52,16 +51,19 @@ internal static class UndoReport
             }
         }
 
-        string conflicts = PlainText.Rows(reversal.ConflictCount), skip = request.SkipConflicts ? " --skip-conflicts" : "";
+        string conflicts = PlainText.Rows(reversal.ConflictCount);
+        string columns = !request.ChangedColumns && reversal.Plan.Tables.Any(table => table is { IsKeyed: true, Updates: > 0 })
+            ? "add --changed-columns if only other columns have changed, "
+            : "";
         await terminal.Notes.WriteLineAsync(reversal switch
         {
-            { IsBlocked: true } => $"Transaction {xid} has {conflicts} in conflict, so nothing was changed; resolve the conflicts, "
+            { IsBlocked: true } => $"{order.Subject} has {conflicts} in conflict, so nothing was changed; resolve the conflicts, {columns}"
                 + $"or add --skip-conflicts to undo only the other {PlainText.Rows(reversal.RowCount)}.",
-            { RowCount: 0, ConflictCount: 0 } => $"Transaction {xid} changed no rows, so there is nothing to undo.",
-            { RowCount: 0 } => $"All rows of transaction {xid} are in conflict, so nothing was changed.",
-            { AppliedAs: { } undo } => $"Transaction {xid} is undone{(reversal.ConflictCount > 0 ? $" except for {conflicts}" : "")}; "
+            { RowCount: 0, ConflictCount: 0 } => $"{order.Subject} changed no rows, so there is nothing to undo.",
+            { RowCount: 0 } => $"All rows of {order.Name} are in conflict, so nothing was changed.",
+            { AppliedAs: { } undo } => $"{order.Subject} is undone{(reversal.ConflictCount > 0 ? $" except for {conflicts}" : "")}; "
                 + $"\"{request.Advice($"undo {undo} --apply")}\" takes that back.",
-            _ => $"Nothing was changed; \"{request.Advice($"undo {xid} --apply{skip}")}\" runs this SQL.",
+            _ => $"Nothing was changed; \"{order.Again("--apply")}\" runs this SQL.",
         });
         return reversal.IsBlocked ? 1 : 0;
     }
@@ -70,9 +72,16 @@ internal static class UndoReport
     {
         await using var json = new Utf8JsonWriter(output, new JsonWriterOptions { Indented = true });
         json.WriteStartObject();
-        json.WriteNumber("xid", reversal.Order.Commit.Xid);
-        json.WriteString("time", reversal.Order.Commit.Time);
-        json.WriteString("database", reversal.Order.After.Name);
+        json.WriteNumber("xid", reversal.Order.Commits[^1].Xid);
+        json.WriteString("time", reversal.Order.Commits[^1].Time);
+        json.WriteString("database", reversal.Database);
+        json.WriteStartArray("xids");
+        foreach (var commit in reversal.Order.Commits.Reverse())
+        {
+            json.WriteNumberValue(commit.Xid);
+        }
+
+        json.WriteEndArray();
         json.WriteBoolean("applied", reversal.AppliedAs is not null);
         if (reversal.AppliedAs is { } undo)
         {

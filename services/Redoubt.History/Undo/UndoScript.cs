@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
 using Redoubt.Migration.Servers;
@@ -31,11 +32,11 @@ internal static class UndoScript
     public static async Task WriteAsync(
         TextWriter output, Reversal reversal, IReadOnlyList<TableCounts> counts, CancellationToken cancellation)
     {
-        var commit = reversal.Order.Commit;
+        var commit = reversal.Order.Commits[^1];
         string time = commit.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
         List<string> head =
         [
-            $"Undo of transaction {commit.Xid}, which committed at {time} UTC in database {reversal.Order.After.Name}.",
+            $"Undo of {reversal.Order.Name}, which committed at {time} UTC in database {reversal.Database}.",
             .. counts.Select(table => $"  {table}"),
             .. reversal.ConflictCount > 0 ? [$"It skips {PlainText.Rows(reversal.ConflictCount)} in conflict."] : (string[])[],
             .. reversal.Notes,
@@ -57,7 +58,7 @@ internal static class UndoScript
 
         // A search by value would find other rows when the script runs again. The tuple IDs are those of the present.
         string[] guards = [reversal.Guard, .. await RepeatGuardAsync(reversal, counts, cancellation)];
-        await output.WriteAsync(ChangeScript.Block(plan, guards, [$"PERFORM {reversal.Mark}"], byValue: false) + "COMMIT;\n");
+        await output.WriteAsync(ChangeScript.Block(plan, guards, [$"PERFORM {Mark.Call(reversal.Marks)}"], byValue: false) + "COMMIT;\n");
     }
 
     /// <summary>The rows of a stage, as a stream.</summary>
@@ -65,11 +66,11 @@ internal static class UndoScript
         NpgsqlConnection session, TableChanges table, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await using var command = session.Command(
-            $"SELECT n, action, {(table.IsKeyed ? "NULL" : "tid")}::text, present, wanted FROM {table.Stage} ORDER BY n");
+            $"SELECT n, action, {(table.IsKeyed ? "NULL" : "tid")}::text, present, wanted, version FROM {table.Stage} ORDER BY n");
         await using var reader = await command.ExecuteReaderAsync(cancellation);
         while (await reader.ReadAsync(cancellation))
         {
-            yield return RowOf(reader);
+            yield return RowOf(reader) with { Version = reader.IsDBNull(5) ? null : reader.GetInt64(5) };
         }
     }
 
@@ -81,26 +82,23 @@ internal static class UndoScript
     }
 
     /// <summary>
-    /// A script cannot read the log. Its second run fails on a missing row or on a key, unless it only inserts into tables without keys.
-    /// Then it looks for one of its rows among those written since it was printed.
+    /// A script cannot read the log. After its first run or a recovery, it fails on a missing version or on a key. In a table without
+    /// a key into which it only inserts, it looks for one of its rows among those written since it was printed.
     /// </summary>
     private static async Task<string[]> RepeatGuardAsync(
         Reversal reversal, IReadOnlyList<TableCounts> counts, CancellationToken cancellation)
     {
-        if (counts.Any(table => table.Changes.IsKeyed || table.Updates + table.Deletes > 0))
-        {
-            return [];
-        }
-
-        var table = counts[0].Changes;
+        var unguarded = counts.Where(table => !table.Changes.IsKeyed && table.Updates + table.Deletes == 0).Select(table => table.Changes);
         uint printed = await reversal.Session.ScalarAsync<uint>(
             "SELECT split_part(next_xid, ':', 2)::oid FROM pg_control_checkpoint()", cancellation);
-        uint next = (uint)(reversal.Order.Commit.Xid + 1), since = (int)(printed - next) > 0 ? printed : next;
+        uint next = (uint)(reversal.Order.Commits[^1].Xid + 1), since = (int)(printed - next) > 0 ? printed : next;
         return
         [
-            $"IF (SELECT count(*) FROM {table.Target.Rows} t WHERE age(t.xmin) BETWEEN -1000000 AND age('{since}'::xid)\n"
-            + $"    AND {table.Target.Texts("t")} IN (SELECT wanted FROM {table.Stage})) > 0 THEN\n"
-            + "    RAISE 'Nothing was changed, because these rows seem to be back already; undo --apply knows for certain.';\n  END IF",
+            .. unguarded.Select(table =>
+                $"IF (SELECT count(*) FROM {table.Target.Rows} t WHERE age(t.xmin) BETWEEN -1000000 AND age('{since}'::xid)\n"
+                + $"    AND {table.Target.Texts("t")} IN (SELECT wanted FROM {table.Stage})) > 0 THEN\n"
+                + "    RAISE 'Nothing was changed, because these rows seem to be back already; undo --apply knows for certain.';\n"
+                + "  END IF"),
         ];
     }
 }

@@ -24,6 +24,9 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
 
     public string Name { get; } = $"{cluster.Name()}-history-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
 
+    /// <summary>The branch in which the command writes, and whose superuser's password the pod then gets.</summary>
+    public string? Branch { get; init; }
+
     /// <summary>Creates it, and waits until it runs.</summary>
     /// <param name="sizes">Requests and limits that replace the operator's, by resource.</param>
     /// <param name="deadline">When to give up.</param>
@@ -31,6 +34,11 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
     {
         var pod = await TemplateAsync();
         pod.Metadata.Name = Name;
+        if (Branch is not null)
+        {
+            pod.Spec.Volumes.First(volume => volume.Name == HistoryPod.LiveVolume).Secret.SecretName = $"{Branch}-superuser";
+        }
+
         foreach (var container in pod.Spec.Containers.Concat(pod.Spec.InitContainers ?? []).Where(c => c.Name is Container or "agent"))
         {
             foreach (var (resource, size) in sizes)

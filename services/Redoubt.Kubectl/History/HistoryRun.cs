@@ -35,11 +35,11 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
 
         request = WithAdvice(request, cluster.Name(), api) with
         {
-            From = await ResolveAsync(request.From),
+            From = request.Branch is null ? await ResolveAsync(request.From) : request.From,
             To = await ResolveAsync(request.To),
         };
 
-        await using var pod = new CommandPod(api, cluster);
+        await using var pod = new CommandPod(api, cluster) { Branch = request.Writes ? request.Branch : null };
         await pod.StartAsync(sizes, invocation.Deadline);
         using var session = await pod.OpenAsync(invocation.Kubectl, CommandSession.Run, invocation.Deadline);
         await using var output = Console.OpenStandardOutput();
@@ -86,7 +86,7 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
             throw new PluginException($"{name} has no database yet; see {Advice.Of($"status {name}")}");
         }
 
-        if (request.Verb is HistoryVerb.Undo or HistoryVerb.Recover && cluster.IsStandby())
+        if (request.Verb is HistoryVerb.Undo or HistoryVerb.Recover && request.Branch is null && cluster.IsStandby())
         {
             throw new PluginException($"{name} is a read-only standby cluster; run this on the cluster that it follows.");
         }

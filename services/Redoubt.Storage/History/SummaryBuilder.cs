@@ -20,7 +20,7 @@ internal sealed class SummaryBuilder(PgVersion version, ulong from, ulong to, Op
     private RecordMark _lastRecord;
     private RecordMark _lastEnding;
 
-    /// <summary>Of the message with which an undo names its transaction (<c>Commit.UndoPrefix</c> in Redoubt.History).</summary>
+    /// <summary>Of the message with which an undo names its transaction (<c>Mark.Prefix</c> in Redoubt.History).</summary>
     private static ReadOnlySpan<byte> UndoPrefix => "redoubt.undo\0"u8;
 
     public Summary Finish() => _endings.Finish(open, _lastRecord, _lastEnding);

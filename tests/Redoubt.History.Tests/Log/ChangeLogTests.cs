@@ -31,16 +31,16 @@ public sealed class ChangeLogTests
         ulong from = await server.ShipAsync();
         await slow.ExecuteAsync("DELETE FROM t WHERE i = 3200; COMMIT", default);
         ulong undo = await server.CommitAsync(
-            $"DELETE FROM t WHERE i = 1600; SELECT pg_logical_emit_message(true, '{Commit.UndoPrefix}', '{early}')");
-        await server.Database.RunAsync($"BEGIN; SELECT pg_logical_emit_message(true, '{Commit.UndoPrefix}', '{early}'); ROLLBACK");
+            $"DELETE FROM t WHERE i = 1600; SELECT pg_logical_emit_message(true, '{Mark.Prefix}', '{early}')");
+        await server.Database.RunAsync($"BEGIN; SELECT pg_logical_emit_message(true, '{Mark.Prefix}', '{early}'); ROLLBACK");
         ulong to = await server.ShipAsync();
 
         var commit = await log.FindAsync(early, default);
         Assert.Equal(5U, commit.DatabaseOid);
         Assert.Equal([new(0, 2), new(400, 1)], (await log.ChangedByAsync(commit, default)).Of(file)!);
         Assert.Equal([new(0, 2), new(200, 1), new(400, 1)], (await log.ChangedAsync(from, to, default))![5].Of(file)!);
-        Assert.Equal(undo, Assert.Single(await log.UndosOfAsync(commit, default)).Xid);
-        Assert.Empty(await log.UndosOfAsync(await log.FindAsync(before, default), default));
+        Assert.Equal(undo, Assert.Single(await log.MarkedAsync(commit.Xid, commit, default)).Xid);
+        Assert.Empty(await log.MarkedAsync(before, await log.FindAsync(before, default), default));
         async Task RefusedAsync(ulong xid, string words) => Assert.Contains(
             words, (await Assert.ThrowsAsync<HistoryException>(() => log.FindAsync(xid, default))).Message, StringComparison.Ordinal);
         await RefusedAsync(early + 1, $"subtransaction of transaction {early}");

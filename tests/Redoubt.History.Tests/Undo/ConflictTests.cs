@@ -72,7 +72,7 @@ public sealed class ConflictTests(StockServers servers)
             CREATE TABLE t1 PARTITION OF t DEFAULT; INSERT INTO t SELECT v, 0 FROM l; CREATE TABLE other AS SELECT 1 v
             """, "UPDATE l SET v = v + 1; UPDATE k SET v = v + 1; UPDATE t SET part = 1, v = v + 1; DELETE FROM other",
             "UPDATE l SET v = 9 WHERE v = 4; UPDATE k SET v = 9 WHERE v = 4; UPDATE t SET v = 9 WHERE v = 2",
-            "public.l (v)=(4), to delete", "k(2) k(3) k(9) l(2) l(3) l(9) other(1) t1(3,1) t1(4,1) t1(9,1)"),
+            "public.l (v)=(4), to delete", "k(2) k(3) k(9) l(1) l(2) l(9) other(1) t1(3,1) t1(4,1) t1(9,1)"),
         ["a large object deleted since"] = (
             "CREATE TABLE t AS SELECT lo_create(70001) o UNION ALL VALUES (lo_create(70002)), (5::oid)", "DELETE FROM t",
             "SELECT lo_unlink(70001)", "large object", "t(5) t(70002)"),

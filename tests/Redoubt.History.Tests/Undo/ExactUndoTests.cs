@@ -127,7 +127,7 @@ public sealed class ExactUndoTests(StockServers servers)
             options: "ENCODING 'LATIN1' LOCALE 'C'");
         string script = (await mistake.UndoAsync(apply: false)).Output;
         Assert.Contains("-- public.t (v)\n", script, StringComparison.Ordinal);
-        Assert.Contains("(1, 'insert', NULL, NULL, ARRAY['é'])", script, StringComparison.Ordinal);
+        Assert.Contains("(1, 'insert', NULL, NULL, NULL, ARRAY['é'])", script, StringComparison.Ordinal);
 
         await mistake.CommitAsync(script[script.IndexOf("SET LOCAL", StringComparison.Ordinal)..^"COMMIT;\n".Length]);
         Assert.Contains("back already", await mistake.PsqlAsync(script), StringComparison.Ordinal);

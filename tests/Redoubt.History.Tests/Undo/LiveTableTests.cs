@@ -100,12 +100,14 @@ public sealed class LiveTableTests(StockServers servers)
         [
             new(0, default, 0, 0), .. undone.Select((xid, i) => new Commit((ulong)i + 1, default, 0, 8 * ((ulong)i + 1))
             {
-                Undoes = (ulong)(xid - '0'),
+                Marks = [(ulong)(xid - '0')],
             }),
         ];
         var log = new UndoLog(
-            (xid, _) => (int)xid < oldest ? throw new HistoryException("too old") : Task.FromResult(all[xid]),
-            (commit, _) => Task.FromResult<IReadOnlyList<Commit>>([.. all.Where(u => u.Undoes == commit.Xid && u.End > commit.End)]));
-        Assert.Equal((all[^1], isUndone), await log.LatestAsync(all[asked], default));
+            (xid, _) => Task.FromResult((int)xid < oldest ? null : all[xid]),
+            (mark, commit, _) =>
+                Task.FromResult<IReadOnlyList<Commit>>([.. all.Where(u => u.Marks.Contains(mark) && u.End > commit.End)]));
+        var standing = await log.StandingAsync(all[asked], default);
+        Assert.Equal((all[^1], isUndone), (standing.Latest, standing.IsUndone));
     }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 using Redoubt.Control.History;
 using Redoubt.History.Changes;
@@ -16,6 +15,10 @@ internal sealed class Mistake(Database live) : IAsyncDisposable
     private UndoOrder? _order;
 
     public Database Live => live;
+
+    public StockTimeline Timeline { get; private set; } = new(live);
+
+    public Commit Commit => Order.Commits[0];
 
     /// <summary>For a test that calls the engine itself.</summary>
     public UndoOrder Order => _order!;
@@ -39,27 +42,39 @@ internal sealed class Mistake(Database live) : IAsyncDisposable
         return [.. (await session.TextsAsync(string.Join(" UNION ALL ", queries), default)).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>As on a branch, the earlier state has the transaction's writes, aborted.</summary>
+    /// <summary>Forgets the history, and commits the mistake.</summary>
     public async Task CommitAsync(string sql)
     {
-        await DropStatesAsync();
+        await Timeline.DisposeAsync();
+        Timeline = new StockTimeline(live);
+        _order = new UndoOrder(new HistoryRequest(HistoryVerb.Undo), [await ThenAsync(sql)], Timeline, _ => Task.FromResult(live));
+    }
+
+    /// <summary>Adds a transaction to the history. As on a branch, the earlier state has its writes, aborted.</summary>
+    public async Task<Commit> ThenAsync(string sql, string? rewritten = null)
+    {
         await live.RunAsync($"BEGIN; {sql}; ROLLBACK");
-        var before = await StockServers.CopyAsync(live);
-        ulong xid = ulong.Parse(
-            (await live.TextsAsync($"BEGIN; SELECT txid_current()::text; {sql}; COMMIT"))[0], CultureInfo.InvariantCulture);
-        var after = await StockServers.CopyAsync(live);
-        _order = new UndoOrder(
-            new HistoryRequest(HistoryVerb.Undo), new Commit(xid, DateTimeOffset.UtcNow, 0, 0x1_0000_0100), before, after,
-            await ChangedAsync(before, after), _ => Task.FromResult(live));
+        await Timeline.KeepAsync();
+        return await Timeline.CommitAsync(sql, isDdl: rewritten is not null, rewritten);
     }
 
     public UndoOrder With(bool apply = true, bool skip = false, HistoryOutput output = HistoryOutput.Table) =>
         Order with { Request = Order.Request with { Apply = apply, SkipConflicts = skip, Output = output } };
 
-    public async Task<(int Status, string Output, string Notes)> UndoAsync(
-        bool apply = true, bool skip = false, HistoryOutput output = HistoryOutput.Table)
+    public Task<(int Status, string Output, string Notes)> UndoAsync(
+        bool apply = true, bool skip = false, HistoryOutput output = HistoryOutput.Table) => UndoAsync(With(apply, skip, output));
+
+    /// <summary>Applies an undo that must succeed, and adds it to the history.</summary>
+    public async Task<Commit> TakeBackAsync(params Commit[] commits)
     {
-        await using var reversal = await Reversal.RunAsync(With(apply, skip, output), default);
+        var reversal = await UndoRun.RunAsync(With() with { Commits = commits }, default);
+        await reversal.DisposeAsync();
+        return await Timeline.AddAsync(Assert.NotNull(reversal.AppliedAs), reversal.Marks);
+    }
+
+    public static async Task<(int Status, string Output, string Notes)> UndoAsync(UndoOrder order)
+    {
+        await using var reversal = await UndoRun.RunAsync(order, default);
         using var printed = new MemoryStream();
         await using var notes = new StringWriter();
         int status = await UndoReport.WriteAsync(reversal, new Terminal(printed, notes), default);
@@ -83,39 +98,15 @@ internal sealed class Mistake(Database live) : IAsyncDisposable
     }
 
     /// <summary>Asserts that every table is as it was before the commit.</summary>
-    public async Task AssertRestoredAsync() => Assert.Equal(await RowsAsync(Order.Before), await RowsAsync(live));
+    public async Task AssertRestoredAsync() =>
+        Assert.Equal(await RowsAsync(Timeline.At(Commit.End - 1)), await RowsAsync(live));
 
     /// <summary>All rows, with spaces between them.</summary>
     public async Task<string> RowsAsync() => string.Join(' ', await RowsAsync(live));
 
     public async ValueTask DisposeAsync()
     {
-        await DropStatesAsync();
+        await Timeline.DisposeAsync();
         await StockServers.DropAsync(live);
     }
-
-    /// <summary>The blocks whose bytes differ, which stand in for those that the WAL names.</summary>
-    private static async Task<ChangedBlocks> ChangedAsync(Database before, Database after)
-    {
-        var folders = await (before with { Name = "postgres" }).TextsAsync(
-            "SELECT current_setting('data_directory') || '/base/' || oid FROM pg_database "
-            + $"WHERE datname IN ('{before.Name}', '{after.Name}') ORDER BY datname = '{after.Name}'");
-        Dictionary<FileId, IReadOnlyList<BlockRange>> files = [];
-        foreach (string name in Directory.GetFiles(folders[1]).Select(path => Path.GetFileName(path)).Where(n => n.All(char.IsAsciiDigit)))
-        {
-            byte[] old = File.Exists($"{folders[0]}/{name}") ? File.ReadAllBytes($"{folders[0]}/{name}") : [];
-            byte[] now = File.ReadAllBytes($"{folders[1]}/{name}");
-            files[new FileId(1663, uint.Parse(name, CultureInfo.InvariantCulture))] =
-            [
-                .. Enumerable.Range(0, now.Length / 8192)
-                    .Where(i => i * 8192 >= old.Length || !old.AsSpan(i * 8192, 8192).SequenceEqual(now.AsSpan(i * 8192, 8192)))
-                    .Select(i => new BlockRange((uint)i, 1)),
-            ];
-        }
-
-        return new ChangedBlocks(files);
-    }
-
-    private Task DropStatesAsync() =>
-        _order is null ? Task.CompletedTask : Task.WhenAll(StockServers.DropAsync(_order.Before), StockServers.DropAsync(_order.After));
 }

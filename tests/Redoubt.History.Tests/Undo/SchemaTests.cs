@@ -26,7 +26,8 @@ public sealed class SchemaTests(StockServers servers)
         "t(1,a,bad,2) t(2,b,bad,4)")]
     public async Task Rows_come_back_as_later_DDL_would_have_left_them(string since, string rows)
     {
-        await using var mistake = await Mistake.MakeAsync(servers, Schema, Sql, since);
+        await using var mistake = await Mistake.MakeAsync(servers, Schema, Sql);
+        await mistake.ThenAsync(since, rewritten: "t");
         var undo = await mistake.UndoAsync();
         Assert.True(undo.Status == 0, undo.Notes);
         Assert.Equal(rows, await mistake.RowsAsync());
@@ -60,7 +61,7 @@ public sealed class SchemaTests(StockServers servers)
             await mistake.Live.RunAsync(since);
             string message = (await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync(skip: true))).Message;
             Assert.Contains(refusal, message, StringComparison.Ordinal);
-            Assert.Contains($"recover table public.t --before {mistake.Order.Commit.Xid}", message, StringComparison.Ordinal);
+            Assert.Contains($"recover table public.t --before {mistake.Commit.Xid}", message, StringComparison.Ordinal);
         }
     }
 
@@ -71,13 +72,14 @@ public sealed class SchemaTests(StockServers servers)
             $"{Schema}; CREATE MATERIALIZED VIEW mv AS SELECT id FROM t; CREATE UNIQUE INDEX ON mv (id); SELECT lo_create(70001)"));
         foreach (var (sql, refusal) in new[]
         {
-            ("DELETE FROM t WHERE id = 1; ALTER TABLE t ADD n int", "it altered table public.t; run \"redoubt recover table public.t"),
+            ("DELETE FROM t WHERE id = 1; ALTER TABLE t ADD n int", "it altered table public.t; run \"redoubt undo "),
+            ("ALTER TABLE t DROP n", "it dropped a column of table public.t; run \"redoubt recover table public.t"),
             ("REFRESH MATERIALIZED VIEW CONCURRENTLY mv", "refreshed materialized view public.mv"),
             ("GRANT SELECT ON t TO PUBLIC", "it altered table public.t"),
-            ("CREATE TABLE n (id serial PRIMARY KEY)", "it created table public.n; a branch at LSN 1/FF"),
+            ("CREATE TABLE n (id serial PRIMARY KEY)", "it created table public.n; run"),
             ("CREATE FUNCTION f() RETURNS int RETURN 1", "it created function public.f()"),
             ("ALTER TYPE mood RENAME VALUE 'bad' TO 'sad'", "it altered type public.mood"),
-            ("SELECT lo_put(70001, 0, 'x')", "large object 70001"),
+            ("SELECT lo_put(70001, 0, 'x')", "large object 70001; a branch at LSN 1/FF"),
             ("SELECT lo_unlink(70001)", "it deleted large object 70001, which only \"recover table\""),
             ("TRUNCATE t", "it truncated or rewrote table public.t"),
             ("DROP TABLE t CASCADE", "it dropped table public.t; run"),

@@ -1,8 +1,11 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands.Branches;
 using Redoubt.CommandLine;
 using Redoubt.Control.History;
 using Redoubt.Local;
+using Redoubt.Local.Branches;
 using Redoubt.Local.History;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Commands.History;
 
@@ -62,7 +65,7 @@ internal static class HistoryCommands
     {
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
         Array.ForEach([.. options.All, name, dir], command.Add);
-        command.SetAction((parsed, cancellation) =>
+        command.SetAction(async (parsed, cancellation) =>
         {
             HistoryRequest request;
             try
@@ -74,7 +77,14 @@ internal static class HistoryCommands
                 throw new CliException(e.Message, CliException.WrongUsage);
             }
 
-            return HistoryProcess.RunAsync(ClusterOptions.Paths(parsed, name, dir, destructive: request.Writes), request, cancellation);
+            var paths = ClusterOptions.Paths(parsed, name, dir, destructive: request.Writes);
+            if (request is { Writes: true, Branch: { } branch })
+            {
+                var shown = await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, branch), cancellation);
+                request = request with { BranchPassword = BranchUri.PasswordOf(new Uri(shown.Branches[0].Uri)) };
+            }
+
+            return await HistoryProcess.RunAsync(paths, request, cancellation);
         });
         return command;
     }

@@ -1,0 +1,31 @@
+namespace Redoubt.History.Changes;
+
+/// <summary>
+/// The numbers with which an undo or a recovery describes itself in transactional WAL messages (docs/internals/history.md). Storage keeps
+/// them with the commit, and finds a commit by any of them. The two highest bits give the kind; 0 is the XID of an undone transaction.
+/// </summary>
+internal static class Mark
+{
+    /// <summary>Of the messages.</summary>
+    public const string Prefix = "redoubt.undo";
+
+    /// <summary>The undo has skipped no row.</summary>
+    public const ulong Whole = Kind;
+
+    private const ulong Kind = 3UL << 62, Point = 1UL << 62, Table = 2UL << 62;
+
+    public static bool IsXid(ulong mark) => (mark & Kind) == 0;
+
+    /// <summary>A recovery has replaced the rows of this table or partition.</summary>
+    public static ulong Replaced(uint table) => Table | table;
+
+    /// <summary>It took them from this LSN; 0: from a state of another volume.</summary>
+    public static ulong From(ulong lsn) => Point | lsn;
+
+    /// <summary>The argument of <see cref="From"/>, or else 0.</summary>
+    public static ulong SourceOf(Commit recovery) => recovery.Marks.FirstOrDefault(mark => (mark & Kind) == Point) & ~Kind;
+
+    /// <summary>What follows SELECT or PERFORM to write marks.</summary>
+    public static string Call(IEnumerable<ulong> marks) =>
+        $"pg_logical_emit_message(true, '{Prefix}', m) FROM unnest('{{{string.Join(',', marks)}}}'::text[]) m";
+}

@@ -1,0 +1,40 @@
+using Redoubt.Control.History;
+using Redoubt.History.Changes;
+using Redoubt.History.Past;
+using Redoubt.History.Servers;
+using Redoubt.History.Undo;
+
+namespace Redoubt.History.Commands;
+
+/// <summary>One database's history in storage. The context closes the last states.</summary>
+/// <param name="context">Of the command.</param>
+/// <param name="database">Its OID; 0 for a transaction that wrote in none, so that any serves.</param>
+internal sealed class ClusterTimeline(HistoryContext context, uint database) : ITimeline
+{
+    private PastServer[] _open = [];
+
+    public Task<Commit?> WriterAsync(uint xmin, CancellationToken cancellation) => context.Log.WriterAsync(xmin, cancellation);
+
+    public Task<IReadOnlyList<Commit>> MarkedAsync(ulong mark, Commit commit, CancellationToken cancellation) =>
+        context.Log.MarkedAsync(mark, commit, cancellation);
+
+    public Task<ChangedBlocks> ChangedAsync(ulong after, ulong upTo, CancellationToken cancellation) =>
+        context.Log.ChangedByAsync(database, after, upTo, cancellation);
+
+    public async Task<(Database Before, Database After)> OpenAsync(Interval interval, CancellationToken cancellation)
+    {
+        await Task.WhenAll(_open.Select(server => server.DisposeAsync().AsTask()));
+        var (before, after) = await context.Past.OpenBothAsync(
+            new HistoryPoint { Lsn = interval.From }, new HistoryPoint { Lsn = interval.To }, cancellation);
+        _open = [before, after];
+        return (await InAsync(before, cancellation), await InAsync(after, cancellation));
+    }
+
+    /// <summary>The database in one state.</summary>
+    public async Task<Database> InAsync(PastServer server, CancellationToken cancellation) => database == 0
+        ? server.AnyDatabase
+        : server.Database((await server.DatabasesAsync(cancellation)).FirstOrDefault(each => each.Oid == database).Name
+            ?? throw new HistoryException(
+                "The transaction's database has been dropped since; \"recover database\" brings it back, and "
+                + $"{context.Request.Advice("history")} shows when it was dropped."));
+}

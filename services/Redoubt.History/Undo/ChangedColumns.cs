@@ -1,0 +1,122 @@
+using Redoubt.History.Changes;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Undo;
+
+/// <summary>
+/// <c>--changed-columns</c> for one table with a key. An update is carried over to a later version of its row if that differs only in
+/// other columns. The versions in between are read too, unless too many transactions have written them.
+/// </summary>
+internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Stage stage)
+{
+    /// <summary>Each costs two servers.</summary>
+    public const int MostWriters = 20;
+
+    private const string IsLostUpdate = "s.tid IS NULL AND s.present <> s.wanted";
+
+    private readonly string _rows = stage.Changes.Stage;
+
+    /// <summary>
+    /// For each staged row that is not ruled out: the staged row of the next newer transaction with its key, if any; the <c>xmin</c> that
+    /// was found; and the <c>version</c> back to which the columns are proven, which is NULL once that is the row's own.
+    /// </summary>
+    private readonly string _trail = $"pg_temp.redoubt_trail_{stage.Changes.Number}";
+
+    /// <summary>Rows that were carried over without a proof for the versions in between.</summary>
+    public long Unproven { get; private set; }
+
+    /// <summary>Runs before the locks, on a located stage.</summary>
+    public async Task PrepareAsync(CancellationToken cancellation)
+    {
+        var changes = stage.Changes;
+        await workspace.JoinAsync(
+            $"""
+            CREATE TEMPORARY TABLE {_trail} AS
+            SELECT s.n, newer, seen, nullif(seen, s.version) AS version FROM (
+                SELECT *, lag(n) OVER w AS newer, lag(wanted) OVER w AS newer_texts, lag(origin) OVER w AS newer_xmin FROM {_rows}
+                WINDOW w AS (PARTITION BY {Key("(coalesce(present, wanted))")} ORDER BY n)) s,
+              LATERAL (SELECT s.newer_xmin, s.newer_texts WHERE s.newer IS NOT NULL
+                UNION ALL (SELECT t.xmin::text::int8, {changes.Target.Texts("t")} {changes.Lookup}
+                    AND s.newer IS NULL LIMIT 1)) t (seen, texts)
+            WHERE s.present <> s.wanted AND (s.tid IS NOT NULL OR ({Fits("texts")} AND texts <> s.present))
+            """,
+            cancellation);
+        await WalkAsync(cancellation);
+        Unproven = await workspace.Session.ScalarAsync<long>($"SELECT count(version) FROM {_trail} WHERE newer IS NOT NULL", cancellation);
+
+        // The oldest of a row's updates goes first, so that no row is both sides of one merge.
+        string pairs = $"""
+            SELECT w.n, s.n, {Patched("w.wanted")}, NULL::int8 FROM {_trail} r JOIN {_rows} s USING (n) JOIN {_rows} w ON w.n = r.newer
+            WHERE s.tid IS NULL AND {Fits("w.wanted")}
+              AND NOT EXISTS (SELECT FROM {_trail} o JOIN {_rows} x USING (n) WHERE o.newer = s.n)
+            """;
+        for (bool more = stage.Parts.Count > 1; more;)
+        {
+            more = await stage.MergeAsync(pairs, cancellation) > 0;
+        }
+    }
+
+    /// <summary>Runs under the locks, on a located stage: gives the updates the present values of the other columns.</summary>
+    public async Task RebaseAsync(CancellationToken cancellation) => Unproven += await workspace.Session.ScalarAsync<long>(
+        $"""
+        SET enable_nestloop = off;
+        WITH found AS MATERIALIZED (
+          SELECT s.n, t.*, r.version IS NULL AND r.seen = t.seen AS proven FROM {_rows} s JOIN {_trail} r USING (n),
+            LATERAL (SELECT t.ctid, t.xmin::text::int8, {stage.Changes.Target.Texts("t")}
+                {stage.Changes.Lookup} LIMIT 1) t (tid, seen, texts)
+          WHERE {IsLostUpdate} AND r.newer IS NULL AND {Fits("texts")} AND texts <> s.present),
+        rebased AS (
+          UPDATE {_rows} s SET tid = f.tid, version = f.seen, present = f.texts, wanted = {Patched("f.texts")} FROM found f WHERE f.n = s.n)
+        SELECT count(*) FROM found WHERE NOT proven;
+        SET enable_nestloop = on
+        """,
+        cancellation);
+
+    /// <summary>Rules out a row that was inserted anew, or had other values in those columns for a while.</summary>
+    private async Task WalkAsync(CancellationToken cancellation)
+    {
+        for (int left = MostWriters; ; left--)
+        {
+            var open = await workspace.Session.RowsAsync(
+                $"SELECT DISTINCT version FROM {_trail} WHERE version IS NOT NULL LIMIT {left + 1}", row => row.GetInt64(0), cancellation);
+            if (open.Count == 0 || open.Count > left)
+            {
+                return;
+            }
+
+            List<(long Xmin, Commit? Writer)> writers = [];
+            foreach (long each in open)
+            {
+                writers.Add((each, await later.WriterAsync(each, cancellation)));
+            }
+
+            var (xmin, writer) = writers.MaxBy(each => each.Writer?.End ?? ulong.MaxValue);
+            var earlier = writer switch
+            {
+                null => null,
+                { Marks: [] } => await later.ChangesAsync(writer, stage.Oid, cancellation),
+                _ => await later.RestoredAsync(writer, stage.Oid, cancellation)
+                    ?? await later.ChangesAsync(writer, stage.Oid, cancellation),
+            };
+            string step = earlier is null ? "" : $"""
+                UPDATE {_trail} r SET version = nullif(e.origin, s.version) FROM {_rows} s, {earlier.Changes.Stage} e
+                WHERE r.version = {xmin} AND s.n = r.n AND {Key("e.wanted")} = {Key("s.present")} AND {Fits("e.wanted")};
+                """;
+            await workspace.JoinAsync($"{step} DELETE FROM {_trail} WHERE version = {xmin}", cancellation);
+        }
+    }
+
+    private string Key(string texts) =>
+        $"ARRAY[{string.Join(", ", stage.Changes.Target.Inputs(stage.Changes.Target.Table.Key).Select(i => $"{texts}[{i + 1}]"))}]::text[]";
+
+    /// <summary>The condition that a row has what the staged row <c>s</c> expects in the columns that it changes.</summary>
+    private string Fits(string texts) => $"{texts} = {Mixed(texts, "s.present")}";
+
+    private string Patched(string texts) => Mixed(texts, "s.wanted");
+
+    private string Mixed(string others, string changed) => "ARRAY[" + string.Join(
+        ", ",
+        Enumerable.Range(1, stage.Changes.Target.Written.Count)
+            .Select(i => $"CASE WHEN s.present[{i}] IS DISTINCT FROM s.wanted[{i}] THEN {changed}[{i}] ELSE {others}[{i}] END"))
+            + "]::text[]";
+}

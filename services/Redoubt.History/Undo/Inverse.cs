@@ -1,0 +1,142 @@
+using Redoubt.History.Changes;
+using Redoubt.History.Rows;
+using Redoubt.History.Scripts;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Undo;
+
+/// <summary>Reads the transactions of an order, newest first, refuses what is more than rows, and stages the rest.</summary>
+internal sealed class Inverse(UndoOrder order, Workspace workspace)
+{
+    private const int ProgressEvery = 10;
+
+    private readonly List<(TableChanges Changes, int Position, string[] Oids)> _lostLargeObjects = [];
+
+    /// <summary>Sentences about what is not undone. They may repeat.</summary>
+    public List<string> Notes { get; } = [];
+
+    /// <summary>Its name at the newest commit.</summary>
+    public string? Database { get; private set; }
+
+    /// <exception cref="Servers.HistoryException">The transactions cannot be undone.</exception>
+    public async Task<List<Stage>> StageAsync(CancellationToken cancellation)
+    {
+        var intervals = await Intervals.CoverAsync(order.Commits, (after, upTo) => order.Timeline.ChangedAsync(after, upTo, cancellation));
+        var staging = new Staging(workspace, order.Request.SkipConflicts, keepsEqual: intervals.Count > 1);
+        foreach (var (done, interval) in Enumerable.Reverse(intervals).Index())
+        {
+            if (intervals.Count > ProgressEvery && done % ProgressEvery == 0)
+            {
+                await order.Progress.WriteLineAsync(
+                    $"Other writes lie between the transactions; reading part {done + 1} of {intervals.Count}.");
+            }
+
+            var (before, after) = await order.Timeline.OpenAsync(interval, cancellation);
+            Database ??= after.Name;
+            await using var reader = await RowReader.OpenAsync(before, after, cancellation);
+            if (await TablesAsync(interval, reader, cancellation) is [_, ..] pairs)
+            {
+                var filled = await staging.AddAsync(interval, reader, pairs, cancellation);
+                if (staging.Obstacle is var (reason, table))
+                {
+                    throw order.TableRefusal(reason, table.Display);
+                }
+
+                await Suspension.RefuseNewerAsync(reader.Before, workspace.Session, filled.ConvertAll(stage => stage.Oid), cancellation);
+                foreach (var stage in filled)
+                {
+                    RefuseMovedValues(stage);
+                    await FindLostLargeObjectsAsync(reader, stage.Changes, cancellation);
+                }
+            }
+        }
+
+        Notes.AddRange(staging.Notes);
+        return staging.Stages;
+    }
+
+    /// <summary>Adds the rows that would name a large object which existed then and has been deleted since.</summary>
+    public async Task AddConflictsAsync(Conflicts conflicts, CancellationToken cancellation)
+    {
+        foreach (var (table, position, oids) in _lostLargeObjects)
+        {
+            string reason = $"the large object in its column {table.Target.Written[position].Column.Name} has been deleted since";
+            string value = $"s.wanted[{position + 1}]";
+            await conflicts.AddAsync(
+                new Check(table, $"{value} = ANY ($1) AND {value} IS DISTINCT FROM s.present[{position + 1}]", reason),
+                cancellation, [oids]);
+        }
+    }
+
+    /// <summary>The tables whose rows may have to be undone.</summary>
+    private async Task<List<TablePair>> TablesAsync(Interval interval, RowReader reader, CancellationToken cancellation)
+    {
+        if (await SchemaChanges.FindAsync(order, interval, reader, cancellation) is var (change, advice))
+        {
+            Keep(change, advice);
+        }
+
+        var tables = await reader.TablesAsync(cancellation);
+        string[] unlogged = [.. tables.Where(pair => pair.Table is { Kind: 'r', IsUnlogged: true }).Select(pair => pair.Table.Display)];
+        if (unlogged.Length > 0)
+        {
+            Notes.Add($"Unlogged tables have no history, so changes to them are not undone: {string.Join(", ", unlogged.Take(10))}"
+                + (unlogged.Length > 10 ? $" and {unlogged.Length - 10} more." : "."));
+        }
+
+        List<TablePair> written = tables.FindAll(pair => pair.MayDiffer(interval.Changed)), kept = [];
+        await (written.Count > 0 ? workspace.AddAsync(written.Select(pair => pair.Table.Oid), cancellation) : Task.CompletedTask);
+        foreach (var pair in written)
+        {
+            string name = pair.Table.Display;
+            if (pair is not { Before.HasRows: true, After.HasRows: true })
+            {
+                Keep($"{(pair.After is { HasRows: true } ? "made" : "removed")} {name} with its rows", null);
+            }
+            else if (pair.Table.Kind == 'r' && workspace.Tables[pair.Table.Oid] is not null)
+            {
+                kept.Add(pair);
+            }
+            else if (await reader.ReadAsync(pair, interval.Changed, cancellation).AnyAsync(cancellation))
+            {
+                if (pair.Table.Kind != 'm')
+                {
+                    throw order.Refusal($"table {name} has been dropped since", $"{order.Recovery("table", [name])} to get it as it was");
+                }
+
+                Keep($"refreshed materialized view {name}", "add --rows-only to undo its other rows");
+            }
+        }
+
+        return kept;
+    }
+
+    /// <summary>A change that only <c>--rows-only</c> lets pass.</summary>
+    private void Keep(string change, string? advice) =>
+        Notes.Add(order.Request.RowsOnly ? $"This stays: {order.Name} {change}." : throw order.Refusal($"it {change}", advice));
+
+    /// <summary>An update may have saved the dropped column's values in another one. Undoing it alone would lose them.</summary>
+    private void RefuseMovedValues(Stage stage)
+    {
+        if (stage.Pair.Before!.Columns.FirstOrDefault(column => stage.Pair.Table.Column(column.Number) is null) is { } dropped)
+        {
+            string table = stage.Pair.Before.Display;
+            throw order.TableRefusal($"the old rows of table {table} need column {dropped.Name}, which it dropped", table);
+        }
+    }
+
+    private async Task FindLostLargeObjectsAsync(RowReader reader, TableChanges table, CancellationToken cancellation)
+    {
+        foreach (var (i, _) in table.Target.Written.Index().Where(column => column.Item.BaseType == "oid"))
+        {
+            string value = $"s.wanted[{i + 1}]";
+            string[] absent = await workspace.Session.ScalarAsync<string[]>(
+                $"SELECT array_agg(DISTINCT {value}) FROM {table.Stage} s WHERE {value} IS NOT NULL "
+                + $"AND NOT EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = {value}::oid)",
+                cancellation) ?? [];
+            var lost = await reader.Before.TextsAsync(
+                "SELECT oid::text FROM pg_largeobject_metadata WHERE oid = ANY ($1::text[]::oid[])", cancellation, [absent]);
+            _lostLargeObjects.Add((table, i, [.. lost]));
+        }
+    }
+}

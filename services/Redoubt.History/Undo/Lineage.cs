@@ -1,0 +1,108 @@
+using Redoubt.History.Changes;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Undo;
+
+/// <summary>
+/// Finds staged versions that have moved or were copied (decision 0248). A row with the same values is a candidate. Its <c>xmin</c> is
+/// followed back through undos, recoveries and rewrites. If that ends at the staged version, the stage expects the candidate instead.
+/// </summary>
+internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stage)
+{
+    /// <summary><c>seen</c> is a row's own <c>xmin</c>, and <c>version</c> the oldest that it is proven to stand for.</summary>
+    private const string Candidates = "pg_temp.redoubt_candidates";
+
+    /// <summary>The log is asked for each. The rows of further writers stay in conflict.</summary>
+    private const int MostWriters = 1000;
+
+    private readonly string _lost = $"(SELECT * FROM {stage.Changes.Stage} WHERE present IS NOT NULL AND tid IS NULL)";
+
+    /// <summary>It runs before the locks, because it may read the whole table and past states. The stage must be located.</summary>
+    public async Task TraceAsync(CancellationToken cancellation)
+    {
+        await FindCandidatesAsync(cancellation);
+        while (await AdoptAsync(cancellation) is [_, ..] open)
+        {
+            List<(long Xmin, Commit Writer)> writers = [];
+            foreach (long xmin in open)
+            {
+                writers.AddRange(await later.WriterAsync(xmin, cancellation) is { } writer ? [(xmin, writer)] : []);
+            }
+
+            // The newest comes first, so that all rows of an older writer are counted together.
+            var ended = open.Except(writers.Select(each => each.Xmin)).ToList();
+            foreach (var (xmin, writer) in writers.OrderByDescending(each => each.Writer.End))
+            {
+                ended.Add(xmin);
+                if (await later.CopiedAsync(writer, xmin, stage.Oid, cancellation) is { } sources)
+                {
+                    await StepBackAsync(xmin, sources, cancellation);
+                    break;
+                }
+            }
+
+            await workspace.Session.ExecuteAsync($"DELETE FROM {Candidates} WHERE version = ANY ($1)", cancellation, ended.ToArray());
+        }
+
+        await workspace.Session.ExecuteAsync($"DROP TABLE {Candidates}", cancellation);
+        foreach (var part in stage.Parts)
+        {
+            await stage.ComposeAsync(part, cancellation);
+        }
+    }
+
+    /// <summary>The table's rows, and the versions that the newer transactions of a series have removed.</summary>
+    private async Task FindCandidatesAsync(CancellationToken cancellation)
+    {
+        var changes = stage.Changes;
+        string row = $"t.ctid AS tid, t.xmin::text::int8 AS seen, {changes.Target.Texts("t")} AS texts";
+        string present = changes.IsKeyed
+            ? $"SELECT t.* FROM {_lost} s, LATERAL (SELECT {row} {changes.Lookup} LIMIT 1) t WHERE texts = s.present"
+            : $"""
+              SELECT * FROM (SELECT {row} FROM {changes.Target.Rows} t) t WHERE texts IN (SELECT present COLLATE "C" FROM {_lost} s)
+              """;
+        await workspace.JoinAsync(
+            $"""
+            CREATE TEMPORARY TABLE {Candidates} (id bigint, tid tid, seen bigint, version bigint, texts text[]);
+            INSERT INTO {Candidates} SELECT row_number() OVER (), tid, seen, seen, texts FROM (
+              SELECT DISTINCT * FROM ({present}) p WHERE NOT EXISTS (SELECT FROM {changes.Stage} o WHERE o.tid = p.tid)
+              UNION ALL
+              SELECT '(0,0)', origin, wanted FROM {changes.Stage}
+              WHERE n <= {stage.Parts[^1].After} AND wanted IN (SELECT present FROM {_lost} s)) c;
+            DELETE FROM {Candidates} WHERE seen IN (SELECT seen FROM {Candidates} EXCEPT SELECT version FROM {_lost} s
+              EXCEPT (SELECT seen FROM {Candidates} GROUP BY seen ORDER BY count(*) DESC, seen DESC LIMIT {MostWriters}))
+            """,
+            cancellation);
+    }
+
+    /// <summary>Gives each lost row a candidate of its own that stands for it.</summary>
+    /// <returns>The versions of the candidates that may still be needed.</returns>
+    private async Task<List<long>> AdoptAsync(CancellationToken cancellation)
+    {
+        await workspace.JoinAsync(
+            $"""
+            WITH pairs AS (
+              SELECT s.n, c.id, c.tid, c.seen
+              FROM (SELECT *, row_number() OVER (PARTITION BY version, present ORDER BY n) AS k FROM {_lost} s) s
+                JOIN (SELECT *, row_number() OVER (PARTITION BY version, texts ORDER BY tid) AS k FROM {Candidates}) c
+                ON (s.version, s.present, s.k) = (c.version, c.texts, c.k)),
+            taken AS (DELETE FROM {Candidates} WHERE id IN (SELECT id FROM pairs))
+            UPDATE {stage.Changes.Stage} s SET tid = p.tid, version = p.seen FROM pairs p WHERE s.n = p.n;
+            DELETE FROM {Candidates} c WHERE NOT EXISTS (SELECT FROM {_lost} s WHERE s.present = c.texts)
+            """,
+            cancellation);
+        return await workspace.Session.RowsAsync($"SELECT DISTINCT version FROM {Candidates}", row => row.GetInt64(0), cancellation);
+    }
+
+    /// <summary>Equal copies of different versions cannot be told apart, so they count only while none of them is missing.</summary>
+    private Task<int> StepBackAsync(long xmin, string sources, CancellationToken cancellation) => workspace.JoinAsync(
+        $"""
+        UPDATE {Candidates} t SET version = o.origin
+        FROM (SELECT id, texts, row_number() OVER w AS k, count(*) OVER w AS copies FROM {Candidates} WHERE version = {xmin}
+            WINDOW w AS (PARTITION BY texts)) c
+          JOIN (SELECT *, row_number() OVER w AS k, count(*) OVER w AS copies, min(origin) OVER w = max(origin) OVER w AS alike
+            FROM ({sources}) o WINDOW w AS (PARTITION BY wanted)) o ON (c.texts, c.k) = (o.wanted, o.k)
+        WHERE t.id = c.id AND (c.copies = o.copies OR (o.alike AND c.copies < o.copies))
+        """,
+        cancellation);
+}

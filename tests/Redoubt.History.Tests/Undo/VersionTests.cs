@@ -1,0 +1,147 @@
+using Redoubt.History.Servers;
+
+namespace Redoubt.History.Tests.Undo;
+
+/// <summary>Only the version that a transaction left is reversed, wherever it has moved.</summary>
+public sealed class VersionTests(StockServers servers)
+{
+    private const string Import = "INSERT INTO t VALUES ('ann'), ('bob')";
+    private const string Imported = $"CREATE TABLE t (who text); {Import}";
+    private const string Accounts =
+        "CREATE TABLE t (id int PRIMARY KEY, locked bool, seen int); INSERT INTO t SELECT generate_series(1, 3), false";
+
+    [Theory]
+    [InlineData("SELECT")]
+    [InlineData("VACUUM FULL t")]
+    public async Task An_equal_row_of_another_transaction_is_never_deleted(string then)
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, Imported, Import);
+        var deletion = await mistake.ThenAsync($"DELETE FROM t WHERE who = 'bob' AND xmin = '{mistake.Commit.Xid}'");
+        await mistake.Live.RunAsync(then);
+        Assert.Equal(1, (await mistake.UndoAsync()).Status);
+
+        await mistake.TakeBackAsync(deletion);
+        await mistake.Live.RunAsync(then);
+        await mistake.TakeBackAsync(mistake.Commit);
+        Assert.Equal(["2 1"], await mistake.Live.TextsAsync("SELECT count(*) || ' ' || count(DISTINCT xmin::text) FROM t"));
+    }
+
+    [Fact]
+    public async Task A_later_write_of_the_same_value_is_a_conflict_until_it_is_undone()
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, Accounts, "UPDATE t SET locked = true");
+        string script = (await mistake.UndoAsync(apply: false)).Output;
+        var open = await mistake.ThenAsync("UPDATE t SET locked = false WHERE id = 2");
+        var close = await mistake.ThenAsync("UPDATE t SET locked = true WHERE id = 2");
+        Assert.Contains("changed or deleted since", await mistake.PsqlAsync(script), StringComparison.Ordinal);
+
+        await mistake.TakeBackAsync(await mistake.ThenAsync("UPDATE t SET seen = 1"));
+        await mistake.ThenAsync("ALTER TABLE t ADD g int GENERATED ALWAYS AS (id) STORED", rewritten: "t");
+        Assert.Contains("has 1 row in conflict", (await mistake.UndoAsync()).Notes, StringComparison.Ordinal);
+        await mistake.TakeBackAsync(mistake.Commit, open, close);
+        Assert.Equal("t(1,f,,1) t(2,f,,2) t(3,f,,3)", await mistake.RowsAsync());
+    }
+
+    [Fact]
+    public async Task Changed_columns_keep_later_work_and_leave_a_row_that_was_set_or_inserted_anew()
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, Accounts, "UPDATE t SET locked = true");
+        await mistake.ThenAsync("UPDATE t SET locked = false WHERE id = 2; DELETE FROM t WHERE id = 3");
+        await mistake.ThenAsync("UPDATE t SET locked = true, seen = 7; INSERT INTO t VALUES (3, true, 8)");
+        var order = mistake.With(skip: true);
+
+        await Mistake.UndoAsync(order with { Request = order.Request with { ChangedColumns = true } });
+        Assert.Equal("t(1,f,7) t(2,t,7) t(3,t,8)", await mistake.RowsAsync());
+    }
+
+    [Fact]
+    public async Task A_loop_takes_two_states_for_each_run_that_no_other_write_divides()
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, Accounts, "DELETE FROM t WHERE id = 1");
+        var second = await mistake.ThenAsync("DELETE FROM t WHERE id = 2");
+        await mistake.ThenAsync("UPDATE t SET seen = 5");
+
+        await mistake.TakeBackAsync(mistake.Commit, second, await mistake.ThenAsync("DELETE FROM t"));
+        Assert.Equal(("t(1,f,) t(2,f,) t(3,f,5)", 2), (await mistake.RowsAsync(), mistake.Timeline.Opened));
+    }
+
+    [Theory]
+    [Full]
+    [InlineData("CREATE INDEX ON t (seen); CREATE TABLE u AS SELECT 1", "t(1,f,) t(2,f,) t(3,f,) u(1)")]
+    [InlineData("ALTER TABLE t ADD n int DEFAULT 4; ALTER TABLE t RENAME TO r", "r(1,f,,4) r(2,f,,4) r(3,f,,4)")]
+    [InlineData("TRUNCATE t", "t(1,f,) t(2,f,) t(3,f,)")]
+    [InlineData("ALTER TABLE t DROP seen", null)]
+    [InlineData("ALTER TABLE t ALTER seen TYPE int USING id", null)]
+    public async Task Rows_only_keeps_the_DDL_unless_that_has_changed_values(string ddl, string? rows)
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, Accounts, $"UPDATE t SET locked = true; {ddl}");
+        var undo = Mistake.UndoAsync(mistake.With() with { Request = mistake.With().Request with { RowsOnly = true } });
+        if (rows is null)
+        {
+            Assert.Contains("column seen", (await Assert.ThrowsAsync<HistoryException>(() => undo)).Message, StringComparison.Ordinal);
+            return;
+        }
+
+        Assert.Contains("This stays: ", (await undo).Notes, StringComparison.Ordinal);
+        Assert.Equal(rows, await mistake.RowsAsync());
+    }
+
+    [Fact]
+    public async Task A_row_that_vacuum_full_has_kept_tells_the_values_of_added_columns()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, $"{Imported}; ALTER TABLE t ADD a int DEFAULT 1", "DELETE FROM t WHERE who = 'ann'",
+            "ALTER TABLE t ADD b int DEFAULT 2, ADD c int; ALTER TABLE t ALTER b SET DEFAULT 9");
+        await mistake.Live.RunAsync("VACUUM FULL t");
+        await mistake.UndoAsync();
+        Assert.Equal("t(ann,1,2,) t(bob,1,2,)", await mistake.RowsAsync());
+    }
+
+    [Fact]
+    public async Task Triggers_and_lagging_sequences_are_named_and_a_new_trigger_for_all_writes_is_refused()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t (id serial); INSERT INTO t VALUES (9)", "DELETE FROM t",
+            "CREATE TRIGGER repack BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()");
+        Assert.Matches(@"(?s)not fire: trigger repack on public.t.*t_id_seq', 9\)", (await mistake.UndoAsync(apply: false)).Notes);
+
+        await mistake.Live.RunAsync("ALTER TABLE t ENABLE ALWAYS TRIGGER repack");
+        var refusal = await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync());
+        Assert.Contains("trigger repack on public.t is new", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [Full]
+    [InlineData("xml", "x", "v::text")]
+    [InlineData("xml[]", "ARRAY[x]", "v[1]::text")]
+    [InlineData("doc", "ROW('<a/>')::doc", "(v).body::text")]
+    [InlineData("text", @"convert_from('\xa2e2', 'EUC_JP')", "convert_to(v, 'EUC_JP')::text")]
+    [InlineData("doc", "ROW(x)::doc", null)]
+    [InlineData("text", @"convert_from('\xadf0', 'EUC_JP')", null)]
+    public async Task A_value_keeps_its_bytes_or_is_refused(string type, string value, string? bytes)
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, $"""
+            CREATE TYPE doc AS (body xml); CREATE TABLE t (v {type});
+            INSERT INTO t SELECT {value} FROM CAST('<?xml version="1.0" encoding="UTF-8"?><a/>' AS xml) x
+            """, "DELETE FROM t", options: "ENCODING 'EUC_JP' LOCALE 'C'");
+        if (bytes is null)
+        {
+            var refusal = await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync());
+            Assert.Contains("would not keep its bytes", refusal.Message, StringComparison.Ordinal);
+            return;
+        }
+
+        await mistake.UndoAsync();
+        string read = $"SELECT {bytes} FROM t";
+        Assert.Equal(await mistake.Timeline.At(mistake.Commit.End - 1).TextsAsync(read), await mistake.Live.TextsAsync(read));
+    }
+
+    [Fact]
+    public async Task A_script_fails_if_the_table_does_not_keep_what_it_writes()
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, "CREATE TABLE t AS SELECT 1.25::numeric(3, 2) v", "DELETE FROM t");
+        string script = (await mistake.UndoAsync(apply: false)).Output.Replace("'1.25'", "'1.256'", StringComparison.Ordinal);
+        Assert.Contains("did not keep the rows", await mistake.PsqlAsync(script), StringComparison.Ordinal);
+        Assert.Equal("", await mistake.RowsAsync());
+    }
+}
