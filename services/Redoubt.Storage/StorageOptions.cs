@@ -60,11 +60,14 @@ public sealed record StorageOptions
     /// <summary>Log that is kept after it is applied and stored, for peers that are behind (bytes, per segment).</summary>
     public long LogRetentionBytes { get; init; } = 1L << 30;
 
-    /// <summary>How far back the root keeps page versions and WAL; zero: as far as its writer says.</summary>
+    /// <summary>How far back volumes keep page versions and WAL; zero: as far as their writers say.</summary>
     public TimeSpan HistoryWindow { get; init; }
 
-    /// <summary>Size limit of that window, all groups together; 0: a quarter of the volume.</summary>
+    /// <summary>Size limit of that window, all groups and branches together; 0: a quarter of the volume.</summary>
     public long HistoryMaxBytes { get; init; }
+
+    /// <summary>Bounds that quarter; 0: nothing does. Unlike <see cref="HistoryMaxBytes"/>, it does not count dropped tables.</summary>
+    public long HistoryCeilingBytes { get; init; }
 
     /// <summary>Bytes of one log file.</summary>
     public int LogFileBytes { get; init; } = 16 << 20;
@@ -187,6 +190,7 @@ public sealed record StorageOptions
             LogRetentionBytes = (long)s.Number("REDOUBT_LOG_RETENTION_MB", 0, int.MaxValue, 1024) << 20,
             HistoryWindow = TimeSpan.FromMilliseconds(LongNumber(s, Variables.HistoryWindowMs, 3650 * TimeSpan.MillisecondsPerDay)),
             HistoryMaxBytes = LongNumber(s, Variables.HistoryMaxBytes, long.MaxValue),
+            HistoryCeilingBytes = LongNumber(s, Variables.HistoryCeilingBytes, long.MaxValue),
             LogFileBytes = s.Number("REDOUBT_LOG_FILE_MB", MinLogFileBytes >> 20, 1024, 16) << 20,
             BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,
             FreeSpacePagesPerSecond = s.Number("REDOUBT_FREE_SPACE_PAGES_PER_S", 0, 1 << 20, 100),

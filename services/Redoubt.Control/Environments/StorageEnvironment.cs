@@ -45,6 +45,9 @@ public sealed record StorageEnvironment
     /// <summary>Size limit of the history window; 0 is a quarter of the volume.</summary>
     public long? HistoryMaxBytes { get; init; }
 
+    /// <summary>Upper bound of that quarter; 0 is none.</summary>
+    public long? HistoryCeilingBytes { get; init; }
+
     /// <summary>Name of the process that holds a copy.</summary>
     public static string NameOf(int index) => $"storage-{index}";
 
@@ -66,5 +69,6 @@ public sealed record StorageEnvironment
         { Variables.Fork, Fork },
         { Variables.HistoryWindowMs, HistoryWindowMs },
         { Variables.HistoryMaxBytes, HistoryMaxBytes },
+        { Variables.HistoryCeilingBytes, HistoryCeilingBytes },
     };
 }

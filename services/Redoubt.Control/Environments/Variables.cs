@@ -30,6 +30,7 @@ public static class Variables
     public const string ArchiveRetentionHours = "REDOUBT_ARCHIVE_RETENTION_HOURS";
     public const string HistoryWindowMs = "REDOUBT_HISTORY_WINDOW_MS";
     public const string HistoryMaxBytes = "REDOUBT_HISTORY_MAX_BYTES";
+    public const string HistoryCeilingBytes = "REDOUBT_HISTORY_CEILING_BYTES";
     public const string Cluster = "REDOUBT_CLUSTER";
     public const string Fork = "REDOUBT_FORK";
     public const string RestoreFile = "REDOUBT_RESTORE_FILE";

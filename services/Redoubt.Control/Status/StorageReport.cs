@@ -38,4 +38,8 @@ public sealed record StorageReport
     /// <summary>Its history window; null, and left out, while it keeps none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryReport? History { get; init; }
+
+    /// <summary>Its earliest point while it keeps no window. Release 0.3.0 leaves it out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HistoryReport? Reach { get; init; }
 }

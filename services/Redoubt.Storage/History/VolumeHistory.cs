@@ -9,7 +9,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>What this copy tells of a volume's past (docs/internals/history-log.md). Only a root has summaries.</summary>
+/// <summary>What this copy tells of a volume's past (docs/internals/history-log.md).</summary>
 internal sealed class VolumeHistory
 {
     private static readonly TimeSpan SummarizeEvery = TimeSpan.FromSeconds(1);
@@ -28,8 +28,8 @@ internal sealed class VolumeHistory
         _summaries = new Summaries(_wal, new SummaryFiles(_context.Disk, Path.Combine(_context.Folder, "summaries")));
     }
 
-    /// <summary>True when summaries are made ahead. Otherwise little WAL is kept, and a query makes what it needs.</summary>
-    public bool HasWindow => _context.Seat is null && _context.Options.HistoryWindow > TimeSpan.Zero;
+    /// <summary>False for a branch, and without a window. Less WAL is kept then, and a query makes the summaries that it needs.</summary>
+    public bool SummarizesAhead => _context is { Seat: null, Window: not null };
 
     private ulong Oldest => Math.Max(_wal.Start, _groups.Max(g => g.Ledger.Positions().Horizon));
 
@@ -47,13 +47,7 @@ internal sealed class VolumeHistory
     }
 
     /// <summary>Removes the summaries whose WAL is gone. A failure is logged.</summary>
-    public void TrimSafely()
-    {
-        if (_context.Seat is null)
-        {
-            Safely(_summaries.Trim);
-        }
-    }
+    public void TrimSafely() => Safely(_summaries.Trim);
 
     public async Task<HistoryReach> ReachAsync(CancellationToken cancellation)
     {
@@ -101,7 +95,7 @@ internal sealed class VolumeHistory
 
     public async Task<FindTimeReply> FindTimeAsync(FindTimeRequest request, CancellationToken cancellation)
     {
-        ulong end = HasWindow
+        ulong end = _context.Window is not null
             ? await EndAsync(request.UpTo, cancellation).ConfigureAwait(false)
             : throw new SegmentNotReadyException(NotReadyReason.NotApplied, "there are no summaries without a history window");
         return Ask(request.After, end, queries => queries.FindTime(request.Time, request.After, end), cancellation);

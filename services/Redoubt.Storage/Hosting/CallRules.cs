@@ -91,6 +91,13 @@ internal static class CallRules
         GetPinnedPagesRequest r => r.Segment?.Volume,
         FetchPinnedPagesRequest r => r.Segment?.Volume,
         BranchBlocksRequest r => r.Volume,
+        ReachRequest r => r.Root,
+        ListTransactionsRequest r => r.Root,
+        FindTransactionRequest r => r.Root,
+        CatalogChangesRequest r => r.Root,
+        FindTimeRequest r => r.Root,
+        ChangedBlocksRequest r => r.Root,
+        ReadPastRequest r => r.Root,
         _ => null,
     };
 

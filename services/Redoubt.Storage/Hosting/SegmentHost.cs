@@ -67,7 +67,7 @@ internal sealed class SegmentHost : IDisposable
         var parts = new VolumeParts
         {
             Options = options,
-            Window = options.HistoryWindow > TimeSpan.Zero ? new Window.HistoryWindow(options, Disk) : null,
+            Window = options.HistoryWindow > TimeSpan.Zero ? new Window.HistoryWindow(options, Disk, new(options, Disk)) : null,
             Cache = _cache,
             Hot = new HotPages(options.BlockCacheBytes / 2, _cache.Yield),
             WriteBufferBytes = StorageOptions.WriteBufferBytes,
@@ -263,6 +263,7 @@ internal sealed class SegmentHost : IDisposable
     private void EndRound(VolumeHost root)
     {
         Disk.RefillBallast();
+        Branches.ShortenWindows();
         if (Budget.MustFreeSpace || Segments.Exists(static s => s.HasWork) || Branches.HasWork)
         {
             Budget.Wake();

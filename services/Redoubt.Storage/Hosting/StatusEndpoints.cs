@@ -127,12 +127,16 @@ internal static class StatusEndpoints
             Branches = host.Branches.Report,
             Holdings = host.Branches.Holdings,
             History = HistoryOf(host),
+            Reach = host.Segments[0].Window is null ? ReachOf(host) : null,
         };
     }
 
     /// <summary>Null: the process keeps no history window.</summary>
-    public static HistoryReport? HistoryOf(SegmentHost host) =>
-        host.Segments[0].Window?.Report(host.Segments.Max(s => s.Window!.Earliest), host.Segments.All(s => s.State().Joined));
+    public static HistoryReport? HistoryOf(SegmentHost host) => host.Segments[0].Window?.Describe(ReachOf(host));
+
+    /// <summary>The root's earliest point on this copy.</summary>
+    public static HistoryReport ReachOf(SegmentHost host) =>
+        host.Segments[0].Reach.Report(host.Segments.Max(s => s.Reach.Earliest), host.Segments.All(s => s.State().Joined));
 
     private static DiskReport ReportOf(DiskSpace disk)
     {

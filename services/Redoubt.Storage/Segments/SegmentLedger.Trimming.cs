@@ -17,6 +17,16 @@ internal sealed partial class SegmentLedger
     /// <summary>Where the newest so many frames of the chain begin; 0: it has no more.</summary>
     public ulong StartOfNewest(int frames) => Locked(() => _core.Chain.Runs is var runs && runs.Count > frames ? runs[^frames].From : 0);
 
+    /// <summary>Lets the horizon follow the history window up to the present VDL, without a writer.</summary>
+    /// <param name="after">Time for the reads that a compute began before this segment was opened.</param>
+    public void ReleaseVersions(TimeSpan after)
+    {
+        lock (_gate)
+        {
+            _pins.HearLater(_core.Vdl, after);
+        }
+    }
+
     /// <summary>Persists the collecting horizon, before anything below it goes; it never goes back. It moves only as far as the other copies know of no pin
     /// that this one has not heard of (<see cref="GrantHorizon"/>).</summary>
     public void PersistHorizon()

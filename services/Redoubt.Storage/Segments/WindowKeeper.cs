@@ -1,8 +1,6 @@
 using Redoubt.Control.Status;
-using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Window;
-using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
@@ -10,16 +8,14 @@ namespace Redoubt.Storage.Segments;
 /// A segment's part in the <see cref="HistoryWindow"/>. Each tells what it stores. Group 0 has the ends of all transactions and the
 /// counters, so it also moves the window's start.
 /// </summary>
-internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger, CounterReads counters, HistoryWindow window)
+internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger, SegmentReach reach, HistoryWindow window)
 {
     private static readonly TimeSpan CountDropsEvery = TimeSpan.FromSeconds(10);
 
     /// <summary>Counting drops takes one part in so many of the time at most.</summary>
     private const int CountDropsParts = 200;
-    private readonly Lock _gate = new();
     private readonly WindowClock _clock = new(context.Time, window.Length);
     private readonly CommitCursor _aged = new(ledger);
-    private readonly CommitCursor _reach = new(ledger);
     private List<(ulong Lsn, long Bytes)> _drops = [];
     private (long At, TimeSpan Pause, ulong Applied, ulong Flushed) _dropsCounted;
     private ulong _logFrom;
@@ -28,10 +24,7 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     public ulong LogFrom => window.IsSuspended ? ulong.MaxValue : context.Group == 0 ? Volatile.Read(ref _logFrom) : window.Start;
 
     /// <summary>True while there is more WAL to look at than one round takes.</summary>
-    public bool IsBehind => _aged.IsBehind || _reach.IsBehind;
-
-    /// <summary>The lowest LSN that this segment can pin, as <c>LocateLsn</c> tells it.</summary>
-    public ulong Earliest => Math.Max(Math.Max(ledger.OldestPinnable, ledger.LogStart), context.Group == 0 ? counters.Earliest() : 0);
+    public bool IsBehind => _aged.IsBehind || reach.IsBehind;
 
     /// <summary>In each round of maintenance, before the horizon moves and WAL is removed.</summary>
     public void Update(PageStore store)
@@ -52,33 +45,21 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
         ulong start = window.Start, from = _aged.Last is { } last && last.End == start ? last.After : start;
         bool hasCounters = store.Newest(StoreKeys.Control, [], start, out ulong version) is not null;
         Volatile.Write(ref _logFrom, hasCounters ? Math.Min(from, version) : from);
-        var report = Report(Earliest, ledger.HasJoined);
-        context.Metrics.History(report.Bytes, report.FromTime, report.LimitedBy is not null);
-    }
-
-    /// <summary>For group 0: the process's window.</summary>
-    /// <param name="earliest">The highest <see cref="Earliest"/> of all groups.</param>
-    /// <param name="counts">All of them count in quorums.</param>
-    public HistoryReport Report(ulong earliest, bool counts)
-    {
-        DateTimeOffset? from;
-        lock (_gate)
+        if (context.Seat is null)
         {
-            // Up to the next commit, the earliest point has the same transactions as the last commit before it.
-            _reach.Advance(commit => commit.End <= earliest);
-            from = _reach.IsBehind ? null : (_reach.Last ?? _reach.Next)?.Time;
+            var report = Describe(reach.Report(reach.Earliest, ledger.HasJoined));
+            context.Metrics.History(report.Bytes, report.FromTime, report.LimitedBy is not null);
         }
-
-        return new HistoryReport
-        {
-            WindowMs = (long)window.Length.TotalMilliseconds,
-            FromLsn = counts ? new Lsn(Math.Max(earliest, SegmentCore.FirstRecordLsn)).ToString() : null,
-            FromTime = counts ? from : null,
-            Bytes = window.Bytes,
-            MaxBytes = window.MaxBytes,
-            LimitedBy = from <= _clock.Cutoff && !window.IsSuspended ? null : window.Limit,
-        };
     }
+
+    /// <summary>For group 0: adds the window's length, size and limit to the report of its earliest point.</summary>
+    public HistoryReport Describe(HistoryReport earliest) => earliest with
+    {
+        WindowMs = (long)window.Length.TotalMilliseconds,
+        Bytes = window.Bytes + window.Budget.BranchBytes,
+        MaxBytes = window.Budget.MaxBytes,
+        LimitedBy = earliest.FromTime <= _clock.Cutoff && !window.IsSuspended ? null : window.Limit,
+    };
 
     /// <summary>The end of a batch is never inside a record, and has its counters without earlier WAL.</summary>
     private static ulong? BatchEndFrom(PageStore store, ulong lsn)

@@ -109,7 +109,8 @@ internal sealed partial class Segment : IDisposable
             _counters = new CounterReads(_context, _ledger, _slot);
             _bootstrap = new BootstrapReads(_ledger, _reads, _counters);
             var retention = _retention = LogRetention.Of(_context, disk, _ledger, peers, archives: archive is not null, volume.IsBackedUp);
-            Window = retention.Window = volume.Window is { } window ? new WindowKeeper(_context, _ledger, _counters, window) : null;
+            Reach = new SegmentReach(_context, _ledger, _counters);
+            Window = retention.Window = volume.Window is { } window ? new WindowKeeper(_context, _ledger, Reach, window) : null;
             _logForPeers = new LogForPeers(_ledger);
             _pinned = new GatheredPages(
                 _context, _ledger, peers, new PinnedPages(_context, _ledger, _reads), new LocalBasePages(_context, _ledger, _reads));
@@ -148,6 +149,8 @@ internal sealed partial class Segment : IDisposable
     public SegmentLog Log => _ledger.Log;
 
     public WriterSilence Silence { get; }
+
+    public SegmentReach Reach { get; }
 
     /// <summary>Null: the volume has no history window.</summary>
     public WindowKeeper? Window { get; }

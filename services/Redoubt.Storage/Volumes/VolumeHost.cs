@@ -81,7 +81,7 @@ internal sealed class VolumeHost : IDisposable
     {
         _workers.Add(this);
         var stopping = _stopping.Token;
-        if (History.HasWindow)
+        if (History.SummarizesAhead)
         {
             _tasks.Add(OnThread(() => History.Summarize(VolumeWorkers.BackgroundNice, stopping)));
         }

@@ -53,7 +53,7 @@ internal sealed record VolumeParts
     /// <summary>What the volume is restored from, while that is needed.</summary>
     public RestoreSource? Source { get; init; }
 
-    /// <summary>Only a root can have one.</summary>
+    /// <summary>Null without the setting, and for a temporary branch.</summary>
     public Window.HistoryWindow? Window { get; init; }
 
     /// <summary>Null: none is written.</summary>

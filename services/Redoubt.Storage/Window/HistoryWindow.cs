@@ -5,26 +5,30 @@ using Redoubt.Storage.Disks;
 namespace Redoubt.Storage.Window;
 
 /// <summary>
-/// Where the history window of a process's root begins, for all its groups (docs/decisions/0204). That is the last commit which is older
-/// than the window, or later where a limit demands it. It never moves back. Thread-safe.
+/// Where the history window of the root or a branch begins, for all its groups (docs/decisions/0204). That is the last commit which is
+/// older than the window, or later where a limit demands it. It never moves back. Thread-safe.
 /// </summary>
-internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
+/// <param name="options">The volume's.</param>
+/// <param name="disk">The volume's; a <see cref="BranchSpace"/> for a branch.</param>
+/// <param name="budget">The process's.</param>
+internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk, WindowBudget budget)
 {
-    private const int VolumeParts = 4;
+    private const int BranchParts = 4;
     private const int MemoryParts = 8;
     private const int BytesPerFrame = 8;
     private readonly Lock _gate = new();
     private readonly WindowUsage[] _usage = [.. Enumerable.Repeat(WindowUsage.None, options.Shape.Groups)];
+    private readonly int _frames = (int)Math.Min(
+        int.MaxValue / 2, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts / BytesPerFrame / options.Shape.Groups);
     private ulong _start;
     private string? _limit;
 
     public TimeSpan Length => options.HistoryWindow;
 
-    public long MaxBytes => options.HistoryMaxBytes > 0 ? options.HistoryMaxBytes : disk.Room.Total / VolumeParts;
+    public WindowBudget Budget => budget;
 
     /// <summary>So many frames of one group may be indexed in memory.</summary>
-    public int MaxFrames { get; } = (int)Math.Min(
-        int.MaxValue / 2, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts / BytesPerFrame / options.Shape.Groups);
+    public int MaxFrames => _frames / Parts;
 
     /// <summary>Each log file is open. Connections and page stores may have seven eighths of the descriptors.</summary>
     public int MaxFiles { get; init; } = Descriptors.Limit / 16;
@@ -42,7 +46,7 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
         {
             lock (_gate)
             {
-                return _usage.Sum(usage => usage.Bytes(_start, withDrops: true));
+                return AllBytesFrom(_start);
             }
         }
     }
@@ -51,6 +55,15 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
     /// <remarks>A restart forgets it, so a window that is nearly as large as it may be counts as limited too.</remarks>
     public string? Limit => IsSuspended ? HistoryLimits.Space
         : Volatile.Read(ref _limit) ?? (IsNearlyFull ? HistoryLimits.Size : null);
+
+    private long MaxBytes =>
+        disk is BranchSpace branch ? Math.Min(budget.ForBranch(options.Volume), branch.Limit / BranchParts) : budget.ForRoot;
+
+    /// <summary>A branch is low at three quarters of its size limit.</summary>
+    private long Lacking => disk is BranchSpace branch ? branch.Used - (branch.Limit / 8 * 5) : budget.Lacking;
+
+    /// <summary>All branches together get a quarter of the memory and the descriptors that the root gets.</summary>
+    private int Parts => disk is BranchSpace ? BranchParts * Math.Clamp(budget.Branches, 1, options.MaxOpenBranches) : 1;
 
     private bool IsNearlyFull
     {
@@ -79,10 +92,8 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
     public void Advance(ulong aged, Func<ulong, ulong?> boundary)
     {
         var room = disk.Room;
-        long maxBytes = MaxBytes, low = disk.Thresholds(room.Total).Low;
-
-        // Branches are low at one and a half times the root's threshold.
-        long lacking = low + (low * 3 / 4) - room.Free;
+        long maxBytes = MaxBytes, maxFiles = MaxFiles / Parts, lacking = Lacking;
+        long assured = disk is BranchSpace || room.State >= DiskState.Low ? -1 : budget.Assured;
         lock (_gate)
         {
             if (aged >= _start)
@@ -91,19 +102,26 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk)
             }
 
             Yield(HistoryLimits.Memory, boundary, start => _usage.All(usage => start >= usage.IndexedFrom));
-            Yield(HistoryLimits.OpenFiles, boundary, start => _usage.Sum(usage => usage.Files.Count(f => f.MaxEnd > start)) <= MaxFiles);
+            Yield(HistoryLimits.OpenFiles, boundary, start => _usage.Sum(usage => usage.Files.Count(f => f.MaxEnd > start)) <= maxFiles);
             Yield(HistoryLimits.Size, boundary, start => BytesFrom(start) <= maxBytes);
             if (lacking > 0 || room.State >= DiskState.Low)
             {
                 // Only WAL counts here. It is free at once, while versions would be given up again in every round until they are gone.
                 long allowed = room.State >= DiskState.Low ? -1 : LogBytesFrom(_start) - lacking;
-                Yield(HistoryLimits.Space, boundary, start => LogBytesFrom(start) <= allowed);
+                Yield(HistoryLimits.Space, boundary, start => LogBytesFrom(start) <= allowed || AllBytesFrom(start) <= assured);
+            }
+
+            if (disk is BranchSpace)
+            {
+                budget.Note(options.Volume, BytesFrom(_start));
             }
         }
     }
 
     /// <summary>For the size limit. A dropped table takes no more space than before, so only a user's limit counts it.</summary>
     private long BytesFrom(ulong start) => _usage.Sum(usage => usage.Bytes(start, withDrops: options.HistoryMaxBytes > 0));
+
+    private long AllBytesFrom(ulong start) => _usage.Sum(usage => usage.Bytes(start, withDrops: true));
 
     private long LogBytesFrom(ulong start) => _usage.Sum(usage => usage.LogBytes(start));
 

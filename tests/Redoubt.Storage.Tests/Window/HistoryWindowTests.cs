@@ -157,6 +157,8 @@ public sealed class HistoryWindowTests
         var segment = cluster.Volume.Server(0).Host.Segments[0];
         await UntilAsync(cluster, "the space", () => segment.State().LogStart > 0 && cluster.Volume.Rows(cluster.KeyOf(0)).Count == 1);
         Assert.Null(StatusEndpoints.HistoryOf(cluster.Volume.Server(0).Host));
+        var reach = StatusEndpoints.ReachOf(cluster.Volume.Server(0).Host);
+        Assert.Equal(($"{new Lsn(cluster.End)}", _now), (reach.FromLsn, reach.FromTime));
     }
 
     [Fact]

@@ -51,10 +51,54 @@ public sealed class WindowLimitTests
         Assert.Null(WindowSummary.Of(TimeSpan.FromHours(2), 2, [At(1), null, new HistoryReport()]).IsKept);
     }
 
-    private static (ulong Start, string? Limit) Advance(WindowUsage usage, long freeGib = 50, int files = 10, long maxBytes = 0)
+    [Fact]
+    public void The_default_limit_bounds_the_wal_and_keeps_a_larger_dropped_table() =>
+        Assert.Equal((800UL, HistoryLimits.Size), Advance(Usage with { Drops = [(950, 20L * Gib)] }, ceiling: 4L * Gib));
+
+    [Fact]
+    public void A_small_window_stays_on_a_nearly_full_disk_until_that_is_low()
     {
-        var options = TestOptions.Of() with { HistoryWindow = TimeSpan.FromHours(1), HistoryMaxBytes = maxBytes };
-        var window = new HistoryWindow(options, new DiskSpace(options, () => (Volume, freeGib * Gib))) { MaxFiles = files };
+        var small = Usage with { Files = [(1, 16 << 20, 100)] };
+        Assert.Equal((0UL, null), Advance(small, freeGib: 12));
+        Assert.Equal((250UL, HistoryLimits.Space), Advance(small with { Drops = [(250, Gib)] }, freeGib: 12));
+        Assert.Equal((1050UL, HistoryLimits.Space), Advance(small, freeGib: 9));
+    }
+
+    [Fact]
+    public void Branches_share_a_quarter_of_the_limit_and_the_root_has_what_they_leave()
+    {
+        var options = TestOptions.Of() with { HistoryMaxBytes = 400 };
+        var budget = new WindowBudget(options, new DiskSpace(options, () => (Volume, Volume)));
+        budget.Note("small", 10);
+        Assert.Equal((390, 90), (budget.ForRoot, budget.ForBranch("old")));
+        budget.Note("old", 90);
+        Assert.Empty(budget.Overdrawn());
+        budget.Note("new", 20);
+        Assert.Equal((300, 70, 45), (budget.ForRoot, budget.ForBranch("old"), budget.ForBranch("new")));
+        Assert.Equal(["old"], budget.Overdrawn());
+    }
+
+    [Theory]
+    [InlineData(10, 50, 800)]
+    [InlineData(11, 50, 900)]
+    [InlineData(10, 17, 1000)]
+    public void The_history_of_a_branch_gives_way_to_its_data_and_to_the_disk(long usedGib, long freeGib, int start)
+    {
+        var options = TestOptions.Of();
+        var disk = new DiskSpace(options, () => (Volume, freeGib * Gib));
+        var space = new BranchSpace(options, disk) { Limit = 16L * Gib, OtherBytes = () => usedGib * Gib };
+        var window = new HistoryWindow(options, space, new WindowBudget(options, disk)) { MaxFiles = 100 };
+        window.Note(0, Usage);
+        window.Advance(aged: 0, lsn => lsn);
+        Assert.Equal((ulong)start, window.Start);
+    }
+
+    private static (ulong Start, string? Limit) Advance(
+        WindowUsage usage, long freeGib = 50, int files = 10, long maxBytes = 0, long ceiling = 0)
+    {
+        var options = TestOptions.Of() with { HistoryMaxBytes = maxBytes, HistoryCeilingBytes = ceiling };
+        var disk = new DiskSpace(options, () => (Volume, freeGib * Gib));
+        var window = new HistoryWindow(options, disk, new WindowBudget(options, disk)) { MaxFiles = files };
         window.Note(0, usage);
         window.Advance(aged: 0, lsn => lsn);
         return (window.Start, window.Limit);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Redoubt.Processes;
+using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Branches.Hosting;
@@ -28,6 +29,22 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
 
     /// <summary>As of the last <see cref="Measure"/>.</summary>
     public long BytesOf(string volume) => _known.GetValueOrDefault(volume)?.Bytes ?? 0;
+
+    /// <summary>Bytes of a closed branch's finished log files; 0 if they cannot be listed.</summary>
+    public long LogBytesOf(string volume, int groups)
+    {
+        try
+        {
+            return Enumerable.Range(0, groups)
+                .Select(group => new DirectoryInfo(Path.Combine(PathOf(volume, group), SegmentFile.LogFolder)))
+                .SelectMany(log => log.GetFiles("*" + LogFile.Extension).OrderBy(file => file.Name, StringComparer.Ordinal).SkipLast(1))
+                .Sum(file => file.Length);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+    }
 
     /// <summary>Null: it has no folder.</summary>
     public DateTimeOffset? VisitedAt(string volume) => _known.GetValueOrDefault(volume)?.VisitedAt;

@@ -90,6 +90,15 @@ internal sealed class BranchHost : IDisposable
             : await Open.UseAsync(entry, use, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Opens the closed branches whose history takes more than their share.</summary>
+    public void ShortenWindows()
+    {
+        if (_visits.Overdrawn.Any())
+        {
+            _visits.Wake();
+        }
+    }
+
     /// <summary>Background work, until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(
         Task.Run(() => _keeper.RunAsync(cancellation), CancellationToken.None),

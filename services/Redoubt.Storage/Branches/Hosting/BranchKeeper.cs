@@ -82,6 +82,7 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
                     if (!isLoaded)
                     {
                         folders.Load();
+                        EstimateWindows();
                         isLoaded = true;
                         Loaded?.Invoke();
                     }
@@ -118,6 +119,15 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
         }
     }
 
+    /// <summary>Until a branch opens, all of its WAL counts as history, and as much again for page versions.</summary>
+    private void EstimateWindows()
+    {
+        foreach (string volume in folders.Volumes.Where(v => catalog.Find(v) is { IsTemporary: false } && open.Find(v) is null))
+        {
+            root.Parts.Window?.Budget.Note(volume, 2 * folders.LogBytesOf(volume, _options.Shape.Groups));
+        }
+    }
+
     private void RemoveGone()
     {
         open.ForgetGone();
@@ -127,6 +137,7 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
             try
             {
                 folders.Remove(volume);
+                root.Parts.Window?.Budget.Note(volume, 0);
                 root.Parts.Logger.BranchRemoved(volume);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -13,6 +13,7 @@ using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Volumes;
+using Redoubt.Storage.Window;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
@@ -94,6 +95,11 @@ internal sealed class BranchOpener : IDisposable
         {
             space.NoteStore(segment.Group, segment.Store.Bytes);
             segment.Log.Growth = new LogGrowth(() => LargestLogFile(volume.Options, space.Limit), volume.Options.Time);
+            if (segment.Window is not null)
+            {
+                // What its last writer said of the horizon is forgotten, and another one may never come.
+                segment.Core.Ledger.ReleaseVersions(after: volume.Options.BranchLinger / 2);
+            }
         }
 
         volume.Start();
@@ -131,6 +137,7 @@ internal sealed class BranchOpener : IDisposable
             Peers = _root.Peers.For(branch.Id),
             Snapshots = new SnapshotMaker(branch.Id, options.Shape, _copies, options.Time),
             Space = space,
+            Window = _root.Window is { } window && !branch.Entry.IsTemporary ? new HistoryWindow(options, space, window.Budget) : null,
             Disk = new RealDisk(),
             Drills = _root.Drills,
             Trust = new DiskTrust(options, options.Time),

@@ -6,8 +6,8 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>
-/// Opens closed branches in the background: a few at a time of those that have to join or catch up, and one at a time of those that are
-/// due for a scrub and a garbage collection. A branch without a folder is never visited.
+/// Opens closed branches in the background: a few at a time of those that have to join, catch up or give up history, and one at a time
+/// of those that are due for a scrub and a garbage collection. A branch without a folder is never visited.
 /// </summary>
 /// <param name="root">The process's.</param>
 /// <param name="catalog">Its branches.</param>
@@ -17,6 +17,9 @@ namespace Redoubt.Storage.Branches.Hosting;
 internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
     private const int RepairsAtOnce = 4;
+
+    /// <summary>Rounds of maintenance in which all groups report their history, the window's start moves, and WAL is removed.</summary>
+    private const int UpkeepsToShorten = 3;
 
     /// <summary>The same branch is opened again no sooner than after so many gossip rounds.</summary>
     private const int RoundsBetweenAttempts = 5;
@@ -31,6 +34,10 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
 
     /// <summary>True during a scrub, which would take a day in an idle process.</summary>
     public bool IsScrubbing => _isScrubbing;
+
+    /// <summary>The closed branches whose history takes more than their share.</summary>
+    public IEnumerable<string> Overdrawn =>
+        root.Parts.Window?.Budget.Overdrawn().Where(volume => open.Find(volume) is null && open.FailureOf(volume) is null) ?? [];
 
     private TimeSpan BetweenAttempts => _options.GossipEvery * RoundsBetweenAttempts;
 
@@ -60,7 +67,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
         }
 
         // Those that were tried longest ago come first, so that stuck ones do not hold up the rest.
-        var wanted = members.Wanted;
+        var wanted = members.Wanted.Union(Overdrawn).ToList();
         int free = RepairsAtOnce - _jobs.Values.Count(j => !j.IsScrub);
         foreach (string volume in wanted.Where(MayTry).OrderBy(v => _endedAt.GetValueOrDefault(v, long.MinValue)).Take(free).ToList())
         {
@@ -120,12 +127,19 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
                 folders.PutOffVisit(entry.Volume, _options.Time.GetUtcNow() - _options.BranchVisitEvery + LongestPause);
             }
 
-            using var lease = await open.UseAsync(entry, VolumeUse.Background, cancellation).ConfigureAwait(false);
+            // One that gives up history lingers afterwards, while its horizon follows and its old versions are collected.
+            bool shortens = isScrub ? root.Parts.Window?.Budget.HasHistory(entry.Volume) == true : Overdrawn.Contains(entry.Volume);
+            var use = shortens ? VolumeUse.Maintenance : VolumeUse.Background;
+            using var lease = await open.UseAsync(entry, use, cancellation).ConfigureAwait(false);
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lease.Ending);
-            await AwaitWorkAsync(volume = lease.Volume, isScrub, ending.Token).ConfigureAwait(false);
-            if (isScrub)
+            await AwaitWorkAsync(volume = lease.Volume, isScrub, shortens ? UpkeepsToShorten : 1, ending.Token).ConfigureAwait(false);
+            if (isScrub || shortens)
             {
                 await BranchKeeper.TrimAsync(lease.Volume, ending.Token).ConfigureAwait(false);
+            }
+
+            if (isScrub)
+            {
                 folders.MarkVisited(entry.Volume);
             }
         }
@@ -148,7 +162,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
         }
     }
 
-    private async Task AwaitWorkAsync(VolumeHost volume, bool isScrub, CancellationToken cancellation)
+    private async Task AwaitWorkAsync(VolumeHost volume, bool isScrub, int rounds, CancellationToken cancellation)
     {
         if (isScrub)
         {
@@ -157,13 +171,13 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
         }
 
         var progress = new BranchProgress();
-        int upkeeps = volume.Upkeeps;
+        int upkeeps = volume.Upkeeps + rounds;
         long[] scrubs = [.. volume.Segments.Select(s => s.ScrubRounds)];
         bool scrubsRun = isScrub && _options.ScrubBytesPerSecond > 0;
 
         // A branch with a writer maintains itself, and has work for as long as that stays.
         while (!progress.IsStuck(volume, scrubsRun && !IsScrubbed())
-            && !(IsScrubbed() && volume.Upkeeps > upkeeps && volume.Segments.TrueForAll(s => !s.HasWork || s.HasWriter)))
+            && !(IsScrubbed() && volume.Upkeeps >= upkeeps && volume.Segments.TrueForAll(s => !s.HasWork || s.HasWriter)))
         {
             await Pause.ForAsync(LookEvery, _options.Time, cancellation).ConfigureAwait(false);
         }
