@@ -103,7 +103,7 @@ internal sealed class RandomTransactions
             + "(SELECT count(*) FROM events WHERE id < 0))", default));
     }
 
-    private static int? Variable(string name) =>
+    public static int? Variable(string name) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out int value) ? value : null;
 
     /// <summary>It locks in the order of the tables' names, as the printed script does, which is not retried after a deadlock.</summary>

@@ -77,8 +77,9 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
         }
 
         var after = await ColumnMap.ReadAsync(reader.After, pair.Table, pair.Columns, workspace.Session, changes.Target, cancellation);
-        var before = await ColumnMap.ReadAsync(
-            reader.Before, pair.Before!, pair.EarlierColumns, workspace.Session, changes.Target, cancellation);
+        var before = pair.SharesTuples && !pair.EarlierColumns.Contains(null)
+            ? after
+            : await ColumnMap.ReadAsync(reader.Before, pair.Before!, pair.EarlierColumns, workspace.Session, changes.Target, cancellation);
         if ((after.Obstacle ?? before.Obstacle) is { } reason)
         {
             Obstacle = await reader.ReadAsync(pair, interval.Changed, cancellation).AnyAsync(cancellation) ? (reason, pair.Before!) : null;
