@@ -42,6 +42,7 @@ static const char *const consequences[] = {
     [USAGE_REPORTS] = "Page usage is not recorded, so a new compute starts with a cold cache",
     [COMMIT_OVERLAP] = "Commits do not overlap, so one can wait for two round trips to storage",
     [WAIT_NAMES] = "Waits for storage have no name, so the load history shows them as local reads",
+    [CUSTOM_WAL] = "The WAL of extensions is not checked, so a record of a custom resource manager restarts the primary",
 };
 
 static int is_server(void) { return dlsym(RTLD_DEFAULT, "PostmasterMain") || dlsym(RTLD_DEFAULT, "PostgresMain"); }
@@ -69,6 +70,8 @@ int check_symbol(enum feature feature, void *pointer, const char *name)
 }
 
 int check_that(enum feature feature, int holds, const char *what) { return holds || fail(feature, "has an unexpected", what); }
+
+int has_symbol(const char *name) { return dlsym(RTLD_DEFAULT, name) != NULL; }
 
 int has_setting(const char *name, const char *value)
 {

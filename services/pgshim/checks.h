@@ -5,7 +5,7 @@
 #pragma GCC visibility push(hidden)
 
 /* What depends on an assumption. If one of ESSENTIAL fails, the process ends. Any other is logged once, and its caller turns it off. */
-enum feature { ESSENTIAL, SESSION_MOVES, POOLING, REPLICA_READS, RECORD_SKIPPING, USAGE_REPORTS, COMMIT_OVERLAP, WAIT_NAMES };
+enum feature { ESSENTIAL, SESSION_MOVES, POOLING, REPLICA_READS, RECORD_SKIPPING, USAGE_REPORTS, COMMIT_OVERLAP, WAIT_NAMES, CUSTOM_WAL };
 
 /* Known in the callbacks below, and after them. */
 extern int pg_major;
@@ -16,6 +16,9 @@ extern int pg_major;
  */
 int check_symbol(enum feature, void *pointer, const char *name);
 int check_that(enum feature, int holds, const char *what);
+
+/* For a symbol that only some major versions have. */
+int has_symbol(const char *name);
 
 /* Whether a parameter of the server has this value; call it in a callback. */
 int has_setting(const char *name, const char *value);

@@ -411,4 +411,13 @@ struct abi_control_file { uint32_t before[3], catalog_version_no; int state; };
 #define ABI_XACT_FLAGS_ACQUIREDACCESSEXCLUSIVELOCK 2
 #define ABI_RESOURCE_RELEASE_LOCKS 2
 
+/* access/rmgr.h, xlogrecord.h, xloginsert.h and xact.h; catalog/pg_control.h; utils/errcodes.h. */
+#define ABI_RM_MIN_CUSTOM_ID 128
+#define ABI_XLR_MAX_BLOCK_ID 32
+#define ABI_REGBUF_FORCE_IMAGE 0x01
+#define ABI_REGBUF_STANDARD 0x08
+#define ABI_XACT_EVENT_PARALLEL_PRE_COMMIT 6
+#define ABI_XLOG_FPI 0xB0
+#define ABI_ERRCODE_FEATURE_NOT_SUPPORTED 1088
+
 #endif

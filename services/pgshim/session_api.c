@@ -1,11 +1,8 @@
 /* How session*.c reach PostgreSQL: its symbols, its errors, and its table of built-in functions. */
-#define _GNU_SOURCE
-#include <link.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
+#include "patch.h"
 #include "session.h"
 
 #define MAX_REPLACED 64
@@ -64,26 +61,6 @@ void raise_error(int level, const char *sqlstate, const char *format, const char
     __builtin_trap();
 }
 
-struct page { uintptr_t start, size; int protection; };
-
-/* The first object is the program. The loader has made the whole pages of PT_GNU_RELRO read-only. */
-static int find_protection(struct dl_phdr_info *program, size_t size, void *argument)
-{
-    (void)size;
-    struct page *page = argument;
-    int is_relro = 0;
-    for (const ElfW(Phdr) *segment = program->dlpi_phdr; segment < program->dlpi_phdr + program->dlpi_phnum; segment++)
-    {
-        uintptr_t start = program->dlpi_addr + segment->p_vaddr, end = start + segment->p_memsz;
-        if (page->start + page->size <= start || page->start >= end) continue;
-        if (segment->p_type == PT_GNU_RELRO) is_relro = page->start + page->size <= end;
-        if (segment->p_type == PT_LOAD)
-            page->protection |= (segment->p_flags & PF_W ? PROT_WRITE : 0) | (segment->p_flags & PF_X ? PROT_EXEC : 0);
-    }
-    if (is_relro) page->protection = PROT_READ;
-    return 1;
-}
-
 int has_builtin(const char *name)
 {
     char what[128];
@@ -99,14 +76,9 @@ abi_function replace_builtin(const char *name, abi_function replacement)
     for (struct abi_builtin *builtin = pg.fmgr_builtins; builtin < pg.fmgr_builtins + *pg.fmgr_nbuiltins; builtin++)
     {
         if (strcmp(builtin->funcName, name)) continue;
-        uintptr_t size = (uintptr_t) getpagesize();
-        struct page page = { (uintptr_t) &builtin->func & ~(size - 1), size, PROT_READ };
-        dl_iterate_phdr(find_protection, &page);
-        if (replaced_count == MAX_REPLACED || mprotect((void *) page.start, size, page.protection | PROT_WRITE) != 0)
-            raise_error(ABI_FATAL, "58000", "pgshim cannot replace the function %s: %m", name);
         original = builtin->func;
-        builtin->func = replacement;
-        mprotect((void *) page.start, size, page.protection);
+        if (replaced_count == MAX_REPLACED || !patch_program(&builtin->func, (uintptr_t) replacement))
+            raise_error(ABI_FATAL, "58000", "pgshim cannot replace the function %s: %m", name);
         replaced[replaced_count++] = builtin->foid;
     }
     return original;

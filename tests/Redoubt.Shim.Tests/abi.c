@@ -211,6 +211,19 @@ IS(QueryCancelPending, sig_atomic_t); IS(ProcDiePending, sig_atomic_t); IS(ProcS
 IS(InterruptHoldoffCount, uint32); IS(QueryCancelHoldoffCount, uint32); IS(CritSectionCount, uint32); IS(ProcessInterrupts, void (void));
 IS(ClientAuthentication_hook, void (*)(Port *, int)); IS(MyProcPort, Port *); IS(error_severity, const char *(int));
 
+/* custom_wal.c */
+VALUE(RM_MIN_CUSTOM_ID); VALUE(XLR_MAX_BLOCK_ID); VALUE(REGBUF_FORCE_IMAGE); VALUE(REGBUF_STANDARD); VALUE(XLOG_FPI);
+VALUE(XACT_EVENT_PARALLEL_PRE_COMMIT); VALUE(ERRCODE_FEATURE_NOT_SUPPORTED); CHECK(sizeof (RelFileLocator) == 3 * sizeof (uint32));
+IS(XLogResetInsertion, void (void)); IS(XLogRegisterBuffer, void (uint8, int, uint8)); IS(CritSectionCount, volatile uint32);
+#if PG_MAJORVERSION_NUM < 18
+IS(XLogRegisterBlock, void (uint8, RelFileLocator *, ForkNumber, uint32, char *, uint8));
+#else
+IS(XLogRegisterBlock, void (uint8, RelFileLocator *, ForkNumber, uint32, const char *, uint8));
+#endif
+#if PG_MAJORVERSION_NUM >= 19
+IS(XLogSimpleInsertInt64, uint64 (uint8, uint8, int64));
+#endif
+
 /* outbound.c */
 VALUE(PGC_S_TEST); VALUE(LOG); IS(ClientAuthInProgress, bool); IS(GUC_check_errhint_string, char *);
 IS(guc_malloc, void *(int, size_t)); IS(guc_free, void (void *));
