@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Redoubt.Cli.Shell;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Spectre.Console;
@@ -22,6 +23,10 @@ try
 catch (OperationCanceledException e) when (e.InnerException is not TimeoutException)
 {
     return CliException.Failed;
+}
+catch (CliException e)
+{
+    return Failure.Report(new CliException(EarliestPointAdvice.AddTo(e.Message, "./redoubt", args), e.ExitCode), Console.Error);
 }
 catch (Exception e)
 {

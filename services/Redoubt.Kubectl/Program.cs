@@ -1,3 +1,4 @@
+using Redoubt.CommandLine;
 using Redoubt.Kubectl;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Tools;
@@ -23,6 +24,6 @@ catch (OperationCanceledException) when (signals.Token.IsCancellationRequested)
 }
 catch (Exception e)
 {
-    await Console.Error.WriteLineAsync(e.Message.ReplaceLineEndings(" "));
+    await Console.Error.WriteLineAsync(EarliestPointAdvice.AddTo(e.Message.ReplaceLineEndings(" "), "kubectl redoubt", args));
     return (e as PluginException)?.ExitCode ?? PluginException.Failed;
 }

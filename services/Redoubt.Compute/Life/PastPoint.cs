@@ -40,15 +40,17 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
 
         if (at.Value < volume.Horizon)
         {
-            throw new NoSuchMomentException($"storage keeps page versions from {new Lsn(volume.Horizon)} on, which does not reach back to {at}; before that, name the LSN of a snapshot, and set spec.history.window to keep more from now on");
+            throw await TooOldAsync($"storage does not reach back to {at}", default, cancellationToken).ConfigureAwait(false);
         }
 
         var points = await volume.LocateAsync(at.Value, cancellationToken).ConfigureAwait(false);
         var control = await volume.ControlAsync(at.Value, cancellationToken).ConfigureAwait(false);
         if (points is null || control is null)
         {
-            throw new NoSuchMomentException(
-                $"too few copies have the WAL at {at} and shortly before; name a later point or a snapshot, or try again if some are down");
+            throw at.Value < await volume.EarliestAsync(cancellationToken).ConfigureAwait(false)
+                ? await TooOldAsync($"storage's WAL does not reach back to {at}", default, cancellationToken).ConfigureAwait(false)
+                : new NoSuchMomentException($"too few copies have the WAL at {at} and shortly before; "
+                    + "name a later point or a snapshot, or try again if some are down");
         }
 
         if (control.ForeignTimeline is not null)
@@ -82,9 +84,21 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             _ when last > horizon => last,
             null when last.IsValid || logStart.Value < VdlRecovery.FirstRecord => end,
             { } commit when last.IsValid && commit.End > horizon => horizon,
-            { } commit => throw new NoSuchMomentException($"storage keeps nothing from before the commit of {commit.Time:u}, so it does not reach back to {time:u}"),
-            null => throw new NoSuchMomentException($"the WAL that storage keeps has no commit by which to find {time:u}; name an LSN"),
+            { } commit => throw await TooOldAsync(
+                $"storage keeps nothing from before the commit of {commit.Time:u}, so it does not reach back to {time:u}",
+                commit.End, cancellationToken).ConfigureAwait(false),
+            null => throw await TooOldAsync(
+                $"the WAL that storage keeps has no commit by which to find {time:u}", end, cancellationToken).ConfigureAwait(false),
         };
+    }
+
+    /// <summary>A cluster that has all of its WAL begins with its first commit.</summary>
+    private async Task<NoSuchMomentException> TooOldAsync(string why, Lsn firstCommit, CancellationToken cancellationToken)
+    {
+        ulong earliest = await volume.EarliestAsync(cancellationToken).ConfigureAwait(false);
+        var point = earliest > VdlRecovery.FirstRecord ? new Lsn(earliest) : firstCommit;
+        return new NoSuchMomentException(
+            $"{why}; the earliest point for a replica is {point}, or a snapshot, and spec.history (--history) keeps more from now on");
     }
 
     /// <returns>Null when the copy cannot tell: the volume is a branch or has no history window, or the copy runs release 0.2.0.</returns>

@@ -310,6 +310,14 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         return points.Any(p => p.At == 0) ? null : points;
     }
 
+    /// <summary>From where on every copy that answers has page versions, WAL and counters.</summary>
+    internal async Task<ulong> EarliestAsync(CancellationToken cancellationToken)
+    {
+        var asked = _copies.SelectMany(g => g).Where(c => c.IsHeard).Select(c => LocateAsync(c, Vdl, control: false, cancellationToken));
+        var replies = await Task.WhenAll(asked).ConfigureAwait(false);
+        return replies.OfType<LocateLsnReply>().Select(reply => Math.Max(reply.Oldest, reply.LogStart)).Append(Horizon).Max();
+    }
+
     /// <summary>The counters at an LSN, the last online checkpoint among them; null when no copy can tell now.</summary>
     public async Task<ControlState?> ControlAsync(ulong at, CancellationToken cancellationToken)
     {

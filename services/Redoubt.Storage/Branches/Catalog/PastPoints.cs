@@ -76,7 +76,9 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
             // The branch's whole WAL has no transaction before that time.
             var created = DateTimeOffset.FromUnixTimeMilliseconds(entry.CreatedUnixMs);
             point = moment >= created ? origin : throw new SnapshotException(
-                Refusal.Horizon, $"branch '{CatalogView.NameOf(entry)}' was made at {created:u}; for {moment:u}, branch from its parent");
+                Refusal.Horizon,
+                $"branch '{CatalogView.NameOf(entry)}' was made at {created:u}, and the earliest point for a branch is "
+                + $"{new Lsn(Math.Max(origin, reach.Earliest))}; for {moment:u}, branch from its parent");
         }
         else if (point == 0 && search.Next is null && from < SegmentCore.FirstRecordLsn)
         {
@@ -85,7 +87,9 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
         if (point == 0)
         {
-            ulong archived = await ArchivedAsync(reach, moment, cancellation).ConfigureAwait(false);
+            // A cluster that has all of its WAL begins with its first commit.
+            var named = reach.Earliest > SegmentCore.FirstRecordLsn ? reach : reach with { Earliest = search.Next?.End.Value ?? reach.End };
+            ulong archived = await ArchivedAsync(named, moment, cancellation).ConfigureAwait(false);
             return await AtAsync(reach, archived, $"{moment:u}", cancellation).ConfigureAwait(false);
         }
 
@@ -100,9 +104,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     private static SnapshotException TooFarBack(Reach reach, string wanted, string why) => new(
         Refusal.Horizon,
         $"storage does not reach back to {wanted} ({why}): "
-        + (reach.Earliest > SegmentCore.FirstRecordLsn
-            ? $"the earliest point for a branch is {new Lsn(reach.Earliest)}, or a snapshot; "
-            : "a branch can begin at any commit of this cluster; ")
+        + $"the earliest point for a branch is {new Lsn(reach.Earliest)}, or a snapshot; "
         + "for an earlier one, `restore` a cluster from an archive");
 
     private async Task<ulong> ArchivedAsync(Reach reach, DateTimeOffset moment, CancellationToken cancellation)

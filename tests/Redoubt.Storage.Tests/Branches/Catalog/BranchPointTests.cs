@@ -51,7 +51,8 @@ public sealed class BranchPointTests
             Assert.Equal(at, (await cluster.CreateAsync($"at{seconds}", At(Noon.AddSeconds(seconds)), copy: 1)).Lsn);
         }
 
-        await RefusedAsync(Refusal.Horizon, "at any commit", () => cluster.CreateAsync("early", At(Noon.AddSeconds(-1)), copy: 1));
+        string earliest = $"the earliest point for a branch is {new Lsn(first)}";
+        await RefusedAsync(Refusal.Horizon, earliest, () => cluster.CreateAsync("early", At(Noon.AddSeconds(-1)), copy: 1));
     }
 
     [Fact]
