@@ -14,7 +14,8 @@ internal static class HistoryWindowPlan
     /// <returns><c>status.history</c> and its condition; null for a cluster without a window.</returns>
     public static WindowSummary? Of(PlanDraft draft)
     {
-        if (draft.Spec.History is not { } spec || draft.Cluster.Metadata.DeletionTimestamp is not null)
+        var window = DefaultHistory.WindowOf(draft);
+        if (window == TimeSpan.Zero || draft.Cluster.Metadata.DeletionTimestamp is not null)
         {
             return null;
         }
@@ -26,7 +27,7 @@ internal static class HistoryWindowPlan
             return new WindowSummary(status, old.Status == "Unknown" ? null : old.Status == "True", old.Reason, old.Message);
         }
 
-        var summary = draft.Inventory.History(spec.Length());
+        var summary = draft.Inventory.History(window);
         if (summary.IsKept is null && draft.Copies.FirstOrDefault(IgnoresWindow) is { } copy)
         {
             summary.Status.Message = $"{copy.Name} runs a release without history windows; remove or update spec.images.storage";
@@ -35,6 +36,12 @@ internal static class HistoryWindowPlan
 
         return summary with { Message = PlannedEvent.Capital(summary.Message) };
     }
+
+    /// <summary><c>status.history</c> of a cluster without a window; null while storage does not say.</summary>
+    public static HistoryStatus? Reach(PlanDraft draft) =>
+        draft.OldStatus.History is { Window: HistorySpec.Off } old && draft.Copies.Any(c => draft.Remembered(c, 0) is not null)
+            ? old
+            : draft.Inventory.Reach();
 
     private static bool IgnoresWindow(CopyState copy) =>
         copy is { Answers: true, Report.Storage: { State: ProcessStates.Ready, History: null } }

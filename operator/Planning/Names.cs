@@ -21,6 +21,9 @@ public static class Names
     /// <summary>On the claims of an upgraded or cloned volume that still lacks pages: <c>status.restore</c>, for a lost status.</summary>
     public const string RestoreAnnotation = "redoubt.dev/restore";
 
+    /// <summary>On the claims of a cluster that has a history window without <c>spec.history</c>.</summary>
+    public const string DefaultHistoryAnnotation = "redoubt.dev/default-history";
+
     /// <summary>On the pod of a history command, in place of <see cref="ClusterLabel"/>.</summary>
     public const string HistoryOfLabel = "redoubt.dev/history-of";
     public const string ShapeLabel = "redoubt.dev/shape";

@@ -161,7 +161,7 @@ internal static class StatusPlan
             Incomplete = incomplete,
             SegmentsReady = $"{complete}/{segments.Count}",
             Segments = segments,
-            History = window?.Status,
+            History = window?.Status ?? HistoryWindowPlan.Reach(draft),
         };
         return new ClusterPlan(draft.Steps, status, [.. draft.Events, .. conditions.Events], draft.CheckAgainAfter)
         {
@@ -440,7 +440,10 @@ internal static class StatusPlan
             var old = draft.OldStatus.Conditions;
             All.Add(new ConditionBuilder(old, draft.Cluster.Metadata.Generation, draft.Snapshot.Now)
                 .Build(ConditionTypes.HistoryWindow, window.IsKept, window.Reason, window.Message));
-            if (window.IsKept == false && old?.Any(c => c.Type == ConditionTypes.HistoryWindow && c.Reason == window.Reason) != true)
+
+            // The default window of a busy cluster is always at its size limit.
+            bool isShort = window.IsKept == false && draft.Spec.History is not null;
+            if (isShort && old?.Any(c => c.Type == ConditionTypes.HistoryWindow && c.Reason == window.Reason) != true)
             {
                 Events.Add(new PlannedEvent(true, "HistoryShortened", window.Message));
             }

@@ -26,7 +26,7 @@ internal static class StoragePlan
         var wanted = draft.Copies.ToDictionary(
             c => c.Index, c =>
             {
-                var pod = StoragePodBuilder.Build(draft.Cluster, draft.Snapshot.Options.RunAsUser, c.Index, c.Zone, draft.VolumeId, draft.StorageImage);
+                var pod = DefaultHistory.PodOf(draft, c);
                 SecretsPlan.Stamp(draft, pod);
                 return pod;
             });
@@ -60,6 +60,7 @@ internal static class StoragePlan
             // The next apply adds this annotation, because an apply removes only what an apply has set.
             var empty = ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Zone, draft.VolumeId, VolumeSizes.ForNewClaim(draft));
             empty.Metadata.Annotations.Remove(Names.RestoreAnnotation);
+            DefaultHistory.Mark(draft, empty);
             draft.Create(
                 empty,
                 draft.WasOpened ? $"the volume of {copy.Name} is gone; the copy is rebuilt from its peers" : $"{copy.Name} needs a volume",
@@ -91,6 +92,7 @@ internal static class StoragePlan
         else if (copy.Claim.Metadata.DeletionTimestamp is null && !lost)
         {
             var claim = RepairPlan.WithNode(ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Claim.Metadata.Label(Names.ZoneLabel), draft.VolumeId, Size(draft, copy.Claim)), copy);
+            DefaultHistory.Mark(draft, claim);
             draft.Steps.Add(new PlanStep.Apply(claim) { Told = draft.Growth?.Grow(copy, claim) ?? [] });
             return true;
         }

@@ -350,7 +350,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
 
         compute = compute is null || compute.LastWords is { Length: > 0 } ? compute : compute with { LastWords = target.LastFailure };
         compute = compute is not null && now < target.NoOrdersUntil ? compute with { OrderNonce = null } : compute;
-        target.Fill.Note(storage?.Disk, now);
+        target.Fill.Note(storage?.Disk, now, storage?.History?.Bytes ?? 0);
         target.Report = new PodReport(storage, compute, null, target.Report?.Compute?.Vdl, target.Acks.Milliseconds)
         {
             FillRate = target.Fill.BytesPerSecond,
@@ -414,7 +414,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     {
         null => "",
         { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {c.DisabledFeatures?.Count} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.ScriptError} {c.Upgrade?.Stage} {c.Slots?.Count} {c.LastWords} {string.Join(',', report.Lagging())}",
-        { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Disk?.Total} {DiskPressure.Of(report)} {DiskPressure.Causes(report)} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} {s.Holdings?.Count(h => h.LacksPin || h.IsRepairing)} {Essence(s.History)} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
+        { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Disk?.Total} {DiskPressure.Of(report)} {DiskPressure.Causes(report)} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} {s.Holdings?.Count(h => h.LacksPin || h.IsRepairing)} {Essence(s.History ?? s.Reach)} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
         _ => report.IsReachable ? "reachable" : "unreachable",
     };
 

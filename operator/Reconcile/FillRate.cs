@@ -13,7 +13,8 @@ public sealed class FillRate
     /// <summary>Null while little is known. It is that of the slower half of the window, so one merge or one load is no trend.</summary>
     public double? BytesPerSecond { get; private set; }
 
-    public void Note(DiskReport? disk, DateTimeOffset now)
+    /// <summary>Takes a sample. History is left out of it, because it gives way to data.</summary>
+    public void Note(DiskReport? disk, DateTimeOffset now, long historyBytes = 0)
     {
         if (disk is null || (_samples.Count > 0 && now - _samples[^1].At < Period))
         {
@@ -21,7 +22,7 @@ public sealed class FillRate
         }
 
         _samples.RemoveAll(sample => now - sample.At > LongestWindow);
-        _samples.Add((now, disk.Total - disk.Free));
+        _samples.Add((now, disk.Total - disk.Free - historyBytes));
         int middle = _samples.Count / 2;
         BytesPerSecond = _samples.Count < 3 || now - _samples[0].At < ShortestWindow
             ? null

@@ -60,6 +60,25 @@ public sealed class FullDiskTests
         Assert.Equal(20_000, await cluster.QueryAsync<long>("select count(*) from t"));
     }
 
+    [Fact, Full]
+    public async Task The_default_history_window_gives_way_to_tables_that_together_exceed_the_volume()
+    {
+        SmallDisks.RequireMounts();
+        using var disks = new SmallDisks(1, MiB);
+        var settings = new Dictionary<string, int> { ["REDOUBT_HORIZON_AGE_MS"] = 1000 };
+        await using var cluster = await ClusterTemplate.StartAsync(
+            copies: 1, prepare: disks.Mount, change: spec => spec with { HasDefaultHistory = true, Settings = settings });
+        await cluster.ExecuteAsync("create table t (id int, text text); alter table t alter text set storage plain");
+        for (int writtenMiB = 0; writtenMiB < MiB; writtenMiB += 15)
+        {
+            await cluster.ExecuteAsync("truncate t");
+            Assert.Null(await TryFillAsync(cluster));
+            await cluster.WaitForAsync("free space", s => s.Phase == "Ready");
+        }
+
+        await cluster.WaitForAsync("a shorter window", s => s.History is { Window: "1d", LimitedBy: not null, MaxBytes: (MiB << 20) / 4 });
+    }
+
     [Fact]
     public async Task A_larger_volume_takes_rows_within_ten_seconds()
     {

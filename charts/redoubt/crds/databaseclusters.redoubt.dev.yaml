@@ -1817,17 +1817,17 @@ spec:
                   enum: [Retain, Delete]
                   default: Retain
                 history:
-                  description: Keeps old page versions and WAL in storage, so that undo, table recovery, diff and branches reach further back than a minute. A change restarts the storage pods one at a time.
+                  description: Keeps old page versions and WAL in storage, so that undo, table recovery, diff and branches reach further back than a minute. Without it, a cluster keeps 24h in a quarter of its volume and at most 16Gi, unless release 0.3.0 or an earlier one created it. A change restarts the storage pods one at a time.
                   type: object
                   required: [window]
                   properties:
                     window:
-                      description: How far back the history reaches, from 1min to 365d, such as 24h.
+                      description: How far back the history reaches, from 1min to 365d, such as 24h, or "off" in quotes.
                       type: string
                       maxLength: 16
                       x-kubernetes-validations:
-                        - rule: self.matches('^([1-9][0-9]{0,4}(m|min)|([1-9][0-9]{0,2}|[1-7][0-9]{3}|8[0-6][0-9]{2}|87[0-5][0-9]|8760)h|([1-9][0-9]?|[12][0-9]{2}|3[0-5][0-9]|36[0-5])d)$')
-                          message: spec.history.window is not a whole number of minutes, hours or days up to 365d; write for example 30min, 24h or 7d
+                        - rule: self.matches('^(off|[1-9][0-9]{0,4}(m|min)|([1-9][0-9]{0,2}|[1-7][0-9]{3}|8[0-6][0-9]{2}|87[0-5][0-9]|8760)h|([1-9][0-9]?|[12][0-9]{2}|3[0-5][0-9]|36[0-5])d)$')
+                          message: spec.history.window is not a whole number of minutes, hours or days up to 365d; write for example 30min, 24h or 7d, or "off"
                     maxSize:
                       description: What the history may take on each copy, such as 10Gi. The window is shortened to fit. Defaults to a quarter of the volume.
                       type: string
@@ -2408,10 +2408,10 @@ spec:
                       appliedLsn: {description: LSN up to which the segment has applied WAL to pages., type: string}
                       message: {description: Why the segment is not complete., type: string}
                 history:
-                  description: How far back the history window reaches. It is refreshed every few seconds while the cluster takes writes, and otherwise every few minutes.
+                  description: How far back the cluster reaches, with or without a history window. It is refreshed every few seconds while the cluster takes writes, and otherwise every few minutes.
                   type: object
                   properties:
-                    window: {description: The length that the spec asks for., type: string}
+                    window: {description: "The length of the window, or off.", type: string}
                     fromTime: {description: Earliest time that a command or a branch can use., type: string}
                     fromLsn: {description: Earliest LSN that a command or a branch can use., type: string}
                     bytes: {description: "Size of the window on the copy that has the most, in bytes.", type: integer, format: int64}

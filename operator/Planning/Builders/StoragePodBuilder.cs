@@ -8,9 +8,11 @@ namespace Redoubt.Operator.Planning.Builders;
 /// <summary>The pod of one copy. Name, host name and volume stay the same for the life of the cluster.</summary>
 public static class StoragePodBuilder
 {
-    public static V1Pod Build(DatabaseCluster cluster, long? userId, int index, string? zone, string volumeId, string image)
+    public static V1Pod Build(
+        DatabaseCluster cluster, long? userId, int index, string? zone, string volumeId, string image, bool hasDefaultHistory = false)
     {
         var spec = cluster.Spec;
+        var window = spec.History?.Length() ?? (hasDefaultHistory ? HistorySpec.DefaultLength : TimeSpan.Zero);
         var name = Names.StoragePod(cluster.Metadata.Name, index, Names.StorageGeneration(cluster));
         var metadata = Owners.Owned(cluster, name, Names.Storage);
         metadata.Labels[Names.IndexLabel] = index.ToString();
@@ -45,7 +47,7 @@ public static class StoragePodBuilder
                         Command = ["/redoubt/Redoubt.Storage"],
                         Env =
                         [
-                            .. PodParts.SharedEnv(cluster, volumeId), .. PodParts.Env(Settings(cluster, index, zone).ToVariables()),
+                            .. PodParts.SharedEnv(cluster, volumeId), .. PodParts.Env(Settings(cluster, index, zone, window).ToVariables()),
                             .. PodParts.Tuning(cluster, ProcessRoles.Storage),
                         ],
                         Ports =
@@ -79,14 +81,14 @@ public static class StoragePodBuilder
         }, spec.Storage.PodTemplate);
     }
 
-    private static StorageEnvironment Settings(DatabaseCluster cluster, int index, string? zone) => new StorageEnvironment
+    private static StorageEnvironment Settings(DatabaseCluster cluster, int index, string? zone, TimeSpan window) => new StorageEnvironment
     {
         Index = index,
         Zone = zone ?? "none",
         DataDir = "/var/lib/redoubt/data",
         Listen = $"$(POD_IP):{Ports.StorageGrpc}",
         HttpListen = $"$(POD_IP):{Ports.StorageHttp}",
-        HistoryWindowMs = (long?)cluster.Spec.History?.Length().TotalMilliseconds,
+        HistoryWindowMs = window > TimeSpan.Zero ? (long)window.TotalMilliseconds : null,
         HistoryMaxBytes = cluster.Spec.History?.MaxBytes(),
     }.WithStores(cluster);
 

@@ -71,7 +71,7 @@ internal static class UnhashedParts
     }
 
     /// <returns>Whether the variable was not set before.</returns>
-    private static bool Default(V1Container container, string name, string value)
+    public static bool Default(V1Container container, string name, string value)
     {
         if (container.Env.Any(e => e.Name == name))
         {

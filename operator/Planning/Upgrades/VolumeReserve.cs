@@ -34,6 +34,7 @@ internal static class VolumeReserve
                 // Applied, so that the first apply after the switch takes the label off.
                 var claim = ClaimBuilder.Build(cluster, copy.Index, copy.Zone, next.VolumeId, Size(draft, next));
                 claim.Metadata.Labels[Names.ReservedLabel] = "yes";
+                DefaultHistory.Mark(draft, claim);
                 draft.Apply(claim);
             }
 

@@ -102,8 +102,8 @@ internal static class RestoreCommand
             RestoreRequest request;
             if (asked is null)
             {
-                spec = (before ?? new ClusterSpec { Name = made!, Volume = default }) with { Volume = Guid.NewGuid() };
-                spec = spec with { Port = parsed.GetValue(port) ?? spec.Port };
+                spec = before ?? new ClusterSpec { Name = made!, Volume = default, HasDefaultHistory = true };
+                spec = spec with { Volume = Guid.NewGuid(), Port = parsed.GetValue(port) ?? spec.Port };
                 spec.Validate();
                 string url = parsed.GetValue(from) ?? source?.Archive ?? throw new CliException("Name the archive with --from.", CliException.WrongUsage);
                 request = new RestoreRequest(url, parsed.GetValue(key) ?? source?.ArchiveKey, target ?? new RecoveryTarget.Latest())

@@ -98,6 +98,11 @@ internal static class StatusText
             return history?.Message;
         }
 
+        if (history.Window == HistorySpec.Off)
+        {
+            return $"history from {history.FromTime ?? history.FromLsn} (no window; up --history 24h keeps a day)";
+        }
+
         string reach = $"history from {history.FromTime ?? history.FromLsn} (window {history.Window}, {history.Bytes >> 20} MiB)";
         return history.Message is { } message ? $"{reach}; {message}" : reach;
     }

@@ -49,9 +49,10 @@ internal static class UpCommand
         var reads = SharedOptions.Text(
             "--reads", "MODE", "Reads that go to replicas. primary (default): none; read-only: read-only transactions of one request, or with redoubt.replica_transactions; auto: also statements that only read.");
         var history = SharedOptions.Text(
-            "--history", "DURATION|off", "Keep the past for this long, such as 24h, for branches, diff and undo (default: off).");
+            "--history", "DURATION|off", "Keep the past for this long, for branches, diff and undo (default for a new cluster: 24h).");
         var historyMaxSize = SharedOptions.Text(
-            "--history-max-size", "SIZE", "Its limit on each copy, such as 10GiB (default: a quarter of the file system).");
+            "--history-max-size", "SIZE",
+            "Its limit on each copy, such as 10GiB (default: 6GiB for all copies; with --history, a quarter of the file system).");
         var loadHistory = SharedOptions.Text(
             "--load-history", "DURATION", "Keep samples of active sessions for load and console: 1h to 7d, or off (default: 7d).");
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };

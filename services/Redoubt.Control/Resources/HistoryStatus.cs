@@ -2,10 +2,10 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>How far back the history window reaches.</summary>
+/// <summary>How far back a cluster reaches, with or without a history window.</summary>
 public sealed class HistoryStatus
 {
-    /// <summary>The length that is asked for, such as <c>1d</c>.</summary>
+    /// <summary>The length that is asked for, such as <c>1d</c>, or <see cref="HistorySpec.Off"/>.</summary>
     [JsonPropertyName("window")] public string? Window { get; set; }
 
     /// <summary>Earliest time at which a branch can begin (RFC 3339); null before the first commit, and without a write quorum.</summary>

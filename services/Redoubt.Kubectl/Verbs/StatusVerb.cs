@@ -141,6 +141,7 @@ internal sealed class StatusVerb : Verb
         $"History window: {history.Window}"
         + ((history.FromTime ?? history.FromLsn) is { } from ? $", reaches back to {from}" : "")
         + (history is { Bytes: { } bytes, MaxBytes: { } most } ? $", {Number(bytes >> 20)} of {Number(most >> 20)} MiB" : "")
+        + (history.Window == HistorySpec.Off ? "; spec.history.window keeps more" : "")
         + (history.Message is { } message ? $"; {message}" : "");
 
     private static string Copies(DatabaseClusterStatus status) => Table.Format(

@@ -71,8 +71,9 @@ internal static class ResourceViews
                 Problem = cluster.Condition(ConditionTypes.Archiving)?.Reason == "Beginning" ? null
                     : Unmet(cluster, ConditionTypes.Archiving),
             },
-            History = cluster.Spec.History is not { } window ? null
-                : new HistoryWindowView(window.Window, Time(status.History?.FromTime), status.History?.Bytes, status.History?.Message),
+            History = (cluster.Spec.History?.Window ?? status.History?.Window) is var window && window is null or HistorySpec.Off
+                ? null
+                : new HistoryWindowView(window, Time(status.History?.FromTime), status.History?.Bytes, status.History?.Message),
             Warnings = [.. warnings.OfType<string>()],
             Activities = [.. activities.OfType<string>().Where(activity => activity != status.Message)],
         };

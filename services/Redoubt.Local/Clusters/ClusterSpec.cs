@@ -144,8 +144,12 @@ public sealed record ClusterSpec
     /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
     public Guid? CopyId { get; init; }
 
-    /// <summary>The history window; null: none. A release that does not know it runs the same database without one.</summary>
+    /// <summary>The history window that the user chose; null: none. A release that does not know it runs without one.</summary>
     public LocalHistorySpec? History { get; init; }
+
+    /// <summary>It has a window without <see cref="History"/> too. Clusters of release 0.3.0 and earlier do not.</summary>
+    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasDefaultHistory { get; init; }
 
     /// <summary>How long the load history is kept, as the agent's variable has it; null: the default.</summary>
     public string? LoadHistory { get; init; }

@@ -68,7 +68,7 @@ public sealed record ClusterStatus
     /// <summary>The branches, snapshots and unarchived WAL that are lost, or that a running copy lacks; null: none.</summary>
     public IReadOnlyList<Control.Resources.HoldingStatus>? Incomplete { get; init; }
 
-    /// <summary>Null: the cluster has no history window.</summary>
+    /// <summary>How far back the cluster reaches; null while storage does not say.</summary>
     public Control.Resources.HistoryStatus? History { get; init; }
 
     /// <summary>Null while pooling is off.</summary>

@@ -149,7 +149,7 @@ internal sealed class StatusReader : IDisposable
             Network = new ClusterStatus.Traffic(compute?.LogBytesSent ?? 0, compute?.PageBytesReceived ?? 0),
             History = observed.Select(o => o.Storage?.History).OfType<HistoryReport>().FirstOrDefault() is { } first
                 ? inventory.History(TimeSpan.FromMilliseconds(first.WindowMs)).Status
-                : null,
+                : inventory.Reach(),
         };
     }
 

@@ -72,6 +72,7 @@ internal static class SnapshotRestore
             Volume = Guid.NewGuid(),
             Port = port ?? of.Port,
             Groups = groups ?? of.Groups,
+            HasDefaultHistory = true,
             Archive = null,
             Follows = null,
             Fork = null,

@@ -1,3 +1,4 @@
+using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
@@ -19,32 +20,38 @@ internal static class DesiredHistory
             : spec.History;
         if (request.History is { } text)
         {
-            history = text == "off" ? null
+            history = text == HistorySpec.Off ? new LocalHistorySpec(0)
                 : new LocalHistorySpec(Milliseconds(text, problem => Wrong($"--history: {problem}, or off.")), history?.MaxBytes);
         }
 
+        long windowMs = WindowSettings.Of(spec with { History = history }).WindowMs;
         return spec with
         {
             History = request.HistoryMaxBytes switch
             {
                 null => history,
-                _ when history is null =>
+                _ when windowMs == 0 =>
                     throw Wrong("--history-max-size has no effect without a history window; add --history 24h, or leave it out."),
                 < LeastBytes => throw Wrong($"--history-max-size is too small; use at least {LeastBytes >> 20}MiB."),
-                var bytes => history with { MaxBytes = bytes },
+                var bytes => (history ?? new LocalHistorySpec(windowMs)) with { MaxBytes = bytes },
             },
         };
     }
 
-    /// <summary>What <c>up -f</c> says when the manifest ends the window; null: it does not.</summary>
+    /// <summary>What <c>up -f</c> says when the manifest no longer sets the window; null otherwise.</summary>
     public static string? Notice(Manifest manifest, ClusterSpec? before, ClusterSpec spec) =>
         before?.History is { IsDeclared: true } && spec.History is null && manifest.Spec.History is null
-            ? "The manifest has no spec.history any more: the history window ends."
+            ? $"The manifest has no spec.history any more: the history window {(spec.HasDefaultHistory ? "is 24h again" : "ends")}."
             : null;
 
     private static LocalHistorySpec Declared(Manifest manifest)
     {
         var history = manifest.Spec.History!;
+        if (history.Window == HistorySpec.Off)
+        {
+            return new LocalHistorySpec(0, IsDeclared: true);
+        }
+
         long window = Milliseconds(history.Window, problem => manifest.Refusal("spec.history.window", $"spec.history.window: {problem}"));
         return history.MaxBytes() is < LeastBytes
             ? throw manifest.Refusal("spec.history.maxSize", $"spec.history.maxSize is too small; write at least {LeastBytes >> 20}Mi")

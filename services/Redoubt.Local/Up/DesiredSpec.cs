@@ -45,7 +45,7 @@ internal static class DesiredSpec
                 : new CliException(advice, CliException.WrongUsage);
         }
 
-        var spec = existing ?? new ClusterSpec { Name = request.Name, Volume = Guid.NewGuid() };
+        var spec = existing ?? new ClusterSpec { Name = request.Name, Volume = Guid.NewGuid(), HasDefaultHistory = true };
         spec = spec with
         {
             Copies = Fixed("--copies", request.Copies, "spec.storage.copies", existing?.Copies, spec.Copies),

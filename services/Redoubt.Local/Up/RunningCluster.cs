@@ -190,7 +190,7 @@ internal static class RunningCluster
             ((spec.Gateway?.Port - before.Gateway?.Port) is not (null or 0), $"--gateway-port {spec.Gateway?.Port}"),
             (spec.WithoutTls != before.WithoutTls, $"--tls {(spec.WithoutTls ? "off" : "on")}"),
             ((spec.Archive, spec.ArchiveKey, spec.ArchiveHours) != (before.Archive, before.ArchiveKey, before.ArchiveHours), "the archive"),
-            ((spec.History?.WindowMs, spec.History?.MaxBytes) != (before.History?.WindowMs, before.History?.MaxBytes),
+            (WindowSettings.Of(spec) != WindowSettings.Of(before),
                 "the history window"),
             (spec.LoadHistory != before.LoadHistory, "the load history"),
             (spec.PrefetchMb != before.PrefetchMb, "spec.compute.prefetchMemory"),

@@ -114,7 +114,14 @@ internal sealed class Inventory
 
     /// <summary>The history window that a write quorum, and two holders of each shard, can pin.</summary>
     /// <param name="window">The length that is asked for.</param>
-    public WindowSummary History(TimeSpan window) => WindowSummary.Of(
-        window, _writeQuorum, _copies.Select(copy => copy.Report?.History),
-        Pages is { IsDivided: true } ? Root.Current.Select(holders => holders.Select(copy => _copies[copy].Report!.History)) : []);
+    public WindowSummary History(TimeSpan window) => Summarize(window, report => report?.History);
+
+    /// <summary>The same for a cluster without a window; null while too few copies report their earliest point.</summary>
+    public HistoryStatus? Reach() => Summarize(TimeSpan.Zero, report => report?.Reach).Status is { FromLsn: not null } found
+        ? new HistoryStatus { Window = HistorySpec.Off, FromLsn = found.FromLsn, FromTime = found.FromTime }
+        : null;
+
+    private WindowSummary Summarize(TimeSpan window, Func<StorageReport?, HistoryReport?> part) => WindowSummary.Of(
+        window, _writeQuorum, _copies.Select(copy => part(copy.Report)),
+        Pages is { IsDivided: true } ? Root.Current.Select(holders => holders.Select(copy => part(_copies[copy].Report))) : []);
 }

@@ -21,12 +21,12 @@ public sealed class HistoryTests(InstalledFixture installed)
             apiVersion: redoubt.dev/v1alpha1
             kind: DatabaseCluster
             metadata: {name: shop}
-            spec: {history: {window: 1h}, gateway: {instances: 1}, storage: {copies: 1, size: 1Gi}, deletionPolicy: Delete}
+            spec: {gateway: {instances: 1}, storage: {copies: 1, size: 1Gi}, deletionPolicy: Delete}
             """);
         await shop.IsWholeAsync();
         await shop.SqlAsync("CREATE TABLE users (id int PRIMARY KEY, name text); INSERT INTO users VALUES (1, 'ada'), (2, 'bob')");
         await shop.UntilAsync("the window to be reported", async () => (await shop.ConditionAsync("HistoryWindow")).Status == "True");
-        Assert.Contains("History window: 1h, reaches back to", await shop.PluginAsync("status", "shop"));
+        Assert.Contains("History window: 1d, reaches back to", await shop.PluginAsync("status", "shop"));
 
         await shop.PluginAsync("snapshot", "shop", "whole");
         string xid = await MistakeAsync(shop, "DELETE FROM users WHERE id = 2");

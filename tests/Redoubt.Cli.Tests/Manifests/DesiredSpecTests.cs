@@ -32,7 +32,7 @@ public sealed class DesiredSpecTests : IDisposable
 
         var given = With(With(null, "24h", 1L << 30), "2min");
         Assert.Equal(new LocalHistorySpec(120_000, 1L << 30), Up(With(given, null), "{}").History);
-        Assert.Null(With(given, "off").History);
+        Assert.Equal(default, WindowSettings.Of(Up(With(given, "off"), "{}")));
         AssertRefused(() => With(given, "off", 1L << 30), "has no effect");
         AssertRefused(() => With(null, "0"), "use 1min to 365d, or off");
         AssertRefused(() => With(null, "24"), "has no unit");
@@ -41,6 +41,22 @@ public sealed class DesiredSpecTests : IDisposable
         var declared = Up(given, "{history: {window: 1h, maxSize: 2Gi}}");
         Assert.Equal(new LocalHistorySpec(3_600_000, 2L << 30, IsDeclared: true), declared.History);
         Assert.Null(Up(declared, "{}").History);
+    }
+
+    [Fact]
+    public void A_new_cluster_keeps_a_day_of_history_and_an_existing_one_does_not_change()
+    {
+        var (day, made) = (new WindowSettings(86_400_000, 0, 1L << 30), DesiredSpec.Of(null, new UpRequest("a")));
+        var off = Up(made, "{history: {window: 'off'}}");
+        var old = new ClusterSpec { Name = "a", Volume = Guid.NewGuid() };
+        ClusterSpec[] with = [made, Up(Up(null, "{}"), "{}"), Up(off, "{}"), Clone(old)], without = [off, Clone(off), Up(old, "{}")];
+        Assert.All(with, spec => Assert.Equal(day, WindowSettings.Of(spec)));
+        Assert.All(without, spec => Assert.Equal(default, WindowSettings.Of(spec)));
+
+        var larger = DesiredSpec.Of(made, new UpRequest("a") { HistoryMaxBytes = 9L << 30 });
+        Assert.Equal(new WindowSettings(day.WindowMs, 9L << 30, 0), WindowSettings.Of(larger));
+
+        static ClusterSpec Clone(ClusterSpec of) => Local.Snapshots.SnapshotRestore.Like(of, "b", null, null);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Redoubt.Cluster.Tests.Shards;
 using Redoubt.Cluster.Tests.Streams;
+using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Local.Toolchain;
 using Redoubt.Wal;
@@ -144,7 +145,8 @@ internal sealed class Episode
             {
                 // Only the archive and the history window promise to keep a point.
                 bool isKept = errand.Features.Contains(Feature.Restore)
-                    || (Lsn.TryParse((await _subject.Cluster.StatusAsync()).History?.FromLsn, out var from) && from <= _past.Lsn);
+                    || ((await _subject.Cluster.StatusAsync()).History is { Window: not HistorySpec.Off } window
+                        && Lsn.TryParse(window.FromLsn, out var from) && from <= _past.Lsn);
                 _past = isKept ? _past : await Mark.TakeAsync(_subject);
                 await errand.RunAsync(randoms[0]);
             });
@@ -266,7 +268,7 @@ internal sealed class Episode
             (Feature.Groups, status.Groups > 1),
             (Feature.Shards, status.PageLayout is not null),
             (Feature.LayoutChange, status.PageLayout?.Change is not null),
-            (Feature.History, status.History is not null),
+            (Feature.History, status.History is { Window: not HistorySpec.Off }),
             (Feature.Pool, status is { Pooling: not null, Reads: not null }),
             (Feature.Stream, status.Streams is not null),
             (Feature.Branch, status.Branches is not null),

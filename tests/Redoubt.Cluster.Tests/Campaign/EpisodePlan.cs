@@ -21,7 +21,7 @@ internal sealed record EpisodePlan(int Seed, IReadOnlySet<Feature> Features, int
     public string[] Options =>
     [
         .. If(Feature.Shards, "--page-copies", "3", "--page-shards", "2"),
-        .. If(Feature.History, "--history", "2h"),
+        "--history", Has(Feature.History) ? "2h" : "off",
         .. If(Feature.Pool, "--pool", "3", "--reads", "auto"),
     ];
 

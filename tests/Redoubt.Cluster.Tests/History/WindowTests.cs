@@ -55,6 +55,6 @@ public sealed class WindowTests
 
         string said = await clusters.OnAsync(Name, "up", "--history", "off", "--detach");
         Assert.Contains("(the history window)", said, StringComparison.Ordinal);
-        Assert.Null(ClusterSpec.Load(file)!.History);
+        Assert.Equal(default, WindowSettings.Of(ClusterSpec.Load(file)!));
     }
 }

@@ -31,7 +31,7 @@ public sealed class GoldenPlannerTests
     {
         var built = string.Concat(
             from name in (string[])["create-minimal", "create-standard", "compute-spread", "custom-image-1-starts"]
-            from step in ClusterPlanner.Plan(GoldenCase.Read(Path.Combine(Folder, name + ".input.yaml")).Snapshot()).Steps.OfType<PlanStep.Create>()
+            from step in ReleasedCluster.Plan(GoldenCase.Read(Path.Combine(Folder, name + ".input.yaml")).Snapshot()).Steps.OfType<PlanStep.Create>()
             where step.Object is V1Pod
             select $"{name} {step.Object.Metadata.Name} {step.Object.Metadata.Annotations[Names.SpecHashAnnotation]}\n");
         Assert.True(

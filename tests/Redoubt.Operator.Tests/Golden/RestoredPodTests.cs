@@ -57,7 +57,7 @@ public sealed class RestoredPodTests
         yield return Describe(compute);
 
         // Without pods, the plan creates those of storage and the one that looks into the archive.
-        foreach (var step in ClusterPlanner.Plan(snapshot with { Pods = [] }).Steps)
+        foreach (var step in ReleasedCluster.Plan(snapshot with { Pods = [] }).Steps)
         {
             if (step is PlanStep.Create { Object: V1Pod pod })
             {

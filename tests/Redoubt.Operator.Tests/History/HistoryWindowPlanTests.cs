@@ -56,6 +56,33 @@ public sealed class HistoryWindowPlanTests
         Assert.Equal(("False", "StorageTooOld"), (condition.Status, condition.Reason));
     }
 
+    [Theory]
+    [InlineData(true, null, "86400000")]
+    [InlineData(true, "off", null)]
+    [InlineData(true, "1h", "3600000")]
+    [InlineData(false, null, null)]
+    public void The_claims_say_whether_a_cluster_has_the_default_window_also_without_a_status(bool isMarked, string? window, string? ms)
+    {
+        var seen = Observations.Of("ready") with { Pods = [], Reports = new Dictionary<string, PodReport>() };
+        (seen.Cluster.Status, seen.Cluster.Spec.History) = (null, window is null ? null : new HistorySpec { Window = window });
+        if (isMarked)
+        {
+            seen.Claims[0].SetAnnotation(Names.DefaultHistoryAnnotation, "true");
+        }
+
+        var pod = seen.Reconcile().Created().First(p => p.Role() == Names.Storage);
+        Assert.Equal(ms, pod.Spec.Containers[0].Env.SingleOrDefault(e => e.Name == Variables.HistoryWindowMs)?.Value);
+    }
+
+    [Fact]
+    public void A_cluster_without_a_window_keeps_its_pods_and_says_how_far_back_it_reaches()
+    {
+        var plan = Reporting(Observations.Of("ready"), null, reach: Kept).Reconcile();
+        Assert.Empty(plan.Acts());
+        Assert.Equal(("off", "1970-01-01T00:00:00Z"), (plan.Status!.History!.Window, plan.Status.History.FromTime));
+        Assert.DoesNotContain(plan.Status.Conditions!, c => c.Type == ConditionTypes.HistoryWindow);
+    }
+
     private static V1Condition Condition(ClusterPlan plan) => plan.Status!.Conditions!.Single(c => c.Type == ConditionTypes.HistoryWindow);
 
     /// <summary>A ready cluster whose storage pods have the window.</summary>
@@ -74,9 +101,10 @@ public sealed class HistoryWindowPlanTests
         return seen;
     }
 
-    private static ClusterSnapshot Reporting(ClusterSnapshot seen, HistoryReport? history) => seen with
+    private static ClusterSnapshot Reporting(ClusterSnapshot seen, HistoryReport? history, HistoryReport? reach = null) => seen with
     {
         Reports = seen.Reports.ToDictionary(
-            r => r.Key, r => r.Value.Storage is { } storage ? r.Value with { Storage = storage with { History = history } } : r.Value),
+            r => r.Key,
+            r => r.Value.Storage is { } storage ? r.Value with { Storage = storage with { History = history, Reach = reach } } : r.Value),
     };
 }

@@ -58,6 +58,20 @@ public sealed class VolumeGrowthTests
     }
 
     [Fact]
+    public void History_that_fills_a_volume_is_no_trend()
+    {
+        var (fill, disk) = (new Operator.Reconcile.FillRate(), new DiskReport(10 * Gi, 4 * Gi, "ample", ""));
+        for (int minute = 0; minute < 3; minute++)
+        {
+            fill.Note(disk with { Free = disk.Free - (minute * Gi) }, DateTimeOffset.UnixEpoch.AddMinutes(minute), minute * Gi);
+        }
+
+        Report(2, disk with { Free = 2 * Gi }, fill.BytesPerSecond, new HistoryReport { Bytes = 2 * Gi });
+        Plan();
+        Assert.Equal(All("10Gi"), Sizes);
+    }
+
+    [Fact]
     public void A_resize_is_awaited_until_the_file_system_has_grown_and_a_stuck_claim_holds_back_no_other()
     {
         Fill(0);

@@ -267,6 +267,8 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
             {
                 ["name"] = pod,
                 ["state"] = "ready",
+                [value.ToJsonString().Contains("REDOUBT_HISTORY_WINDOW_MS", StringComparison.Ordinal) ? "history" : "reach"] =
+                    new JsonObject { ["fromLsn"] = "0/1000000" },
                 ["segments"] = new JsonArray([.. Enumerable.Range(0, Groups(value)).Select(group => (JsonNode)new JsonObject
                 {
                     ["group"] = group,

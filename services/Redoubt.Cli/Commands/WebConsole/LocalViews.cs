@@ -24,7 +24,9 @@ internal static class LocalViews
         Members = [.. status.Processes.Where(IsShown).Select(Member)],
         Streams = [.. (status.Streams ?? []).Select(Stream)],
         Archive = spec.Archive is null ? null : Archive(status) with { Url = spec.Archive, KeyFile = spec.ArchiveKey },
-        History = status.History is { } history ? new(history.Window, Time(history.FromTime), history.Bytes, history.Message) : null,
+        History = status.History is { Window: not Control.Resources.HistorySpec.Off } history
+            ? new(history.Window, Time(history.FromTime), history.Bytes, history.Message)
+            : null,
         Warnings = [.. Warnings(status).Distinct()],
         Activities = [.. Activities(status)],
     };

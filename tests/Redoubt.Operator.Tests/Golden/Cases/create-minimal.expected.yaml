@@ -309,6 +309,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -332,7 +333,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: 3f0e34748226b6db
+        redoubt.dev/spec-hash: 37251ab5b3498022
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -412,6 +413,10 @@ objects:
               value: $(POD_IP):7000
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):7001
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "268435456"
           image: redoubt:1
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -633,6 +638,12 @@ status:
       status: "False"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Too few storage copies report the history window
+      observedGeneration: 1
+      reason: TooFewCopies
+      status: Unknown
+      type: HistoryWindow
+    - lastTransitionTime: 2026-01-02T03:04:05Z
       message: Creating storage (0 of 1 pod ready)
       observedGeneration: 1
       reason: Creating
@@ -649,3 +660,6 @@ status:
       group: 0
       zone: a
       state: starting
+  history:
+    window: 1d
+    message: too few storage copies report the history window

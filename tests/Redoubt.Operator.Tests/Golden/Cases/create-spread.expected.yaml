@@ -308,6 +308,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -331,7 +332,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: 0664ef3b90221e42
+        redoubt.dev/spec-hash: 818b4f3d4e1306ed
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -427,6 +428,10 @@ objects:
               value: $(POD_IP):7000
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):7001
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "2684354560"
           image: redoubt:1
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -658,6 +663,12 @@ status:
       status: "False"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Too few storage copies report the history window
+      observedGeneration: 1
+      reason: TooFewCopies
+      status: Unknown
+      type: HistoryWindow
+    - lastTransitionTime: 2026-01-02T03:04:05Z
       message: Creating storage (0 of 1 pod ready)
       observedGeneration: 1
       reason: Creating
@@ -674,3 +685,6 @@ status:
       group: 0
       zone: a
       state: starting
+  history:
+    window: 1d
+    message: too few storage copies report the history window

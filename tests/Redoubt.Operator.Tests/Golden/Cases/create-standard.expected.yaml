@@ -375,6 +375,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -399,7 +400,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: b78f4954299353ea
+        redoubt.dev/spec-hash: de019dfc555897e8
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -481,6 +482,10 @@ objects:
               value: $(POD_IP):7000
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):7001
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "5368709120"
           image: redoubt:1
           imagePullPolicy: Always
           livenessProbe:
@@ -583,6 +588,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -607,7 +613,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: 9fdbb99b84a83a8d
+        redoubt.dev/spec-hash: a68f8bf9ba0182be
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -689,6 +695,10 @@ objects:
               value: $(POD_IP):7000
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):7001
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "5368709120"
           image: redoubt:1
           imagePullPolicy: Always
           livenessProbe:
@@ -791,6 +801,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -815,7 +826,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: 784e58a7fce93ae0
+        redoubt.dev/spec-hash: 12e674d9f0958df3
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -897,6 +908,10 @@ objects:
               value: $(POD_IP):7000
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):7001
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "5368709120"
           image: redoubt:1
           imagePullPolicy: Always
           livenessProbe:
@@ -999,6 +1014,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -1023,7 +1039,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: f3802dd9b1053486
+        redoubt.dev/spec-hash: df382c2ee3927e01
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -1105,6 +1121,10 @@ objects:
               value: $(POD_IP):7000
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):7001
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "5368709120"
           image: redoubt:1
           imagePullPolicy: Always
           livenessProbe:
@@ -1207,6 +1227,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -1231,7 +1252,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: 962ee5aabfb0be9d
+        redoubt.dev/spec-hash: c0d8d3f07d50a874
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -1313,6 +1334,10 @@ objects:
               value: $(POD_IP):7000
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):7001
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "5368709120"
           image: redoubt:1
           imagePullPolicy: Always
           livenessProbe:
@@ -1415,6 +1440,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -1439,7 +1465,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: 4b8ade2c608f2825
+        redoubt.dev/spec-hash: 59efa937f7e21970
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -1521,6 +1547,10 @@ objects:
               value: $(POD_IP):7000
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):7001
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "5368709120"
           image: redoubt:1
           imagePullPolicy: Always
           livenessProbe:
@@ -1754,6 +1784,12 @@ status:
       status: "False"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Too few storage copies report the history window
+      observedGeneration: 1
+      reason: TooFewCopies
+      status: Unknown
+      type: HistoryWindow
+    - lastTransitionTime: 2026-01-02T03:04:05Z
       message: Creating storage (0 of 6 pods ready)
       observedGeneration: 1
       reason: Creating
@@ -1814,3 +1850,6 @@ status:
       group: 1
       zone: c
       state: starting
+  history:
+    window: 1d
+    message: too few storage copies report the history window

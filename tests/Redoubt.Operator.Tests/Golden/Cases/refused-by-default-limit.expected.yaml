@@ -59,6 +59,12 @@ status:
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Too few storage copies report the history window
+      observedGeneration: 1
+      reason: TooFewCopies
+      status: Unknown
+      type: HistoryWindow
+    - lastTransitionTime: 2026-01-02T03:04:05Z
       message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); set a limit of at least the request in spec.compute.resources and spec.storage.resources"
       observedGeneration: 1
       reason: LimitRange
@@ -75,3 +81,6 @@ status:
       group: 0
       zone: a
       state: starting
+  history:
+    window: 1d
+    message: too few storage copies report the history window

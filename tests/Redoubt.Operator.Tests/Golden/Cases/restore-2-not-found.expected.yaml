@@ -58,6 +58,12 @@ status:
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Too few storage copies report the history window
+      observedGeneration: 1
+      reason: TooFewCopies
+      status: Unknown
+      type: HistoryWindow
+    - lastTransitionTime: 2026-01-02T03:04:05Z
       message: 'The recovery target has not been found yet: s3://backups/old/: Access denied. The operator keeps retrying; fix the object store or spec.bootstrap.restore'
       observedGeneration: 1
       reason: RestoreFailed
@@ -74,3 +80,6 @@ status:
       group: 0
       zone: a
       state: starting
+  history:
+    window: 1d
+    message: too few storage copies report the history window

@@ -57,6 +57,12 @@ status:
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Too few storage copies report the history window
+      observedGeneration: 1
+      reason: TooFewCopies
+      status: Unknown
+      type: HistoryWindow
+    - lastTransitionTime: 2026-01-02T03:04:05Z
       message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
       observedGeneration: 1
       reason: RestoreDiffers
@@ -73,3 +79,6 @@ status:
       group: 0
       zone: a
       state: starting
+  history:
+    window: 1d
+    message: too few storage copies report the history window

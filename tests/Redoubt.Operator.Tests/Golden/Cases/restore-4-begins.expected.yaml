@@ -323,6 +323,7 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/default-history: "true"
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -346,7 +347,7 @@ objects:
     kind: Pod
     metadata:
       annotations:
-        redoubt.dev/spec-hash: aec0475e4314c358
+        redoubt.dev/spec-hash: 5db842015b38a60b
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -428,6 +429,10 @@ objects:
               value: $(POD_IP):7001
             - name: REDOUBT_RESTORE_FILE
               value: /etc/redoubt/restore/restore.json
+            - name: REDOUBT_HISTORY_WINDOW_MS
+              value: "86400000"
+            - name: REDOUBT_HISTORY_CEILING_BYTES
+              value: "2684354560"
           image: redoubt:1
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -678,6 +683,12 @@ status:
       status: "False"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Too few storage copies report the history window
+      observedGeneration: 1
+      reason: TooFewCopies
+      status: Unknown
+      type: HistoryWindow
+    - lastTransitionTime: 2026-01-02T03:04:05Z
       message: Creating storage (0 of 1 pod ready)
       observedGeneration: 1
       reason: Creating
@@ -699,3 +710,6 @@ status:
       group: 0
       zone: a
       state: starting
+  history:
+    window: 1d
+    message: too few storage copies report the history window

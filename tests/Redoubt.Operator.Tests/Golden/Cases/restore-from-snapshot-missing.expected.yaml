@@ -57,6 +57,12 @@ status:
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Too few storage copies report the history window
+      observedGeneration: 1
+      reason: TooFewCopies
+      status: Unknown
+      type: HistoryWindow
+    - lastTransitionTime: 2026-01-02T03:04:05Z
       message: 'There is no DatabaseSnapshot before in this namespace: create it, or set another name in spec.bootstrap.snapshot'
       observedGeneration: 1
       reason: RestoreFailed
@@ -73,3 +79,6 @@ status:
       group: 0
       zone: a
       state: starting
+  history:
+    window: 1d
+    message: too few storage copies report the history window
