@@ -6,4 +6,8 @@ namespace Redoubt.Tools.Bench.History;
 /// <param name="TableMiB">Of the table that is dropped.</param>
 /// <param name="WalMiB">WAL in the window that is listed and branched.</param>
 /// <param name="FillSeconds">How long pgbench fills the window before rates are measured.</param>
-internal sealed record HistoryBenchOptions(IReadOnlyList<string> Parts, int Rows, int TableMiB, int WalMiB, int FillSeconds);
+internal sealed record HistoryBenchOptions(IReadOnlyList<string> Parts, int Rows, int TableMiB, int WalMiB, int FillSeconds)
+{
+    /// <summary>The size limit at which a window of the default length is measured; null: a short window, which is full by age.</summary>
+    public int? WindowMiB { get; init; }
+}

@@ -1,10 +1,13 @@
 using System.Diagnostics;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
 using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.History;
 
 /// <summary>Commits and cold reads of a cluster with a full window, against one without a window.</summary>
-internal sealed class WindowBench(BenchOptions options, int fillSeconds, CancellationToken cancellation)
+internal sealed class WindowBench(BenchOptions options, int fillSeconds, int? limitMiB, CancellationToken cancellation)
 {
     private const int Clients = 16, HorizonAgeMs = 2_000, ShortestWindowSeconds = 60;
     private const string Peer = "no window";
@@ -13,14 +16,15 @@ internal sealed class WindowBench(BenchOptions options, int fillSeconds, Cancell
     {
         // Any cluster keeps a minute, which is as long as the window that a benchmark can fill.
         var none = options with { Tuning = new Dictionary<string, int> { ["REDOUBT_HORIZON_AGE_MS"] = HorizonAgeMs } };
-        int windowSeconds = Math.Max(ShortestWindowSeconds, fillSeconds);
-        var window = none with { History = Unlimited with { WindowMs = windowSeconds * 1000L } };
+        int windowSeconds = limitMiB is null ? Math.Max(ShortestWindowSeconds, fillSeconds) : (int)HistorySpec.DefaultLength.TotalSeconds;
+        var window = none with { History = new LocalHistorySpec(windowSeconds * 1000L, ((long?)limitMiB << 20) ?? Unlimited.MaxBytes) };
         await using var with = await BenchCluster.StartAsync(window, cancellation, suffix: "-window");
         await using var without = await BenchCluster.StartAsync(none, cancellation);
         List<BenchCluster> sides = [with, without];
 
         options.Say($"filling the window with {fillSeconds} s of pgbench on both sides");
         await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).InitializeAsync(options.Scale, cancellation)));
+        await (limitMiB is { } mib ? FillToLimitAsync(sides, mib) : Task.CompletedTask);
         await Task.WhenAll(sides.Select(side => side.SettleAsync(cancellation)));
         await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).TransactionsAsync(Clients, fillSeconds, cancellation)));
         await Task.WhenAll(sides.Select(side => side.CatchUpAsync(cancellation)));
@@ -31,13 +35,39 @@ internal sealed class WindowBench(BenchOptions options, int fillSeconds, Cancell
         }
 
         options.Say("commits and cold reads, in turns");
+        var before = (await with.StatusAsync()).History;
         var commits = await Turns.TakeAsync(sides, sides.Count, Runs, async (side, _) =>
             (await new PgBench(side.ConnectionString).TransactionsAsync(Clients, options.Seconds, cancellation)).Tps);
+        if (limitMiB is not null)
+        {
+            var after = (await with.StatusAsync()).History;
+            Require(after?.LimitedBy == HistoryLimits.Size, "The window has not stayed at its size limit");
+            report.Notes.Add($"Bulk writes have filled the window to its limit of {limitMiB} MiB. "
+                + $"During the commits, its start has moved from {before?.FromLsn} to {after!.FromLsn}.");
+        }
+
         var reads = await Turns.TakeAsync(sides, sides.Count, Runs, (side, _) => ReadColdAsync(side));
         report.Add($"commits with a full window, {Clients} clients", "tps", commits[0].Zip(commits[1]), Peer);
         report.Add("cold reads with a full window", "pages/s", reads[0].Zip(reads[1]), Peer);
         report.Notes.Add($"The window is {windowSeconds} s, and pgbench at scale {options.Scale} has filled {fillSeconds} s of it. "
             + $"The other side keeps {HorizonAgeMs / 1000} s. A cold read scans the accounts on a compute with an empty disk.");
+    }
+
+    /// <summary>Both sides take the same writes, until the window of the first one gives up its oldest history.</summary>
+    private async Task FillToLimitAsync(List<BenchCluster> sides, int mib)
+    {
+        const int RoundMiB = 16, SpareRounds = 16;
+        const string Round = """
+            CREATE TABLE IF NOT EXISTS filler (t text) WITH (autovacuum_enabled = off);
+            INSERT INTO filler SELECT repeat(md5(i::text), 32) FROM generate_series(1, 16000) i
+            """;
+        RequireFree(4L * mib * options.Copies, "--window-mib");
+        for (int round = 0; (await sides[0].StatusAsync()).History is var window && window?.LimitedBy != HistoryLimits.Size; round++)
+        {
+            Require(round < (mib / RoundMiB) + SpareRounds, $"The window does not reach its size limit ({window?.Message})");
+            await Task.WhenAll(sides.Select(side => BenchSql.ExecuteAsync(side.ConnectionString, Round, cancellation)));
+            await Task.WhenAll(sides.Select(side => side.CatchUpAsync(cancellation)));
+        }
     }
 
     private async Task<double> ReadColdAsync(BenchCluster side)
