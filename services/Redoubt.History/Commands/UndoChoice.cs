@@ -1,5 +1,6 @@
 using System.Globalization;
 using Redoubt.Control.History;
+using Redoubt.Control.Values;
 using Redoubt.History.Changes;
 using Redoubt.History.Listing;
 using Redoubt.History.Servers;
@@ -111,7 +112,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
 
         return entries.Count > 0 ? entries : throw new HistoryException(
             $"That period has no change of {request.Table} to undo; "
-            + $"\"{request.Advice($"history --table {PlainText.Argument(request.Table!)}")}\" lists its transactions.");
+            + $"\"{request.Advice($"history --table {UserText.ShellWord(request.Table!)}")}\" lists its transactions.");
     }
 
     /// <summary>The list takes a bare name for that table in every schema.</summary>

@@ -12,6 +12,9 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
     /// <summary><c>seen</c> is a row's own <c>xmin</c>, and <c>version</c> the oldest that it is proven to stand for.</summary>
     private const string Candidates = "pg_temp.redoubt_candidates";
 
+    /// <summary>The place of a version that only the stage has.</summary>
+    private const string Nowhere = "'(0,0)'::tid";
+
     /// <summary>The log is asked for each. The rows of further writers stay in conflict.</summary>
     private const int MostWriters = 1000;
 
@@ -67,7 +70,7 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
             INSERT INTO {Candidates} SELECT row_number() OVER (), tid, seen, seen, texts FROM (
               SELECT DISTINCT * FROM ({present}) p WHERE NOT EXISTS (SELECT FROM {changes.Stage} o WHERE o.tid = p.tid)
               UNION ALL
-              SELECT '(0,0)', origin, wanted FROM {changes.Stage}
+              SELECT {Nowhere}, origin, wanted FROM {changes.Stage}
               WHERE n <= {stage.Parts[^1].After} AND wanted IN (SELECT present FROM {_lost} s)) c;
             DELETE FROM {Candidates} WHERE seen IN (SELECT seen FROM {Candidates} EXCEPT SELECT version FROM {_lost} s
               EXCEPT (SELECT seen FROM {Candidates} GROUP BY seen ORDER BY count(*) DESC, seen DESC LIMIT {MostWriters}))
@@ -94,15 +97,15 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
         return await workspace.Session.RowsAsync($"SELECT DISTINCT version FROM {Candidates}", row => row.GetInt64(0), cancellation);
     }
 
-    /// <summary>Equal copies of different versions cannot be told apart, so they count only while none of them is missing.</summary>
+    /// <summary>Equal copies of different versions cannot be told apart, so they count only while the table has them all.</summary>
     private Task<int> StepBackAsync(long xmin, string sources, CancellationToken cancellation) => workspace.JoinAsync(
         $"""
         UPDATE {Candidates} t SET version = o.origin
-        FROM (SELECT id, texts, row_number() OVER w AS k, count(*) OVER w AS copies FROM {Candidates} WHERE version = {xmin}
-            WINDOW w AS (PARTITION BY texts)) c
+        FROM (SELECT id, texts, row_number() OVER w AS k, count(*) OVER w AS copies, bool_and(tid <> {Nowhere}) OVER w AS are_present
+            FROM {Candidates} WHERE version = {xmin} WINDOW w AS (PARTITION BY texts)) c
           JOIN (SELECT *, row_number() OVER w AS k, count(*) OVER w AS copies, min(origin) OVER w = max(origin) OVER w AS alike
             FROM ({sources}) o WINDOW w AS (PARTITION BY wanted)) o ON (c.texts, c.k) = (o.wanted, o.k)
-        WHERE t.id = c.id AND (c.copies = o.copies OR (o.alike AND c.copies < o.copies))
+        WHERE t.id = c.id AND CASE WHEN o.alike THEN c.copies <= o.copies ELSE c.copies = o.copies AND are_present END
         """,
         cancellation);
 }

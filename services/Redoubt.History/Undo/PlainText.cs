@@ -9,11 +9,6 @@ internal static class PlainText
     public static string Of(string text) =>
         text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString())) : text;
 
-    /// <summary>One word of a shell's command.</summary>
-    public static string Argument(string name) => name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '/' or ':')
-        ? name
-        : $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'";
-
     /// <summary>One word that an option reads as exactly this time.</summary>
     public static string Time(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture);

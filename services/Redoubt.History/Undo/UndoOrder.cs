@@ -1,4 +1,5 @@
 using Redoubt.Control.History;
+using Redoubt.Control.Values;
 using Redoubt.History.Changes;
 using Redoubt.History.Servers;
 using Redoubt.Wal;
@@ -43,7 +44,7 @@ internal sealed record UndoOrder(
         ];
         string which = Commits.Count > MostNamed && Request.Table is { } table
             ? $"--since {PlainText.Time(Commits.Min(commit => commit.Time))} --until {PlainText.Time(Commits.Max(commit => commit.Time))} "
-                + $"--table {PlainText.Argument(table)}{(Request.Database is { } name ? $" --database {PlainText.Argument(name)}" : "")}"
+                + $"--table {UserText.ShellWord(table)}{(Request.Database is { } name ? $" --database {UserText.ShellWord(name)}" : "")}"
             : string.Join(' ', Commits.Select(commit => commit.Xid));
         return Request.Advice($"undo {which} {string.Join(' ', flags.Where(flag => flag.IsGiven).Select(flag => flag.Name))}");
     }
@@ -54,7 +55,7 @@ internal sealed record UndoOrder(
     /// <param name="options">With a space before each.</param>
     public string Recovery(string kind, IEnumerable<string> names, string options = "")
     {
-        string words = string.Join(' ', names.Select(PlainText.Argument));
+        string words = string.Join(' ', names.Select(UserText.ShellWord));
         return $"run \"{Request.Advice($"recover {kind} {words} --before {Commits[0].Xid}{options}")}\"";
     }
 

@@ -7,7 +7,7 @@ internal sealed class TransactionsVerb() : PodVerb(OptionSets.History())
 {
     public override string Name => "history";
 
-    public override string Details => $"It reaches back about a minute, or as far as spec.history.window.\n{InPod}";
+    public override string Details => $"It reaches back as far as the history window; see kubectl redoubt status.\n{InPod}";
 
     public override IReadOnlyList<string> Examples => ["history shop --since '2 hours ago' --table orders --min-rows 1000"];
 

@@ -30,13 +30,20 @@ internal sealed record World(ImmutableList<(ulong Xid, ImmutableDictionary<int, 
         foreach (int identity in States.SelectMany(state => state.Rows.Keys).Distinct())
         {
             ModelRow? At(int step) => States[step].Rows.GetValueOrDefault(identity);
-            var changes = steps.Select(step => (Before: At(step - 1), After: At(step))).Where(change => change.Before != change.After);
-            List<ModelRow?> options = [At(States.Count - 1)];
-            foreach (var (before, after) in Net(changes))
+            List<ModelRow?> Options(IEnumerable<int> counted)
             {
-                options = [.. options.SelectMany(row => Reversed(row, before, after, byColumns ? xid : null).Concat(skips ? [row] : []))];
+                List<ModelRow?> rows = [At(States.Count - 1)];
+                foreach (var (before, after) in Net(counted.Where(i => At(i - 1) != At(i)).Select(i => (At(i - 1), At(i)))))
+                {
+                    rows = [.. rows.SelectMany(row => Reversed(row, before, after, byColumns ? xid : null).Concat(skips ? [row] : []))];
+                }
+
+                return rows;
             }
 
+            // An undo need not write a row whose values it would keep. That row is then no part of it.
+            bool IsWritten(int step) => At(step - 1)?.Text != At(step)?.Text || !commits.First(c => c.Xid == States[step].Xid).Undoes.Any();
+            List<ModelRow?> options = [.. Options(steps), .. Options(steps.Where(IsWritten))];
             results = results.SelectMany(
                 _ => options.Distinct(), (rows, row) => row is null ? rows.Remove(identity) : rows.SetItem(identity, row));
         }
