@@ -15,11 +15,6 @@ namespace Redoubt.Cli.Commands;
 /// <summary>Starts a local cluster, waits until it is ready and prints its URIs: the end of <c>up</c> and of every restore.</summary>
 internal static class ClusterStart
 {
-    private static readonly TimeSpan DegradedTimeout = TimeSpan.FromSeconds(20);
-
-    /// <summary>Counted from the last progress of a restore.</summary>
-    private static readonly TimeSpan ReadyDeadline = TimeSpan.FromMinutes(3);
-
     /// <summary>Starts a cluster that does not run, and waits until it is ready.</summary>
     public static async Task<int> StartAsync(
         ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation, Manifest? manifest = null)
@@ -105,22 +100,12 @@ internal static class ClusterStart
     private static async Task<ClusterStatus> WaitUntilReadyAsync(
         Func<Task<ClusterStatus?>> read, Func<string?> complaint, string remedy, CancellationToken cancellation)
     {
-        var clock = Stopwatch.StartNew();
-        var (lines, started) = (new StartProgress(), Stopwatch.StartNew());
-        var restore = new SeedingWatch();
+        var (lines, watch, started) = (new StartProgress(), new StartWatch(), Stopwatch.StartNew());
         string? said = null;
-        while (clock.Elapsed < ReadyDeadline)
+        while (!watch.IsOverdue)
         {
             var status = await read();
-            if (status is not null && restore.HasAdvanced(status))
-            {
-                clock.Restart();
-            }
-
-            // All processes; after a while, or when the others cannot start, those that there are.
-            if (status is { Phase: ClusterPhases.Ready or ClusterPhases.Sleeping }
-                || status is { Processes: [{ State: ProcessStates.AwaitingCutover }, ..] }
-                || (status is { Phase: ClusterPhases.Degraded } && (clock.Elapsed > DegradedTimeout || IsSettled(status))))
+            if (watch.IsComplete(status, started.Elapsed))
             {
                 return status;
             }
@@ -149,14 +134,8 @@ internal static class ClusterStart
         }
 
         throw new CliException(
-            $"The cluster was not ready within {ReadyDeadline.TotalMinutes:0} minutes{(said is null ? "" : $": {said}")}; {remedy}");
+            $"The cluster was not ready within {StartWatch.Deadline.TotalMinutes:0} minutes{(said is null ? "" : $": {said}")}; {remedy}");
     }
-
-    /// <summary>Whether some processes have failed or lack a standby, and all others are ready: waiting longer changes nothing.</summary>
-    private static bool IsSettled(ClusterStatus status) =>
-        (status.Processes.Any(p => p.State == ProcessStates.Failed || p.StandbyProblem is not null)
-            || status.Incomplete is [{ Lost: true }, ..])
-        && status.Processes.All(p => p.State is ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed);
 
     private static string ReadFrom(string file, long offset)
     {
