@@ -208,7 +208,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
                     _ = await OldServer.LookAsync(run, database, source, run.Record.HasReverse, cancellation);
                     if (await HasLateWritesAsync(database, source, cancellation))
                     {
-                        run.Warn(SourceWrites.Warning(database.Name), isUrgent: true);
+                        LateWrites.Add(run, database);
                     }
 
                     await run.SaveAsync(cancellation);

@@ -43,4 +43,10 @@ internal sealed class DatabaseRecord
 
     /// <summary><see cref="SourceWrites.FilesAsync"/> at that time.</summary>
     public long? Files { get; set; }
+
+    /// <summary>True once the old server took a write after the cutover, to a large object or to a table that is not known.</summary>
+    public bool? HasLateWrite { get; set; }
+
+    /// <summary>The old server's tables that took a write after the cutover. The list is replaced, never changed.</summary>
+    public List<string>? LateTables { get; set; }
 }

@@ -170,12 +170,12 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
 
     /// <summary>It is recorded with the next save. The list is replaced, because the report reads it at any time.</summary>
     /// <param name="sentence">For the user.</param>
-    /// <param name="isUrgent">It is about data, so that no number of others may crowd it out.</param>
+    /// <param name="isUrgent">It is about data, so that no number of others may crowd it out. The caller bounds these.</param>
     public void Warn(string sentence, bool isUrgent = false)
     {
         lock (_warning)
         {
-            if (Record.Warnings.Count < (isUrgent ? 2 : 1) * MostWarnings && !Record.Warnings.Contains(sentence))
+            if ((isUrgent || Record.Warnings.Count < MostWarnings) && !Record.Warnings.Contains(sentence))
             {
                 Record.Warnings = [.. Record.Warnings, sentence];
             }

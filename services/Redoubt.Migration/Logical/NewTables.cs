@@ -94,7 +94,7 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
             if (await source.ScalarAsync<bool>(IsSmall, cancellation, table) && await IsEqualAsync(table, cancellation))
             {
                 found.Add(table);
-                run.Record.Warnings = run.Record.Warnings.FindAll(warning => warning != SourceWrites.Warning(database.Name, table));
+                LateWrites.Remove(run, database, table);
                 await run.SaveAsync(cancellation);
             }
         }

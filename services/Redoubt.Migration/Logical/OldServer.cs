@@ -35,8 +35,8 @@ internal static class OldServer
         ImportRun run, DatabaseRecord database, NpgsqlConnection old, CancellationToken cancellation)
     {
         const string Subject = "late writes";
-        var unlogged = (await TableCopy.ListAsync(old, TableCopy.Unlogged, cancellation)).Select(table => (string?)table.Name);
-        if (unlogged.Append(null).Any(table => run.Record.Warnings.Contains(SourceWrites.Warning(database.Name, table)))
+        var unlogged = (await TableCopy.ListAsync(old, TableCopy.Unlogged, cancellation)).Select(table => table.Name);
+        if ((LateWrites.HasUnlocated(run, database) || unlogged.Intersect(database.LateTables ?? []).Any())
             && !run.Skips.Has(database.Name, Subject))
         {
             const string Problem = "The old server may have late writes to large objects or unlogged tables, which would be replaced.";
@@ -44,33 +44,31 @@ internal static class OldServer
         }
     }
 
-    /// <summary>Warns of the writes since the last look.</summary>
+    /// <summary>Records the writes since the last look.</summary>
     /// <returns>Whether the record has changed.</returns>
     public static async Task<bool> LookAsync(
         ImportRun run, DatabaseRecord database, NpgsqlConnection old, bool follows, CancellationToken cancellation)
     {
-        var before = (run.Record.Warnings, database.Writes, database.Files);
-        string warning = SourceWrites.Warning(database.Name);
+        var before = (database.HasLateWrite, database.LateTables, database.Writes, database.Files);
         if (follows && run.Record.IsReversed && !database.TargetLock.Exists(Holds.IsOfConnect))
         {
             await Fence.ExtendAsync(old, cancellation);
         }
 
-        var tables = await Fence.WrittenAsync(old, cancellation);
-        tables?.ForEach(table => run.Warn(SourceWrites.Warning(database.Name, table), isUrgent: true));
-        if (!run.Record.Warnings.Contains(warning))
+        LateWrites.Add(run, database, await Fence.WrittenAsync(old, cancellation) ?? []);
+        if (!LateWrites.HasUnlocated(run, database))
         {
             long writes = follows ? await SourceWrites.CountLargeObjectsAsync(old, cancellation)
                 : await SourceWrites.CountAsync(old, cancellation);
             long? files = follows ? null : await SourceWrites.FilesAsync(old, cancellation);
             if (SourceWrites.HasGrown(database.Writes, writes) || (database.Files ?? files) != files)
             {
-                run.Warn(warning, isUrgent: true);
+                LateWrites.Add(run, database);
             }
 
             (database.Writes, database.Files) = (writes, files);
         }
 
-        return before != (run.Record.Warnings, database.Writes, database.Files);
+        return before != (database.HasLateWrite, database.LateTables, database.Writes, database.Files);
     }
 }

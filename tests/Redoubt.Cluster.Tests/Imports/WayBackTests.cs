@@ -89,6 +89,31 @@ public sealed class WayBackTests
     }
 
     [Theory]
+    [InlineData("INSERT INTO carts VALUES (1)", "carts")]
+    [InlineData("SELECT lo_create(0), pg_stat_force_next_flush()", "pg_largeobject_metadata")]
+    public async Task A_late_write_survives_a_rollback_and_a_cancel_after_any_number_of_warnings(string write, string table)
+    {
+        const string UnderManyNames = """
+            DO $$ BEGIN FOR i IN 1..250 LOOP
+              EXECUTE format('ALTER TABLE t RENAME TO t%s; DELETE FROM t%1$s; ALTER TABLE t%1$s RENAME TO t', i);
+            END LOOP; END $$
+            """;
+        await using var import = await StockImport.StartAsync(17);
+        await import.Other.ExecuteAsync("CREATE TABLE t (id int PRIMARY KEY); CREATE UNLOGGED TABLE carts (n int)");
+        import.Change(order => order with { Reverse = true });
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
+        await import.Other.ExecuteAsync($"BEGIN READ WRITE; {UnderManyNames}; COMMIT");
+        await import.WarningAsync("took a write");
+        await import.Other.ExecuteAsync($"BEGIN READ WRITE; {write}; COMMIT");
+
+        Assert.EndsWith("--skip 'postgres:late writes'", await import.RefusalAsync(ImportGoal.Rollback), StringComparison.Ordinal);
+        var report = await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Complete);
+        Assert.Contains(report.Warnings!, warning => warning.Contains("late writes", StringComparison.Ordinal));
+        Assert.InRange(report.Warnings!.Count, 100, 110);
+        Assert.Equal(1, await import.Other.QueryAsync<long>($"SELECT count(*) FROM {table}"));
+    }
+
+    [Theory]
     [InlineData(true, ImportPhases.Reversing)]
     [InlineData(false, ImportPhases.Complete)]
     public async Task Clients_follow_a_list_of_hosts_and_a_late_write_fails_or_is_reported(bool reverse, string phase)
