@@ -769,7 +769,7 @@ internal sealed class PrimaryLife(
             sleeper.Started(clock);
             _sampler = new LoadSampler(
                 options, _files, new AgentLogin(_files, options.Port, _names!), settings.InForce,
-                [.. segments.Select(s => s.Process).Distinct()], isPrimary: true, logger, sleeper.SleptMinute);
+                [.. segments.Select(s => s.Process).Distinct()], _server.Pid, isPrimary: true, logger, sleeper.SleptMinute);
             sleeper.SleptMinute = null;
             _idle = new IdleWatch(sleeper, _gateways, _files, login, _server.Pid, Obstacle, WriteCheckpointAsync).RunAsync(_watchingIdle.Token);
 

@@ -149,7 +149,8 @@ internal sealed class ReplicaLife(
             Purpose?.Serve(login);
             logger.ReplicaReady(_server.Pid, options.Port, _clock.TotalMs, _clock.ToString());
             _sampler = Purpose is not null ? null : new LoadSampler(
-                options, _files, new AgentLogin(_files, options.Port, _names!), settings.InForce, processes, options.Follow is not null, logger);
+                options, _files, new AgentLogin(_files, options.Port, _names!), settings.InForce, processes, _server.Pid,
+                options.Follow is not null, logger);
             if (Purpose is null && options.AsOf is null)
             {
                 _ = _source!.ConnectAsync(ConnectAfter); // a promotion takes the streams along

@@ -61,7 +61,7 @@ public sealed class PostgresMetrics
     /// Schema of the extension, where only superusers can put anything in its place: PostgreSQL lets whoever began as a superuser become one again, so no
     /// function of somebody else may run here.
     /// </summary>
-    private const string StatementsSchema = """
+    internal const string StatementsSchema = """
         SELECT quote_ident(n.nspname)
           FROM pg_extension e JOIN pg_namespace n ON n.oid = e.extnamespace JOIN pg_database d ON d.datname = current_database()
           JOIN pg_roles o ON o.oid = CASE n.nspowner WHEN 'pg_database_owner'::regrole THEN d.datdba ELSE n.nspowner END

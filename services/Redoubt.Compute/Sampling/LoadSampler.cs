@@ -14,6 +14,7 @@ internal sealed class LoadSampler : IAsyncDisposable
     private readonly ServerFiles _files;
     private readonly AgentLogin _login;
     private readonly LoadSender _sender;
+    private readonly CounterReader _counters;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
@@ -28,15 +29,16 @@ internal sealed class LoadSampler : IAsyncDisposable
     private Task? _sent;
     private int _failures;
     private long _second, _connectAt, _sentAt;
-    private bool _hasNews = true;
+    private bool _hasNews = true, _wasActive, _wasFull;
 
     /// <summary>Begins to sample, or to tell storage that sampling is off.</summary>
     /// <remarks>A wake passes the <see cref="LastMinute"/> before its sleep, so that many wakes in a minute make one file.</remarks>
     public LoadSampler(
         ComputeOptions options, ServerFiles files, AgentLogin login, IReadOnlyDictionary<string, string> parameters,
-        IReadOnlyList<StorageProcess> storage, bool isPrimary, ILogger logger, MinuteBuilder? slept = null)
+        IReadOnlyList<StorageProcess> storage, int postmaster, bool isPrimary, ILogger logger, MinuteBuilder? slept = null)
     {
         (_files, _login, _logger, _sender) = (files, login, logger, new LoadSender(storage, options.Volume, logger));
+        _counters = new CounterReader(postmaster);
         _second = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 1;
         _run = new Run(options.Name, NewId(), _second + 1, isPrimary, (int)options.LoadHistory.TotalMinutes);
         (_minute, _hasWoken) = (new MinuteBuilder(_run, _run.Began / 60), slept is not null);
@@ -194,7 +196,10 @@ internal sealed class LoadSampler : IAsyncDisposable
     private async Task SampleAsync(SamplingSession session, CancellationToken stop)
     {
         var (rows, hasRoom, lacksQueryIds) = await session.SampleAsync(stop).ConfigureAwait(false);
-        _hasNews |= await _minute.AddAsync((int)(_second % 60), rows, session, stop).ConfigureAwait(false);
+        bool isActive = await _minute.AddAsync((int)(_second % 60), rows, session, stop).ConfigureAwait(false);
+
+        // That a wait has ended is news too.
+        (_hasNews, _wasActive) = (_hasNews || isActive || _wasActive, isActive);
         _minute.Limits |= lacksQueryIds ? SampleLimits.NoQueryIds : SampleLimits.None;
         if (!hasRoom)
         {
@@ -206,6 +211,12 @@ internal sealed class LoadSampler : IAsyncDisposable
         if (rows.Exists(MayWaitForSessions) && await session.IsInTheWayAsync(stop).ConfigureAwait(false))
         {
             Close();
+        }
+        else if (await _counters.ReadIfDueAsync(session, (int)(_second % 60), isActive, stop).ConfigureAwait(false) is { } reading)
+        {
+            bool isFull = reading.Connections >= reading.ConnectionLimit;
+            (_hasNews, _wasFull) = (_hasNews || isFull != _wasFull, isFull);
+            _minute.Readings.Add(reading);
         }
     }
 

@@ -31,6 +31,8 @@ internal sealed class MinuteBuilder(Run run, long number)
 
     public SampleLimits Limits { get; set; }
 
+    public List<Reading> Readings { get; } = [];
+
     /// <summary>Adds the sample of a second.</summary>
     /// <returns>Whether any session was active.</returns>
     public async Task<bool> AddAsync(int second, List<SessionRow> sample, SamplingSession session, CancellationToken stop)
@@ -71,8 +73,15 @@ internal sealed class MinuteBuilder(Run run, long number)
     }
 
     /// <summary>The minute so far. It shares its lists with this builder.</summary>
-    public Minute Build() =>
-        new(run, number) { Sampled = _sampled, Limits = Limits, EndSecond = EndSecond, Activities = _activities, LockWaits = _lockWaits };
+    public Minute Build() => new(run, number)
+    {
+        Sampled = _sampled,
+        Limits = Limits,
+        EndSecond = EndSecond,
+        Activities = _activities,
+        LockWaits = _lockWaits,
+        Readings = Readings,
+    };
 
     private async Task NameDatabasesAsync(List<SessionRow> rows, SamplingSession session, CancellationToken stop)
     {
@@ -98,9 +107,9 @@ internal sealed class MinuteBuilder(Run run, long number)
         // A statement that failed may have its quotes anywhere. A fast-path call leaves the text of an earlier statement.
         string text = row.State switch
         {
-            "disabled" => "(not tracked)",
-            "idle in transaction (aborted)" => "(failed statement)",
-            "fastpath function call" => "(function call)",
+            "disabled" => UnknownStatements.Untracked,
+            "idle in transaction (aborted)" => UnknownStatements.Failed,
+            "fastpath function call" => UnknownStatements.FunctionCall,
             _ => row.Query,
         };
         if (!_statements.TryGetValue((row.DatabaseId, text), out var term))

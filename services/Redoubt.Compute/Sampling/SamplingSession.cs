@@ -35,6 +35,9 @@ internal sealed class SamplingSession : IDisposable
 
     private SamplingSession(SimpleSession session) => _session = session;
 
+    /// <summary>Its transactions since it was opened.</summary>
+    public long Commits { get; private set; }
+
     /// <summary>Logs in; see <see cref="KeptSession.IsFailure"/>.</summary>
     public static async Task<SamplingSession> OpenAsync(ServerFiles files, AgentLogin login, bool isWalSender, CancellationToken stop)
     {
@@ -79,7 +82,7 @@ internal sealed class SamplingSession : IDisposable
     /// <summary>The processes that are not idle, and whether the session may keep its slot.</summary>
     public async Task<(List<SessionRow> Rows, bool HasRoom, bool LacksQueryIds)> SampleAsync(CancellationToken stop)
     {
-        var results = await _session.QueryAsync("EXECUTE sessions(NULL); EXECUTE server", stop).ConfigureAwait(false);
+        var results = await QueryAsync("EXECUTE sessions(NULL); EXECUTE server", stop).ConfigureAwait(false);
         return (results[0].ConvertAll(row => new SessionRow(row)), results[1][0][0] == "t", results[1][0][1] == "t");
     }
 
@@ -94,16 +97,23 @@ internal sealed class SamplingSession : IDisposable
 
     /// <summary>The databases by OID.</summary>
     public async Task<Dictionary<string, (string Name, bool IsLatin1)>> DatabasesAsync(CancellationToken stop) =>
-        (await _session.QueryAsync(Databases, stop).ConfigureAwait(false))[0].ToDictionary(row => row[0]!, row => (row[1]!, row[2] == "t"));
+        (await QueryAsync(Databases, stop).ConfigureAwait(false))[0].ToDictionary(row => row[0]!, row => (row[1]!, row[2] == "t"));
 
     /// <summary>Whether somebody waits for the sessions of this one's database to end.</summary>
     public async Task<bool> IsInTheWayAsync(CancellationToken stop) =>
-        (await _session.QueryAsync(Wanted, stop).ConfigureAwait(false))[0].Count > 0;
+        (await QueryAsync(Wanted, stop).ConfigureAwait(false))[0].Count > 0;
+
+    /// <summary>Runs statements as one transaction; see <see cref="SimpleSession.QueryAsync"/>.</summary>
+    public Task<List<List<string?[]>>> QueryAsync(string sql, CancellationToken stop)
+    {
+        Commits++;
+        return _session.QueryAsync(sql, stop);
+    }
 
     public void Dispose() => _session.Dispose();
 
     private static int Pid(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
     private async Task<List<string?[]>> ExecuteAsync(string name, IEnumerable<int> pids, CancellationToken stop) =>
-        (await _session.QueryAsync($"EXECUTE {name}('{{{string.Join(',', pids)}}}')", stop).ConfigureAwait(false))[0];
+        (await QueryAsync($"EXECUTE {name}('{{{string.Join(',', pids)}}}')", stop).ConfigureAwait(false))[0];
 }

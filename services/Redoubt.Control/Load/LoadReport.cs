@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Load;
 
-/// <summary>The load of a range of time. Every figure is in average active sessions.</summary>
+/// <summary>The load of a range of time. Its unit is average active sessions.</summary>
 public sealed record LoadReport
 {
     /// <summary>The start of the first point.</summary>
@@ -38,4 +38,10 @@ public sealed record LoadReport
 
     /// <summary>A sentence for each thing that the report lacks.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
+
+    /// <summary>Commits, connections, CPU time and cache hits; null from storage of release 0.3.0.</summary>
+    public LoadMetrics? Metrics { get; init; }
+
+    /// <summary>What the computes do now; null when the range has an end, and from storage of release 0.3.0.</summary>
+    public IReadOnlyList<LatestSample>? Latest { get; init; }
 }

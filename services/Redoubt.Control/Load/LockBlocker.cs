@@ -18,8 +18,11 @@ public sealed record LockBlocker
     /// <summary>Its current or last statement, without literals.</summary>
     public required string Query { get; init; }
 
-    /// <summary>The statement that waited, without literals.</summary>
+    /// <summary>The statement that waited most, without literals.</summary>
     public required string BlockedQuery { get; init; }
+
+    /// <summary>The other statements that waited, the longest first; at most ten. Null when there are none.</summary>
+    public IReadOnlyList<string>? AlsoBlocked { get; init; }
 
     /// <summary>The time that sessions waited for it, added up.</summary>
     public required double WaitedSeconds { get; init; }

@@ -6,4 +6,8 @@ namespace Redoubt.Control.Load;
 /// <param name="Database">Where it ran.</param>
 /// <param name="Average">Average active sessions over the range.</param>
 /// <param name="Waits">Their split by the waits' plain names.</param>
-public sealed record QueryLoad(string Text, string? QueryId, string Database, double Average, IReadOnlyDictionary<string, double> Waits);
+public sealed record QueryLoad(string Text, string? QueryId, string Database, double Average, IReadOnlyDictionary<string, double> Waits)
+{
+    /// <summary>Null when <c>pg_stat_statements</c> has counted none.</summary>
+    public QueryCalls? Calls { get; init; }
+}

@@ -36,6 +36,7 @@ internal static class LoadBody
             }
         }
 
+        CounterSection.Write(writer, minutes, Id);
         using var body = new MemoryStream();
         using var table = new BinaryWriter(body);
         table.Write7BitEncodedInt(terms.Count - 1);
@@ -69,7 +70,8 @@ internal static class LoadBody
         {
             terms = [Term.Other, .. Many(() => new Term(reader.ReadString(), reader.ReadString(), reader.Read7BitEncodedInt64()))];
             var runs = Many(() => new Run(reader.ReadString(), reader.ReadUInt64(), Large(), Below(2) == 1, Below(int.MaxValue)));
-            return Many(() => ReadMinute(reader.ReadUInt64() & ((1UL << 60) - 1), runs[Below(runs.Length)]));
+            var minutes = Many(() => ReadMinute(reader.ReadUInt64() & ((1UL << 60) - 1), runs[Below(runs.Length)]));
+            return CounterSection.Read(reader, minutes, terms);
         }
         catch (Exception e) when (e is IOException or FormatException)
         {

@@ -3,10 +3,10 @@ using Redoubt.Load.Samples;
 
 namespace Redoubt.Load.Reports;
 
-/// <summary>Adds up the waits for each blocker.</summary>
+/// <summary>Adds up the waits for each blocker: a session with one state and statement, whatever it has blocked.</summary>
 internal sealed class BlockerSums
 {
-    private const int Shown = 20;
+    private const int Shown = 20, MostAlsoBlocked = 10;
 
     /// <summary>More sessions than this that did the same are shown as one.</summary>
     private const int MostAlike = 3;
@@ -17,38 +17,47 @@ internal sealed class BlockerSums
     /// <param name="start">That minute's, in Unix seconds.</param>
     public void Add(LockWait wait, long start)
     {
-        var sum = new Sum(wait.Count, start + wait.First, start + wait.Last + 1);
+        var sum = new Sum(wait.Blocker.Pid, wait.Blocker.Blocked, wait.Count, start + wait.First, start + wait.Last + 1);
         _sums[wait.Blocker] = _sums.TryGetValue(wait.Blocker, out var before) ? before.Plus(sum) : sum;
     }
 
-    public List<LockBlocker> Longest() =>
+    public static LockBlocker Describe(Blocker blocker, long seconds, long from, long to) => new()
+    {
+        Pid = blocker.Pid,
+        User = blocker.User.Text,
+        Application = blocker.Application.Text,
+        State = blocker.State.Text,
+        Query = blocker.Query.Text,
+        BlockedQuery = blocker.Blocked.Text,
+        WaitedSeconds = seconds,
+        From = DateTimeOffset.FromUnixTimeSeconds(from),
+        To = DateTimeOffset.FromUnixTimeSeconds(to),
+    };
+
+    public List<LockBlocker> Longest(QueryNames names) =>
     [
-        .. _sums.GroupBy(s => s.Key with { Pid = 0 }).SelectMany(Join).OrderByDescending(s => s.Value.Seconds).Take(Shown)
-            .Select(s => new LockBlocker
+        .. _sums.GroupBy(s => s.Key with { Pid = 0, Query = names.NameOf(s.Key.Query), Blocked = Term.Other }, s => s.Value)
+            .SelectMany(BySession).OrderByDescending(Seconds).Take(Shown).Select(sums =>
             {
-                Pid = s.Key.Pid,
-                User = s.Key.User.Text,
-                Application = s.Key.Application.Text,
-                State = s.Key.State.Text,
-                Query = s.Key.Query.Text,
-                BlockedQuery = s.Key.Blocked.Text,
-                WaitedSeconds = s.Value.Seconds,
-                From = DateTimeOffset.FromUnixTimeSeconds(s.Value.From),
-                To = DateTimeOffset.FromUnixTimeSeconds(s.Value.To),
+                var blocked = sums.GroupBy(s => names.NameOf(s.Blocked)).OrderByDescending(Seconds).Select(same => same.Key).ToList();
+                return Describe(sums.Key with { Blocked = blocked[0] }, Seconds(sums), sums.Min(s => s.From), sums.Max(s => s.To)) with
+                {
+                    AlsoBlocked = blocked.Count == 1 ? null : [.. blocked.Skip(1).Take(MostAlsoBlocked).Select(query => query.Text)],
+                };
             }),
     ];
 
+    private static long Seconds(IEnumerable<Sum> sums) => sums.Sum(s => s.Seconds);
+
     /// <summary>A session that accounts for a third of the waits of its like keeps its own entry.</summary>
-    private static IEnumerable<KeyValuePair<Blocker, Sum>> Join(IGrouping<Blocker, KeyValuePair<Blocker, Sum>> alike)
+    private static IEnumerable<IGrouping<Blocker, Sum>> BySession(IGrouping<Blocker, Sum> alike)
     {
-        var (count, total) = (alike.Count(), alike.Sum(s => s.Value.Seconds));
-        return count <= MostAlike ? alike
-            : alike.GroupBy(s => s.Value.Seconds * MostAlike >= total ? s.Key : alike.Key, s => s.Value)
-                .Select(same => KeyValuePair.Create(same.Key, same.Aggregate((a, b) => a.Plus(b))));
+        var (sessions, total) = (alike.AggregateBy(s => s.Pid, 0L, (seconds, s) => seconds + s.Seconds).ToDictionary(), Seconds(alike));
+        return alike.GroupBy(s => alike.Key with { Pid = sessions.Count <= MostAlike || sessions[s.Pid] * MostAlike >= total ? s.Pid : 0 });
     }
 
-    private readonly record struct Sum(long Seconds, long From, long To)
+    private readonly record struct Sum(int Pid, Term Blocked, long Seconds, long From, long To)
     {
-        public Sum Plus(Sum other) => new(Seconds + other.Seconds, Math.Min(From, other.From), Math.Max(To, other.To));
+        public Sum Plus(Sum other) => new(Pid, Blocked, Seconds + other.Seconds, Math.Min(From, other.From), Math.Max(To, other.To));
     }
 }

@@ -26,6 +26,9 @@ internal sealed class ReportBuilder
     private readonly SortedSet<string> _instances = new(StringComparer.Ordinal);
     private readonly Timeline _timeline = new();
     private readonly BlockerSums _blockers = new();
+    private readonly QueryNames _names = new();
+    private readonly MetricSums _metrics;
+    private readonly LatestSamples? _latest;
     private SampleLimits _limits;
 
     /// <param name="query">What is asked.</param>
@@ -39,13 +42,15 @@ internal sealed class ReportBuilder
         (_query, _now, _from, _to) = (query, now, from / unit * unit, Math.Min(Divide(to, unit) * unit, Math.Max(to, now)));
         long least = Math.Max(unit, Divide(_to - _from, points));
         _step = least <= Steps[^1] ? Array.Find(Steps, step => step >= least) : Divide(least, Day) * Day;
+        (_metrics, _latest) = (new MetricSums(_from, _to, now, _step, hasSeconds), query.To is null ? new LatestSamples(now) : null);
     }
 
-    /// <summary>Takes the one version of a minute. One outside the range only explains gaps.</summary>
+    /// <summary>Takes the one version of each minute, in the order of time. One outside the range only explains gaps.</summary>
     public void Add(Minute minute)
     {
         bool isChosen = _query.Instance is null || _query.Instance == minute.Run.Instance;
-        if (_query.Instance is null ? minute.Run.IsPrimary : isChosen)
+        bool leads = _query.Instance is null ? minute.Run.IsPrimary : isChosen;
+        if (leads)
         {
             _timeline.Add(minute);
         }
@@ -67,6 +72,8 @@ internal sealed class ReportBuilder
             _limits |= minute.Limits;
             _sampled[start] = _sampled.GetValueOrDefault(start) | (minute.Sampled & inRange);
             Count(minute, start);
+            _metrics.Add(minute, leads);
+            _latest?.Add(minute);
         }
     }
 
@@ -85,9 +92,10 @@ internal sealed class ReportBuilder
         }
 
         double all = Math.Max(1, seconds.Sum());
-        var bands = Largest(_series).Take(ShownSeries).Select(t => Band(t.Term.Text, [t])).ToList();
-        var rest = Largest(_series).Skip(ShownSeries).Concat(_series.Values.Where(t => t.Term.Equals(Term.Other))).ToList();
-        var total = Band("", [.. _series.Values]);
+        var series = Tally.Merge(_series.Values, _names.NameOf);
+        var bands = Largest(series).Take(ShownSeries).Select(t => Band(t.Term.Text, [t])).ToList();
+        var rest = Largest(series).Skip(ShownSeries).Concat(series.Where(t => t.Term.Equals(Term.Other))).ToList();
+        var total = Band("", series);
         string[] waits = [.. _waits.OrderBy(w => w.Value).Select(w => w.Key.Text)];
         return new LoadReport
         {
@@ -98,11 +106,13 @@ internal sealed class ReportBuilder
             Average = total.Average,
             Total = total.Values,
             Series = rest.Count == 0 ? bands : [.. bands, Band(Term.Other.Text, rest) with { IsOther = true }],
-            Queries = [.. Largest(_queries).Take(ShownQueries).Select(Statement)],
-            Blockers = _blockers.Longest(),
+            Queries = [.. Largest(Tally.Merge(_queries.Values, _names.NameOf)).Take(ShownQueries).Select(Statement)],
+            Blockers = _blockers.Longest(_names),
             Gaps = _timeline.Gaps(_from, _to, _now),
             Instances = [.. _instances],
             Warnings = [.. warnings, .. Warnings()],
+            Metrics = _metrics.Build(),
+            Latest = _latest?.Build(),
         };
 
         LoadSeries Band(string name, List<Tally> tallies)
@@ -114,16 +124,19 @@ internal sealed class ReportBuilder
         }
 
         QueryLoad Statement(Tally tally) => new(
-            tally.Term.Text, tally.Term.QueryId == 0 ? null : tally.Term.QueryId.ToString(CultureInfo.InvariantCulture),
+            tally.Term.Text, _names.IdOf(tally.Term) is not 0 and var id ? id.ToString(CultureInfo.InvariantCulture) : null,
             tally.Term.Database, tally.Total / all,
             tally.Parts.GroupBy(p => waits[p.Number], p => p.Count).OrderByDescending(w => w.Sum())
-                .ToDictionary(w => w.Key, w => w.Sum() / all));
+                .ToDictionary(w => w.Key, w => w.Sum() / all))
+        {
+            Calls = _metrics.CallsOf(tally.Term, _names),
+        };
     }
 
     private static long Divide(long length, long unit) => (length + unit - 1) / unit;
 
-    private static IEnumerable<Tally> Largest(Dictionary<Term, Tally> tallies) =>
-        tallies.Values.Where(t => !t.Term.Equals(Term.Other)).OrderByDescending(t => t.Total);
+    private static IEnumerable<Tally> Largest(List<Tally> tallies) =>
+        tallies.Where(t => !t.Term.Equals(Term.Other)).OrderByDescending(t => t.Total);
 
     private void Count(Minute minute, long start)
     {
@@ -144,11 +157,12 @@ internal sealed class ReportBuilder
             Tally.Of(_series, term).Add((int)((start + a.Second - _from) / _step), a.Count);
             var statement = Tally.Of(_queries, a.Query);
             statement.Add(_waits.TryGetValue(a.Wait, out int wait) ? wait : _waits[a.Wait] = _waits.Count, a.Count);
-            statement.Term.QueryId = statement.Term.QueryId == 0 ? a.Query.QueryId : statement.Term.QueryId;
+            _names.Learn(a.Query);
         }
 
         foreach (var wait in minute.LockWaits.Where(w => start + w.First >= _from && start + w.First < _to))
         {
+            _names.Learn(wait.Blocker.Query);
             _blockers.Add(wait, start);
         }
     }

@@ -19,6 +19,17 @@ internal sealed class Tally(Term term)
     public static Tally Of(Dictionary<Term, Tally> tallies, Term term) =>
         tallies.TryGetValue(term, out var tally) ? tally : tallies[term] = new Tally(term);
 
+    /// <summary>One tally for all terms that have the same name.</summary>
+    public static List<Tally> Merge(IEnumerable<Tally> tallies, Func<Term, Term> nameOf) =>
+    [
+        .. tallies.GroupBy(tally => nameOf(tally.Term), (name, same) =>
+        {
+            var sum = new Tally(name) { Total = same.Sum(tally => tally.Total) };
+            sum.Parts.AddRange(same.SelectMany(tally => tally.Parts));
+            return sum;
+        }),
+    ];
+
     public void Add(int number, int count)
     {
         Total += count;

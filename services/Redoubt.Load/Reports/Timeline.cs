@@ -11,7 +11,7 @@ internal sealed class Timeline
     private const int ShortestGap = 3;
 
     /// <summary>The newest samples are still with the agent for so long.</summary>
-    private const int UnsentSeconds = 20;
+    public const int UnsentSeconds = 20;
 
     /// <summary>A longer pause between two computes is no switchover, and one after a failure is no failover.</summary>
     private const int LongestSwitchover = 120, LongestFailover = 600;

@@ -39,6 +39,7 @@ internal static class Folding
                         keepsSeconds ? a.Second : 0, wait(a.Wait), query(a.Query), user(a.User), application(a.Application), a.Count)),
                     rows),
                 LockWaits = Trim(minute.LockWaits.Select(w => w with { Blocker = Rename(w.Blocker) }), rows / 8, keepsSeconds),
+                Readings = Trim(minute.Readings, rows / 4, keepsSeconds),
             }),
         ];
 
@@ -94,6 +95,9 @@ internal static class Folding
 
         return [.. sums.Select(s => s.Key with { Count = (int)s.Value })];
     }
+
+    private static List<Reading> Trim(IReadOnlyList<Reading> readings, int statements, bool keepsSeconds) =>
+        [.. (keepsSeconds || readings.Count == 0 ? readings : [Reading.Sum(readings)]).Select(reading => reading.Trim(statements))];
 
     private static List<LockWait> Trim(IEnumerable<LockWait> waits, int rows, bool keepsSeconds) =>
     [

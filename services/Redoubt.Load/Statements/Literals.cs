@@ -55,7 +55,7 @@ public static class Literals
                 kept.Add(token with { Text = SqlToken.Literal });
                 i = tokens.FindIndex(i, t => t.Text == ";") is >= 0 and var end ? end - 1 : tokens.Count;
             }
-            else if (token.Text is "-" or "+" && i + 1 < tokens.Count && tokens[i + 1].Text == SqlToken.Literal && ExpectsValue(before))
+            else if (token.Text is "-" or "+" && i + 1 < tokens.Count && tokens[i + 1].Text == SqlToken.Literal && ExpectsSign(before))
             {
                 kept.Add(token with { Text = tokens[++i].Text });
             }
@@ -72,6 +72,10 @@ public static class Literals
     }
 
     private static bool ExpectsValue(SqlToken before) => before.Text is "(" or "[" or "," or "=" or "<" or ">";
+
+    /// <summary>Whether a plus or a minus after a token belongs to the number that follows.</summary>
+    private static bool ExpectsSign(SqlToken before) => ExpectsValue(before) || before.Text is "+" or "-" or "*" or "/" or "%" or "^"
+        || before.Is("select") || before.Is("between") || before.Is("and") || before.Is("when") || before.Is("then") || before.Is("else");
 
     /// <summary>Whether <c>SET [LOCAL | SESSION] name</c> ends before a token. A name may have dots.</summary>
     private static bool IsSetting(List<SqlToken> tokens, int start, int end)

@@ -39,6 +39,20 @@ public sealed partial class LoadPageTests
             LoadPage.Draw(asleep, "shop", new Screen(null, HasColor: false)));
     }
 
+    [Fact]
+    public void A_query_has_its_calls_and_a_blocker_all_that_it_blocked()
+    {
+        var report = Afternoon();
+        report = report with
+        {
+            Queries = [report.Queries[0] with { Calls = new(1234.5678, 0.012345, 0, IsPartial: true) }],
+            Blockers = [report.Blockers[0] with { AlsoBlocked = ["TABLE accounts"] }],
+        };
+        string drawn = LoadPage.Draw(report, "shop", new Screen(80, HasColor: false));
+        Assert.Contains("at least 1235 calls/s, 0.0123 ms/call, 0 rows/call", drawn);
+        Assert.Contains("and     TABLE accounts", drawn);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -74,8 +74,11 @@ public sealed class SamplingTests
         await using var hold = new NpgsqlCommand("BEGIN; SET application_name = holder; UPDATE t SET i = 4242", holder);
         await hold.ExecuteNonQueryAsync();
         string psql = Path.Combine(await PostgresBinaries.EnsureAsync(TestMajor.Default), "psql");
-        var others = WithSecrets.Select(sql => Tool.RunAsync(
-            psql, ["-Xq", Uri(sql), "-c", $"{sql}; SELECT pg_sleep({LockSeconds / 3})"])).ToList();
+
+        // Each last statement has its own query ID, or the texts that are cut before it would be one query.
+        var others = WithSecrets.Select((sql, i) => Tool.RunAsync(
+            psql, ["-Xq", Uri(sql), "-c", $"{sql}; SELECT pg_sleep({LockSeconds / 3}){string.Concat(Enumerable.Repeat(", 0", i))}"]))
+            .ToList();
         var waiters = Enumerable.Range(0, 3).Select(_ => cluster.ExecuteAsync("UPDATE t SET i = i + 4242")).ToList();
         await TestCluster.UntilAsync(
             () => cluster.QueryAsync<bool>("SELECT count(*) = 3 FROM pg_locks WHERE NOT granted"), "three waiters");

@@ -19,6 +19,7 @@ public sealed class LiteralsTests
 
     [Theory]
     [InlineData("SELECT  a1, \"B 2\"\n FROM t WHERE x = -1.5e-3 AND y = $2 -- why", "SELECT a1, \"B 2\" FROM t WHERE x = ? AND y = $2")]
+    [InlineData("select -1, a + -2, a - -3, a * -4, a - 5", "select ?, a + ?, a - ?, a * ?, a - ?")]
     [InlineData("select a-1, true, b is not null from t where c is true", "select a-?, ?, b is not null from t where c is true")]
     [InlineData("select 1 where a in (1) or a IN (1, -2, null, 'x')", "select ? where a in (...) or a IN (...)")]
     [InlineData("select array[$1, $2] where a in (b, 1) or a in (1, 2, 'cu", "select array[...] where a in (b, ?) or a in (...)")]

@@ -33,12 +33,22 @@ public sealed class LoadFileTests : IDisposable
         Assert.Equal((-5, 60), (minute.Activities[0].Query.QueryId, minute.Activities.Sum(a => a.Count)));
         Assert.Equal(
             (expected.LockWaits[0].Blocker, 10, 29), (minute.LockWaits[0].Blocker, minute.LockWaits[0].First, minute.LockWaits[^1].Last));
+        Assert.Empty(minute.Readings);
+    }
+
+    [Fact]
+    public void Counters_of_format_1_are_read()
+    {
+        Reading[] expected = [new(3, 0, 1, 97) { Coverage = StatementCoverage.Unknown }, Minutes.Reading(9)];
+        var read = LoadFile.Read(File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Load", "Fixtures", "counters-1")));
+        Assert.Equivalent(expected, Assert.Single(read).Readings, strict: true);
     }
 
     [Fact]
     public void A_torn_or_flipped_file_is_refused_and_one_with_a_forged_checksum_harms_nothing()
     {
-        byte[] file = LoadFile.OfMinute(Minutes.Of(Primary, Minutes.Now, count: 3)), body = new byte[4096], packed = new byte[4096];
+        byte[] file = LoadFile.OfMinute(Minutes.Of(Primary, Minutes.Now, first: 8, count: 3));
+        byte[] body = new byte[4096], packed = new byte[4096];
         for (int i = 0; i < file.Length; i++)
         {
             Assert.Throws<InvalidDataException>(() => LoadFile.Read(file.AsSpan(0, i)));

@@ -26,6 +26,16 @@ internal static class Minutes
                 .. seconds.Select(s => new Activity(s, new Term("CPU"), blocker.Query, user, application, 1)),
             ],
             LockWaits = [.. seconds.Select(s => new LockWait(s, s, blocker, 2))],
+            Readings = [.. seconds.Where(s => s % 10 == 9).Select(Reading)],
         };
     }
+
+    /// <summary>Ten seconds with 20 commits and 10 calls a second, on half a core.</summary>
+    public static Reading Reading(int second) => new(second, 10_000, Connections: 7, ConnectionLimit: 97)
+    {
+        Databases = new(Commits: 200, Hits: 900, Reads: 100),
+        CpuMs = 5000,
+        Coverage = StatementCoverage.All,
+        Statements = [new("shop", QueryId: -5, Calls: 100, Microseconds: 250_000, Rows: 300)],
+    };
 }

@@ -9,6 +9,11 @@ internal static class Figures
     public static string Sessions(double value) =>
         value is > 0 and < 0.005 ? "<0.01" : value.ToString(value < 100 ? "0.00" : "0", CultureInfo.InvariantCulture);
 
+    public static string Calls(QueryCalls calls) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{(calls.IsPartial ? "at least " : "")}{Rounded(calls.PerSecond)} calls/s, {Rounded(calls.MeanMs)} ms/call, "
+        + $"{Rounded(calls.MeanRows)} rows/call");
+
     public static string Share(double part, double whole) => (whole > 0 ? 100 * part / whole : 0) switch
     {
         > 0 and < 0.5 => "<1%",
@@ -32,4 +37,8 @@ internal static class Figures
     }
 
     public static string Time(DateTimeOffset time, string format) => time.UtcDateTime.ToString(format, CultureInfo.InvariantCulture);
+
+    /// <summary>To three significant digits, or to a whole number.</summary>
+    private static string Rounded(double value) => Math.Round(value, (int)Math.Clamp(2 - Math.Floor(Math.Log10(value)), 0, 9))
+        .ToString("0.#########", CultureInfo.InvariantCulture);
 }

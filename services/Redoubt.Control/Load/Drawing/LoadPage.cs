@@ -7,7 +7,7 @@ namespace Redoubt.Control.Load.Drawing;
 /// <summary>What <c>load</c> prints, on both command lines: the chart, its legend, the gaps, the top queries and the blockers.</summary>
 public sealed class LoadPage
 {
-    private const int MostQueries = 10, MostBlockers = 5, MostGaps = 6, MostWaits = 3;
+    private const int MostQueries = 10, MostBlockers = 5, MostGaps = 6, MostWaits = 3, MostAlsoBlocked = 2;
 
     /// <summary>Where the texts of all lists begin.</summary>
     private const int TextColumn = 18;
@@ -103,6 +103,7 @@ public sealed class LoadPage
         [
             $"    {Amount(query.Average)}{_screen.Fit(Named(query.Text), TextColumn)}",
             Indent + _screen.Dim(_screen.Fit(place + string.Join(", ", waits), TextColumn)),
+            .. query.Calls is { } calls ? (string[])[Indent + _screen.Dim(_screen.Fit(Figures.Calls(calls), TextColumn))] : [],
         ];
     }), _report.Queries.Count - MostQueries);
 
@@ -118,7 +119,9 @@ public sealed class LoadPage
             return (string[])
             [
                 $"{Figures.Length(blocker.WaitedSeconds),TextColumn - 2}  {_screen.Fit(session, TextColumn)}",
-                Detail("ran", blocker.Query), Detail("blocked", blocker.BlockedQuery), Detail("from", Range(blocker.From, blocker.To)),
+                Detail("ran", blocker.Query), Detail("blocked", blocker.BlockedQuery),
+                .. (blocker.AlsoBlocked ?? []).Take(MostAlsoBlocked).Select(query => Detail("and", query)),
+                Detail("from", Range(blocker.From, blocker.To)),
             ];
         }), _report.Blockers.Count - MostBlockers);
 
@@ -127,7 +130,8 @@ public sealed class LoadPage
         var uncut = _screen with { Width = null };
         string[] sum = _report.Instances.Count > 1
             ? [$"These instances have samples: {string.Join(", ", _report.Instances)}."] : [];
-        return sum.Concat(_report.Warnings).Select(sentence => uncut.Fit(sentence, 0));
+        string[] hint = _report is { Queries.Count: > 0, Metrics.CallsHint: { } text } ? [text] : [];
+        return sum.Concat(hint).Concat(_report.Warnings).Select(sentence => uncut.Fit(sentence, 0));
     }
 
     private IEnumerable<string> Section(string title, IEnumerable<string> lines, int more = 0) => lines.ToList() is [_, ..] all

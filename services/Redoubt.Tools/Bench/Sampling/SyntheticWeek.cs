@@ -58,6 +58,7 @@ internal sealed class SyntheticWeek(string path, TimeProvider time) : ILoadCopy
                 .. Enumerable.Range(0, seconds * 10).Select(i => new LockWait(
                     i / 10, i / 10, new Blocker(_random.Next(), Any(names), Any(names), waits[0], Any(statements), Any(statements)), 1)),
             ],
+            Readings = [.. Enumerable.Range(1, Math.Max(1, seconds / Reading.PeriodSeconds)).Select(Counters)],
         };
     }
 
@@ -66,6 +67,16 @@ internal sealed class SyntheticWeek(string path, TimeProvider time) : ILoadCopy
 
     public Task<IReadOnlyList<ReadOnlyMemory<byte>>> GetAsync(IReadOnlyList<string> names, CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>([.. names.Select(name => new ReadOnlyMemory<byte>(_folder.Read(name)))]);
+
+    private Reading Counters(int period) => new((period * Reading.PeriodSeconds) - 1, Reading.PeriodSeconds * 1000, Sessions, 2 * Sessions)
+    {
+        Databases = new(Count(), Count(), Count()),
+        CpuMs = Count(),
+        Coverage = StatementCoverage.All,
+        Statements = [.. Enumerable.Range(1, 50).Select(id => new StatementCounts("app", long.MaxValue / id, Count(), Count(), Count()))],
+    };
+
+    private int Count() => _random.Next(100_000);
 
     private Term Any(Term[] terms) => terms[_random.Next(terms.Length)];
 

@@ -1,0 +1,16 @@
+namespace Redoubt.Load.Samples;
+
+/// <summary>Counters of <c>pg_stat_database</c>.</summary>
+/// <param name="Commits"><c>xact_commit</c>.</param>
+/// <param name="Hits"><c>blks_hit</c>.</param>
+/// <param name="Reads"><c>blks_read</c>.</param>
+public readonly record struct DatabaseCounts(long Commits, long Hits, long Reads)
+{
+    /// <summary>Adds each counter.</summary>
+    public static DatabaseCounts operator +(DatabaseCounts a, DatabaseCounts b) =>
+        new(a.Commits + b.Commits, a.Hits + b.Hits, a.Reads + b.Reads);
+
+    /// <summary>Subtracts each counter.</summary>
+    public static DatabaseCounts operator -(DatabaseCounts a, DatabaseCounts b) =>
+        new(a.Commits - b.Commits, a.Hits - b.Hits, a.Reads - b.Reads);
+}

@@ -1,0 +1,54 @@
+namespace Redoubt.Load.Samples;
+
+/// <summary>How much PostgreSQL's counters have grown since the reading before. Null is unknown: there was none, or a reset.</summary>
+/// <param name="Second">Of the minute, in which it was taken.</param>
+/// <param name="Milliseconds">Since the reading before; 0 without one.</param>
+/// <param name="Connections">Client backends at that time.</param>
+/// <param name="ConnectionLimit"><c>max_connections</c> without the reserved ones.</param>
+public sealed record Reading(int Second, long Milliseconds, int Connections, int ConnectionLimit)
+{
+    /// <summary>One is taken in the last second of each such period. PostgreSQL may report a session's counts that late.</summary>
+    public const int PeriodSeconds = 10;
+
+    /// <summary>Of all databases.</summary>
+    public DatabaseCounts? Databases { get; init; }
+
+    /// <summary>Of all of PostgreSQL's processes.</summary>
+    public long? CpuMs { get; init; }
+
+    /// <summary>What <see cref="Statements"/> covers.</summary>
+    public StatementCoverage Coverage { get; init; }
+
+    /// <summary>Those that were called, each once.</summary>
+    public IReadOnlyList<StatementCounts> Statements { get; init; } = [];
+
+    /// <summary>One for several of a compute, which are in the order of time. What one does not know, the sum does not either.</summary>
+    public static Reading Sum(IReadOnlyList<Reading> readings)
+    {
+        if (readings is [var only])
+        {
+            return only;
+        }
+
+        var coverage = readings.Min(r => r.Coverage);
+        var statements = new StatementSums();
+        foreach (var reading in coverage < StatementCoverage.Some ? [] : readings)
+        {
+            statements.Add(reading);
+        }
+
+        return readings[^1] with
+        {
+            Milliseconds = readings.Sum(r => r.Milliseconds),
+            Connections = readings.Max(r => r.Connections),
+            Databases = readings.Select(r => r.Databases).Aggregate((a, b) => a + b),
+            CpuMs = readings.Select(r => r.CpuMs).Aggregate((a, b) => a + b),
+            Coverage = coverage,
+            Statements = statements.All(),
+        };
+    }
+
+    /// <summary>Keeps the statements with the most execution time.</summary>
+    public Reading Trim(int most) => Statements.Count <= most ? this
+        : this with { Coverage = StatementCoverage.Some, Statements = [.. Statements.OrderByDescending(s => s.Microseconds).Take(most)] };
+}
