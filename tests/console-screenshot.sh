@@ -56,7 +56,7 @@ flags=(--headless --disable-gpu --disable-quic --no-first-run --disable-backgrou
 flags+=(--no-proxy-server '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' "--user-data-dir=$work/chromium")
 [ "$(id -u)" != 0 ] || flags+=(--no-sandbox)
 mkdir -p "$(dirname "$file")"
-chromium "${flags[@]}" --hide-scrollbars --window-size=1280,800 --force-device-scale-factor=1.5 --virtual-time-budget=900 \
+chromium "${flags[@]}" --hide-scrollbars --window-size=1280,1000 --force-device-scale-factor=1.5 --virtual-time-budget=900 \
   "--screenshot=$file" "$url/load?since=60&from=$from&to=$to" >"$work/log" 2>&1 || { cat "$work/log" >&2; exit 1; }
 ! command -v pngquant >/dev/null || pngquant --force --strip --nofs --output "$file" "$file"
 echo "$file"

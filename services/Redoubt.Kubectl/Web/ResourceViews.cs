@@ -56,6 +56,7 @@ internal static class ResourceViews
             Copies = cluster.Spec.Storage.Copies,
             WriteQuorum = quorum,
             Members = members,
+            Pools = [.. status.Gateway?.Pooling?.Pools ?? []],
             UnattendedSince = DateTimeOffset.UtcNow - attended > LongestSilence ? attended : null,
             IsOutdated = status.ObservedGeneration < cluster.Metadata.Generation,
             Streams = [.. streams.Select(stream => Of(stream, cluster))],

@@ -26,7 +26,8 @@ internal sealed class Verdict
     private int Complete => _storage.Count - _incomplete.Count;
 
     /// <summary>At least one finding. The first is the verdict, and none is worse.</summary>
-    public static IReadOnlyList<Finding> Of(ClusterView cluster, CommandStyle style) => new Verdict(cluster, style).Findings();
+    public static IReadOnlyList<Finding> Of(ClusterView cluster, CommandStyle style, RecentLoad load) =>
+        new Verdict(cluster, style).Findings(load);
 
     private static string Sentence(string text, string? reason = null) =>
         string.IsNullOrWhiteSpace(reason) ? $"{text.TrimEnd('.')}." : $"{text}: {reason.TrimEnd('.')}.";
@@ -36,7 +37,7 @@ internal sealed class Verdict
     private static bool IsCatchingUp(MemberView copy) =>
         copy.State is SegmentStates.Repairing or ProcessStates.Restoring || copy is { State: SegmentStates.Behind, Message: null };
 
-    private List<Finding> Findings()
+    private List<Finding> Findings(RecentLoad load)
     {
         if (_phase == ClusterPhases.Stopped)
         {
@@ -56,7 +57,7 @@ internal sealed class Verdict
             found.Insert(serves ? 0 : 1, Unattended(since));
         }
 
-        found.AddRange([.. Backups(), .. Streams()]);
+        found.AddRange([.. serves ? ClientFindings.Of(_name, _cluster, load) : [], .. Backups(), .. Streams()]);
         found.AddRange(Unknowns().Where(_ => serves).Select(reason =>
             new Finding(Severity.Notice, Sentence($"{_name} serves, but not everything about it is known", reason))));
         found.AddRange(_cluster.Warnings.Select(text => new Finding(Severity.Warning, Sentence(text), "The status has more:", "status")));

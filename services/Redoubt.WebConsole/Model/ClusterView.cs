@@ -1,3 +1,4 @@
+using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 
 namespace Redoubt.WebConsole.Model;
@@ -28,6 +29,9 @@ public sealed record ClusterView
 
     /// <summary>The primary, the replicas, the gateways and every storage process, also those that do not run.</summary>
     public required IReadOnlyList<MemberView> Members { get; init; }
+
+    /// <summary>The gateways' pools.</summary>
+    public IReadOnlyList<PoolReport> Pools { get; init; } = [];
 
     /// <summary>The change streams.</summary>
     public IReadOnlyList<StreamView> Streams { get; init; } = [];

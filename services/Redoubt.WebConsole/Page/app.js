@@ -26,6 +26,8 @@ const events = new EventTarget();
 let about;
 /** The last document stays when an error follows it. @type {Answer<Status>} */
 let status = {};
+/** Only the overview shows findings. */
+const statusQuery = { findings: "" };
 let answeredAt = 0;
 let lateTimer = 0;
 let toastTimer = 0;
@@ -50,6 +52,7 @@ function route() {
   const view = h("div.page");
   main.replaceChildren(view);
   main.dataset.page = name;
+  statusQuery.findings = name === "overview" ? "" : "no";
   PAGES.get(name)?.(view, {
     about,
     signal,
@@ -103,7 +106,7 @@ function begin({ value, error }) {
     about = value;
     learnCommands(value);
     route();
-    follow("cluster", {}, STATUS_PAUSE_MS, forever, showStatus);
+    follow("cluster", statusQuery, STATUS_PAUSE_MS, forever, showStatus);
   } else if (error === LOCKED) {
     const advice = "Open the whole address that the console command printed as its first line. Each run has a new token.";
     render(main, h("div.page", {}, heading("The console is locked"), h("section.card", {}, empty(LOCKED, advice))));

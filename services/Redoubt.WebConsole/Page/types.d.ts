@@ -11,7 +11,7 @@ interface About {
 
 interface Status {
   cluster: Cluster;
-  findings: Finding[];
+  findings?: Finding[];
 }
 
 interface Finding {
@@ -106,11 +106,29 @@ interface Load {
   average: number;
   total: (number | null)[];
   series: Series[];
-  queries: { text: string; queryId?: string; database: string; average: number; waits: Record<string, number> }[];
+  queries: Query[];
   blockers: Blocker[];
   gaps: { from: string; to: string; reason: string }[];
   instances: string[];
   warnings: string[];
+  metrics?: Metrics;
+}
+
+interface Query {
+  text: string;
+  queryId?: string;
+  database: string;
+  average: number;
+  waits: Record<string, number>;
+  calls?: { perSecond: number; meanMs: number; meanRows: number; isPartial: boolean };
+}
+
+type MetricName = "commitsPerSecond" | "connections" | "cpuCores" | "cacheHitRatio";
+
+interface Metrics extends Record<MetricName, (number | null)[]> {
+  from: string;
+  stepSeconds: number;
+  callsHint?: string;
 }
 
 interface Series {
@@ -127,6 +145,7 @@ interface Blocker {
   state: string;
   query: string;
   blockedQuery: string;
+  alsoBlocked?: string[];
   waitedSeconds: number;
   from: string;
   to: string;

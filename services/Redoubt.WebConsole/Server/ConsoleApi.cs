@@ -6,19 +6,27 @@ using Redoubt.WebConsole.Model;
 namespace Redoubt.WebConsole.Server;
 
 /// <summary>The documents that the page asks for. <c>Page/types.d.ts</c> has their shapes.</summary>
-internal sealed class ConsoleApi(IConsoleSource source) : IAsyncDisposable
+internal sealed class ConsoleApi : IAsyncDisposable
 {
     private const int MostPoints = 600;
     private const long LongestRangeSeconds = 31 * 24 * 3600;
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(30);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly TransactionReader _transactions = new(source);
+    private readonly TransactionReader _transactions;
+    private readonly IConsoleSource _source;
+    private readonly LoadWatch _load;
     private readonly Lock _lock = new();
-    private Task<Reply>? _cluster;
+    private Task<ClusterView>? _cluster;
+
+    public ConsoleApi(IConsoleSource source)
+    {
+        (_source, _transactions) = (source, new TransactionReader(source));
+        _load = new LoadWatch((query, stop) => source.ReadLoadAsync(null, query, stop), TimeProvider.System, _stop.Token);
+    }
 
     /// <summary>Has the code of the first answer compiled while the user opens the address.</summary>
-    public void WarmUp() => _ = ClusterAsync();
+    public void WarmUp() => _ = StatusAsync(hasFindings: true);
 
     /// <summary>A failure of the source becomes its sentence.</summary>
     public async Task<Reply> AnswerAsync(string path, QueryValues query, CancellationToken cancellation)
@@ -30,11 +38,12 @@ internal sealed class ConsoleApi(IConsoleSource source) : IAsyncDisposable
             return path switch
             {
                 "/api/about" => Reply.Json(
-                    new { Name = source.Style.Cluster, source.Style.IsKubernetes, Commands = CommandTemplates.Of(source.Style) }),
-                "/api/cluster" => await ClusterAsync().WaitAsync(token),
-                "/api/branches" => Reply.Json(await source.ReadBranchesAsync(token)),
-                "/api/snapshots" => Reply.Json(await source.ReadSnapshotsAsync(token)),
-                "/api/load" => Reply.Json(await source.ReadLoadAsync(query.Text("branch"), LoadQueryOf(query), token)),
+                    new { Name = _source.Style.Cluster, _source.Style.IsKubernetes, Commands = CommandTemplates.Of(_source.Style) }),
+                "/api/cluster" => await StatusAsync(hasFindings: query.Text("findings") != "no").WaitAsync(token),
+                "/api/recent" => ReplyOf(await _load.ReadAsync().WaitAsync(token)),
+                "/api/branches" => Reply.Json(await _source.ReadBranchesAsync(token)),
+                "/api/snapshots" => Reply.Json(await _source.ReadSnapshotsAsync(token)),
+                "/api/load" => Reply.Json(await _source.ReadLoadAsync(query.Text("branch"), LoadQueryOf(query), token)),
                 "/api/transactions" => await _transactions.ListAsync(query, token),
                 "/api/undo" => await _transactions.UndoAsync(query, token),
                 "/api/diff" => await _transactions.DiffAsync(query, token),
@@ -59,7 +68,7 @@ internal sealed class ConsoleApi(IConsoleSource source) : IAsyncDisposable
     public async Task StopAsync()
     {
         await _stop.CancelAsync();
-        await _transactions.IdleAsync();
+        await Task.WhenAll(_transactions.IdleAsync(), _load.Idle);
     }
 
     public ValueTask DisposeAsync()
@@ -84,20 +93,30 @@ internal sealed class ConsoleApi(IConsoleSource source) : IAsyncDisposable
         };
     }
 
+    private static Reply ReplyOf(RecentLoad load) =>
+        load.Problem is { } problem ? Reply.Error(StatusCodes.Status502BadGateway, problem) : Reply.Json(load.Report);
+
+    /// <summary>The findings need the load history, so a page that does not show them does not ask for them.</summary>
+    private async Task<Reply> StatusAsync(bool hasFindings)
+    {
+        var load = hasFindings ? _load.PeekAsync() : null;
+        var cluster = await ClusterAsync();
+        return Reply.Json(new { Cluster = cluster, Findings = load is null ? null : Verdict.Of(cluster, _source.Style, await load) });
+    }
+
     /// <summary>Tabs that ask while the cluster is being read share that read, so that a slow cluster gets one at a time.</summary>
-    private Task<Reply> ClusterAsync()
+    private Task<ClusterView> ClusterAsync()
     {
         lock (_lock)
         {
             return _cluster is { IsCompleted: false } ? _cluster : _cluster = Task.Run(ReadAsync);
         }
 
-        async Task<Reply> ReadAsync()
+        async Task<ClusterView> ReadAsync()
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
             limit.CancelAfter(StatusTimeout);
-            var cluster = await source.ReadClusterAsync(limit.Token);
-            return Reply.Json(new { Cluster = cluster, Findings = Verdict.Of(cluster, source.Style) });
+            return await _source.ReadClusterAsync(limit.Token);
         }
     }
 }

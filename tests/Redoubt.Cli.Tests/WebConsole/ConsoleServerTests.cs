@@ -9,7 +9,7 @@ namespace Redoubt.Cli.Tests.WebConsole;
 public sealed class ConsoleServerTests : IDisposable
 {
     private static readonly string[] Documents =
-        ["about", "cluster", "branches", "snapshots", "load", "transactions", "undo?xid=7", "diff?lsn=0/7"];
+        ["about", "cluster", "branches", "snapshots", "load", "recent", "transactions", "undo?xid=7", "diff?lsn=0/7"];
 
     private readonly string _dir = Directory.CreateTempSubdirectory("redoubt-console-").FullName;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });

@@ -1,3 +1,4 @@
+using Redoubt.Control.Load;
 using Redoubt.WebConsole.Advice;
 using Redoubt.WebConsole.Model;
 
@@ -7,6 +8,8 @@ public sealed class ConsoleVerdictTests
 {
     private static readonly CommandStyle Local = new("./redoubt", "shop", [], IsKubernetes: false);
     private static readonly CommandStyle Kubernetes = new("kubectl redoubt", "shop", [], IsKubernetes: true);
+    private static readonly DateTimeOffset Now = new(2026, 3, 1, 14, 0, 0, TimeSpan.Zero);
+    private static readonly LatestSample Idle = new("compute", Now.AddSeconds(-15)) { Connections = 80, ConnectionLimit = 97 };
 
     /// <summary>The states are those of the copies 0, 1, …, which are in the zones a, b, c, a, b, c. The others are complete.</summary>
     [Theory]
@@ -26,7 +29,7 @@ public sealed class ConsoleVerdictTests
         "Critical: shop cannot commit: 3 of 6 copies of storage are complete, and a commit needs 4. storageLogs s0")]
     public void The_verdict_is_one_sentence_with_what_to_do(string phase, string states, string expected)
     {
-        var verdict = Verdict.Of(Cluster(phase, states), Local)[0];
+        var verdict = Verdict.Of(Cluster(phase, states), Local, Load(Idle))[0];
         Assert.Equal(expected, $"{verdict.Severity}: {verdict.Sentence} {verdict.Command} {verdict.Subject}".TrimEnd());
     }
 
@@ -43,11 +46,13 @@ public sealed class ConsoleVerdictTests
             (ready with { Streams = [new() { Name = "o", State = "Streaming", SlotWarning = "80" }] }, "Stream o may lose its slot: 80."),
             (ready with { Members = [.. ready.Members, replica with { LagMs = 42_000 }] }, "r is 42 s behind the primary."),
             (ready with { Members = [.. ready.Members, replica with { State = "unreachable" }] }, "r is unreachable."),
+            (ready with { Pools = [new() { Database = "app", Role = "web", LongestWaitMs = 9000 }] },
+                "Clients have waited up to 9 s for the pool of role web in app."),
             (ready with { Warnings = ["Collations have changed"], Activities = ["An import runs"] }, "Collations have changed."),
         ];
         foreach (var (cluster, sentence) in cases)
         {
-            var verdict = Verdict.Of(cluster, Kubernetes)[0];
+            var verdict = Verdict.Of(cluster, Kubernetes, Load(Idle))[0];
             Assert.Equal((Severity.Warning, sentence), (verdict.Severity, verdict.Sentence));
             Assert.Contains(verdict.Command!, CommandTemplates.Of(Kubernetes).Keys);
         }
@@ -66,7 +71,7 @@ public sealed class ConsoleVerdictTests
         ];
         foreach (var (cluster, severity, words) in cases)
         {
-            var verdict = Assert.Single(Verdict.Of(cluster, Kubernetes));
+            var verdict = Assert.Single(Verdict.Of(cluster, Kubernetes, Load(Idle)));
             Assert.Equal(severity, verdict.Severity);
             Assert.Contains(words, verdict.Sentence, StringComparison.Ordinal);
         }
@@ -77,11 +82,52 @@ public sealed class ConsoleVerdictTests
     {
         var cluster = Cluster("Degraded", "stopped");
         cluster = cluster with { Members = [.. cluster.Members.SkipLast(1), cluster.Members[^1] with { Disk = new(9, 0, "full", null) }] };
-        var findings = Verdict.Of(cluster, Kubernetes);
+        var findings = Verdict.Of(cluster, Kubernetes, Load(Idle));
         Assert.Equal([Severity.Critical, Severity.Warning], findings.Select(finding => finding.Severity));
         Assert.Equal("s5 is short of disk space.", findings[0].Sentence);
         Assert.Equal("storageLogs", findings[1].Command);
     }
+
+    [Fact]
+    public void All_is_well_only_while_a_recent_sample_shows_that_clients_are_served()
+    {
+        LockBlocker blocker = new()
+        {
+            Pid = 42, User = "ada", Application = "psql", State = "idle in transaction", Query = "LOCK t", BlockedQuery = "TABLE t",
+            WaitedSeconds = 240, From = Now.AddSeconds(-30), To = Now,
+        };
+        var blocked = Idle with { Active = 8, Waiting = 8, Blocker = blocker };
+        var brief = blocked with { Blocker = blocker with { From = Now.AddSeconds(-2) } };
+        (RecentLoad Load, Severity Severity, string Words)[] cases =
+        [
+            (Load(blocked), Severity.Warning, "8 of 8 active sessions on compute wait for a lock: "
+                + "PID 42 (user ada, application psql, idle in transaction) has blocked others for at least 30 s."),
+            (Load(blocked), Severity.Warning, "pg_terminate_backend(42)"),
+            (Load(blocked with { Blocker = blocker with { Pid = 0, State = "prepared transaction" } }), Severity.Warning, "PREPARED"),
+            (Load(brief), Severity.Good, "All is well"),
+            (Load(brief with { ContendedSeconds = 12 }), Severity.Warning, "The blocker changes; the last was PID 42"),
+            (Load(Idle with { Connections = 90 }), Severity.Warning, "90 of 97"),
+            (Load(Idle with { Connections = 97 }), Severity.Critical, "compute refuses new clients"),
+            (Load(blocked with { Time = Now.AddSeconds(-31) }), Severity.Notice, "no recent sample of compute"),
+            (Load(blocked with { Instance = "former" }), Severity.Notice, "no recent sample of compute"),
+            (new(Load().Report! with { Warnings = ["Load history is off."] }), Severity.Notice, "Load history is off."),
+            (new(Load().Report! with { Latest = null }), Severity.Notice, "earlier release"),
+            (new(Problem: "Ask for pods/exec."), Severity.Notice, "cannot be read. Ask for pods/exec."),
+            (new(), Severity.Notice, "not answered yet"),
+        ];
+        foreach (var (load, severity, words) in cases)
+        {
+            var verdict = Assert.Single(Verdict.Of(Cluster("Ready", ""), Local, load));
+            Assert.Contains(words, $"{verdict.Sentence} {verdict.Advice}", StringComparison.Ordinal);
+            Assert.Equal(severity, verdict.Severity);
+        }
+    }
+
+    private static RecentLoad Load(params LatestSample[] latest) => new(new()
+    {
+        From = Now.AddMinutes(-5), To = Now, StepSeconds = 5, By = LoadDimension.Wait, Average = 0, Total = [], Series = [], Queries = [],
+        Blockers = [], Gaps = [], Instances = [], Warnings = [], Latest = latest,
+    });
 
     private static ClusterView Cluster(string phase, string states) => new()
     {

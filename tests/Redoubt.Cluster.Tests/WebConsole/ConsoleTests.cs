@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Playwright;
+using Npgsql;
 using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.WebConsole.ShownCluster;
 
@@ -81,6 +82,55 @@ public sealed class ConsoleTests(ShownCluster cluster) : IClassFixture<ShownClus
     }
 
     [Fact]
+    public async Task The_overview_names_a_blocker_until_it_lets_go()
+    {
+        var browser = await cluster.BrowserAsync();
+        await browser.ShowAsync("overview");
+        await using var holder = new NpgsqlConnection(Commands.ConnectionString(await Commands.UriAsync(cluster.Dir)));
+        await holder.OpenAsync();
+        await using var hold = new NpgsqlCommand("SET application_name = holder; SELECT pg_backend_pid(), pg_advisory_lock(1)", holder);
+        object? pid = await hold.ExecuteScalarAsync();
+        var waiting = cluster.SqlAsync("SELECT 1 FROM pg_advisory_xact_lock(1)");
+        await browser.SaysAsync("#verdict", $"for a lock: PID {pid} (user postgres, application holder, idle) has blocked others");
+        await browser.SaysAsync(".verdict", $"SELECT pg_terminate_backend({pid})");
+        await cluster.SqlAsync($"SELECT pg_terminate_backend({pid})");
+        await waiting;
+        await browser.SaysAsync("#verdict", Well);
+        browser.AssertWellBehaved();
+    }
+
+    [Fact]
+    public async Task The_counters_have_charts_and_the_queries_say_what_their_calls_need()
+    {
+        var browser = await cluster.BrowserAsync();
+        await browser.ShowAsync("load?since=900");
+        await browser.SaysAsync("[data-metric='commitsPerSecond'] b", "/s");
+        await browser.SaysAsync("[data-metric='cpuCores'] b", "cores");
+        await browser.SaysAsync("[data-metric='cacheHitRatio'] b", "%");
+        Assert.Matches("^[0-9]+$", await browser.Page.Locator("[data-metric='connections']:has(canvas) b").TextContentAsync());
+        await browser.SaysAsync("main", "add pg_stat_statements to shared_preload_libraries");
+        browser.AssertWellBehaved();
+    }
+
+    [Theory]
+    [InlineData("{}", "None")]
+    [InlineData("{history: {from: ago(24)}}", "24 h")]
+    [InlineData("{archive: {from: ago(30), to: ago(1)}}", "29 h")]
+    [InlineData("{history: {from: ago(24)}, archive: {from: ago(5), to: ago(1)}}", "24 h")]
+    [InlineData("{history: {from: ago(24)}, archive: {from: ago(30), to: ago(1)}}", "30 h")]
+    [InlineData("{history: {from: ago(24)}, archive: {from: ago(40), to: ago(38), problem: 'stalled'}}", "26 h")]
+    public async Task The_recovery_window_is_what_the_archive_and_the_history_window_cover(string view, string length)
+    {
+        var browser = await cluster.BrowserAsync();
+        Assert.Equal(length, await browser.Page.EvaluateAsync<string>($$"""
+            async () => {
+              const ago = hours => new Date(Date.now() - hours * 3600e3).toISOString();
+              return (await import('/pages/overview.js')).recoveryWindow({{view}})[0];
+            }
+            """));
+    }
+
+    [Fact]
     public async Task Every_page_is_accessible_in_light_and_dark_and_fits_a_narrow_window()
     {
         var browser = await cluster.BrowserAsync();
@@ -142,7 +192,7 @@ public sealed class ConsoleTests(ShownCluster cluster) : IClassFixture<ShownClus
         await browser.ShowAsync(PlantedLoad);
         await browser.SaysAsync(".queries", "afterwards");
 
-        var plot = (await page.Locator(".u-over").BoundingBoxAsync())!;
+        var plot = (await page.Locator(".u-over").First.BoundingBoxAsync())!;
         float share = (float)((released.AddSeconds(-2.5) - blocked) / (end.AddSeconds(2) - blocked));
         await page.Mouse.MoveAsync(plot.X + 2, plot.Y + 50);
         await page.Mouse.DownAsync();

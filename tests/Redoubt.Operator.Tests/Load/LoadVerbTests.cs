@@ -84,8 +84,10 @@ public sealed class LoadVerbTests : IAsyncLifetime
     {
         await _harness.StopOperatorAsync();
         await using var console = await PluginConsole.StartAsync("env", _plugin.Command);
-        Assert.StartsWith("All is well", await VerdictAsync());
+        Assert.Contains("whether clients are blocked is not known", await VerdictAsync());
         var members = (await console.GetAsync("cluster"))["cluster"]!["members"]!.AsArray();
+        await SampleAsync(connections: 97, "refuses new clients");
+        await SampleAsync(connections: 1, "All is well");
         Assert.Equal(["primary", "replica", "storage", "storage", "storage"], members.Select(member => (string)member!["role"]!));
         Assert.Equal(3, members.Select(member => (string?)member!["zone"]).OfType<string>().Distinct().Count());
         Assert.Empty((await console.GetAsync("branches")).AsArray());
@@ -116,6 +118,15 @@ public sealed class LoadVerbTests : IAsyncLifetime
         await _harness.UntilAsync(() => _harness.Pods(Names.History).Count == 0, () => "the pod is gone");
 
         async Task<string> VerdictAsync() => (string)(await console.GetAsync("cluster"))["findings"]![0]!["sentence"]!;
+
+        Task SampleAsync(int connections, string verdict)
+        {
+            var report = JsonSerializer.Deserialize(Report, LoadJson.Default.LoadReport)!;
+            var latest = members.Take(2).Select(compute =>
+                new LatestSample((string)compute!["name"]!, report.To) { Connections = connections, ConnectionLimit = 97 });
+            _pod.Storage($"echo '{JsonSerializer.Serialize(report with { Latest = [.. latest] }, LoadJson.Default.LoadReport)}'");
+            return Wait.ForAsync(verdict, VerdictAsync, said => said.Contains(verdict, StringComparison.Ordinal));
+        }
 
         async Task<string> HistoryPodAsync()
         {

@@ -21,6 +21,7 @@ internal static class LocalViews
         DurableLsn = status.Vdl,
         Copies = status.Copies,
         WriteQuorum = status.WriteQuorum,
+        Pools = [.. status.Pooling?.Pools ?? []],
         Members = [.. status.Processes.Where(IsShown).Select(Member)],
         Streams = [.. (status.Streams ?? []).Select(Stream)],
         Archive = spec.Archive is null ? null : Archive(status) with { Url = spec.Archive, KeyFile = spec.ArchiveKey },

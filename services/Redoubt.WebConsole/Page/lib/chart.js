@@ -7,7 +7,7 @@ import * as format from "./format.js";
 /** @type {Record<string, string>} */
 export const GAP_NAMES = { notRecorded: "Not recorded", asleep: "Asleep", failover: "Failover", stopped: "Stopped" };
 
-const FONT = "11px Inter, system-ui, sans-serif";
+export const FONT = "11px Inter, system-ui, sans-serif";
 const SHORTEST_DRAG_PX = 4;
 
 /** The colors that a wait always has. @type {[RegExp, number][]} */
@@ -290,7 +290,7 @@ export function legend(load, palette) {
  * @param {number} stepSeconds Between two ticks.
  * @returns {(seconds: number) => string}
  */
-function tick(stepSeconds) {
+export function tick(stepSeconds) {
   return (seconds) => {
     const text = format.localInput(seconds * 1000).slice(11);
     if (stepSeconds >= 3600 && text === "00:00:00") return format.day(seconds * 1000);
@@ -299,7 +299,7 @@ function tick(stepSeconds) {
 }
 
 /** @param {string} variable */
-function css(variable) {
+export function css(variable) {
   return getComputedStyle(document.documentElement).getPropertyValue(variable);
 }
 

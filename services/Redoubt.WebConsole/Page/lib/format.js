@@ -49,6 +49,9 @@ export function bytes(size) {
   return `${value.toFixed(power > 0 && value < 10 ? 1 : 0)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
 }
 
+/** @param {number} value Gets three significant digits, or is rounded to a whole number. */
+export const rounded = (value) => value.toLocaleString("en", value < 100 ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 });
+
 /** @param {number} average Active sessions. */
 export const sessions = (average) => (average > 0 && average < 0.005 ? "< 0.01" : average.toFixed(average < 10 ? 2 : 1));
 

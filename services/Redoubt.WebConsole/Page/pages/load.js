@@ -5,6 +5,7 @@ import { LoadChart, legend, Palette } from "../lib/chart.js";
 import { command } from "../lib/commands.js";
 import { h, link, render } from "../lib/dom.js";
 import * as format from "../lib/format.js";
+import { metricCharts } from "../lib/metrics.js";
 import { card, empty, heading, note, when } from "../lib/parts.js";
 import { blockerList, queryList } from "./queries.js";
 
@@ -38,10 +39,12 @@ export function load(view, visit) {
     const isInside = whole.value && Date.parse(from) >= Date.parse(whole.value.from) && Date.parse(to) <= Date.parse(whole.value.to);
     go(isInside ? { from, to } : { start: from, end: to, since: undefined, from: undefined, to: undefined });
   });
+  const metrics = metricCharts(visit.signal);
   const [title, actions] = [h("h2"), h("span.buttons")];
   view.append(
     h("div.heading-row", {}, heading("Load"), controls),
     card("Active sessions", figure, chart.element, below),
+    metrics.element,
     h("div.heading-row", {}, h("div.range-title", {}, title, actions), form.element),
     details,
   );
@@ -72,6 +75,7 @@ export function load(view, visit) {
     chart.element.hidden = whole.error !== undefined;
     chart.element.inert = !report;
     chart.select(range);
+    metrics.show(whole);
     render(figure, report && [isSampled && `${format.sessions(report.average)} on average · `, `times in ${format.ZONE}`]);
     render(
       below,
@@ -165,11 +169,12 @@ function findings(report, palette) {
   const isSampled = report.total.some((total) => total !== null);
   const unsampled = !isSampled && empty("No samples", "Nothing was recorded in this range.");
   const queries = report.queries.length > 0 ? queryList(report, palette, 20) : empty("No active session", "The database was idle.");
+  const hint = report.queries.length > 0 && report.metrics?.callsHint && h("p.muted.small", {}, report.metrics.callsHint);
   const blockers = report.blockers.length > 0 ? blockerList(report.blockers) : empty("No blocker", "No session waited for a lock.");
   return h(
     "div.columns",
     {},
-    card("Top queries", isSampled && `${format.sessions(report.average)} active sessions`, unsampled || queries),
+    card("Top queries", isSampled && `${format.sessions(report.average)} active sessions`, unsampled || queries, hint),
     card("Blockers", undefined, unsampled || blockers),
   );
 }

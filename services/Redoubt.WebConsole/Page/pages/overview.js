@@ -3,9 +3,11 @@ import { LoadChart, legend } from "../lib/chart.js";
 import { command } from "../lib/commands.js";
 import { h, link, render } from "../lib/dom.js";
 import * as format from "../lib/format.js";
+import { metricCharts } from "../lib/metrics.js";
 import { byZone, card, complete, loading, members, pips, toneOf, when } from "../lib/parts.js";
 import { queryList } from "./queries.js";
 
+/** The range of the document "recent". */
 const SINCE_SECONDS = 300;
 
 /** @type {Record<Tone, string>} */
@@ -23,7 +25,8 @@ export function overview(view, visit) {
   });
   const more = h("a", { href: link("load", undefined, { since: SINCE_SECONDS }) }, "Explore the load");
   const loadCard = card("Active sessions, last 5 minutes", more, chart.element, below, queries);
-  view.append(h("h1.unseen", {}, "Overview"), top, loadCard, card("Connect", undefined, command("psql")));
+  const metrics = metricCharts(visit.signal);
+  view.append(h("h1.unseen", {}, "Overview"), top, loadCard, metrics.element, card("Connect", undefined, command("psql")));
 
   visit.onStatus(({ value, error }) => {
     /** @type {Finding[] | undefined} */
@@ -36,6 +39,7 @@ export function overview(view, visit) {
   function showLoad(answer) {
     chart.element.hidden = answer.error !== undefined;
     if (answer.value) chart.show(answer.value);
+    metrics.show(answer);
     render(
       below,
       when(answer, "Reading the load history…", (load) => [
@@ -46,7 +50,7 @@ export function overview(view, visit) {
     render(queries, answer.value && answer.value.queries.length > 0 && queryList(answer.value, chart.palette, 3));
   }
   showLoad({});
-  follow("load", { since: SINCE_SECONDS, points: 100 }, 5000, visit.signal, showLoad);
+  follow("recent", {}, 5000, visit.signal, showLoad);
 }
 
 /**
@@ -80,8 +84,7 @@ function tiles(cluster) {
   const replicas = members(cluster, "replica");
   const lags = replicas.flatMap((replica) => (replica.asOf || replica.lagMs === undefined ? [] : [replica.lagMs / 1000]));
   const ready = (/** @type {{state: string}[]} */ all) => `${all.filter((one) => toneOf(one.state) === "good").length} of ${all.length}`;
-  const { archive, streams } = cluster;
-  const window = archive?.from && archive.to && (Date.parse(archive.to) - Date.parse(archive.from)) / 1000;
+  const { streams } = cluster;
   return h(
     "div.tiles",
     {},
@@ -104,12 +107,7 @@ function tiles(cluster) {
       replicas.length > 0 ? ready(replicas) : "None",
       lags.length > 0 ? `At most ${format.duration(Math.max(...lags))} behind` : "No replica follows",
     ),
-    tile(
-      "backups",
-      "Recovery window",
-      window ? format.duration(Math.max(window, 1)) : archive?.fromLsn ? "By LSN" : "None",
-      archive?.to ? `Up to ${format.moment(archive.to)}` : archive ? "No commit is archived yet" : "No archive is set up",
-    ),
+    tile("backups", "Recovery window", ...recoveryWindow(cluster)),
     cluster.streamsProblem
       ? tile("streams", "Change streams", "Not known", "You may not list them")
       : tile(
@@ -119,6 +117,28 @@ function tiles(cluster) {
           streams.length > 0 ? "Streaming" : "No change is published",
         ),
   );
+}
+
+/**
+ * The time that the archive and the history window cover together, and a remark.
+ * @param {Cluster} cluster
+ * @returns {[string, string]}
+ */
+export function recoveryWindow({ archive, history, phase }) {
+  const length = (/** @type {number} */ ms) => format.duration(Math.max(ms / 1000, 1));
+  const [from, to] = [Date.parse(archive?.from ?? ""), Date.parse(archive?.to ?? "")];
+  if (history?.from) {
+    const since = Date.parse(history.from);
+    const isCurrent = !archive?.problem && archive?.lagSeconds === 0;
+    const earlier = from < since && from <= to ? (isCurrent ? since : Math.min(to, since)) - from : 0;
+    const kept = archive ? "History window and archive" : "History window; no archive";
+    return [length(Date.now() - since + earlier), kept];
+  }
+  if (from <= to) return [length(to - from), `Up to ${format.moment(to)}`];
+  if (phase === "Stopped") return ["Not known", "The cluster is stopped"];
+  if (archive?.fromLsn) return ["By LSN", "No commit is archived yet"];
+  if (history) return ["Not known", "The history window has no start yet"];
+  return ["None", archive ? "No commit is archived yet" : "No archive and no history window"];
 }
 
 /**

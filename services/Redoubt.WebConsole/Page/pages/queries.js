@@ -28,11 +28,18 @@ export function queryList(load, palette, most) {
         "div.statement",
         {},
         h("code", {}, query.text),
+        query.calls && h("p.small.calls", {}, callsText(query.calls)),
         h("p.muted.small", {}, [query.database, ...shares].filter(Boolean).join(" · "), id),
       ),
     );
   });
   return h("ol.queries", { "aria-label": "Queries, by average active sessions" }, rows);
+}
+
+/** @param {NonNullable<Query["calls"]>} calls */
+function callsText({ perSecond, meanMs, meanRows, isPartial }) {
+  const [rate, latency, rows] = [perSecond, meanMs, meanRows].map(format.rounded);
+  return `${isPartial ? "At least " : ""}${rate} calls/s · ${latency} ms/call · ${rows} rows/call`;
 }
 
 /** @param {Blocker[]} blockers */
@@ -48,8 +55,12 @@ export function blockerList(blockers) {
         blocker.state && badge(blocker.state, blocker.state === "active" ? "notice" : "warning"),
       ),
       h("code", {}, blocker.query || "(no statement)"),
-      h("p.muted.small.kept", {}, `blocked this query, for ${format.duration(blocker.waitedSeconds)} in total`),
-      h("code", {}, blocker.blockedQuery),
+      h(
+        "p.muted.small.kept",
+        {},
+        `blocked ${blocker.alsoBlocked ? "these queries" : "this query"}, for ${format.duration(blocker.waitedSeconds)} in total`,
+      ),
+      [blocker.blockedQuery, ...(blocker.alsoBlocked ?? [])].map((text) => h("code", {}, text)),
       h("p.muted.small", {}, format.span(blocker.from, blocker.to), blocker.pid > 0 && ` · PID ${blocker.pid}`),
     ),
   );
