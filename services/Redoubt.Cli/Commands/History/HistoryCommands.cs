@@ -48,6 +48,7 @@ internal static class HistoryCommands
     private static Argument<string[]> Words(string name, string description, ArgumentArity arity)
     {
         var words = new Argument<string[]>(name) { Description = description, Arity = arity };
+        words.CustomParser = result => [.. result.Tokens.Select(token => token.Value)]; // the default one makes no array at arity one
         words.Validators.Add(result =>
         {
             if (result.Tokens.FirstOrDefault(token => token.Value.StartsWith('-')) is { } option)
