@@ -1,0 +1,92 @@
+using System.Text.Json;
+using Npgsql;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Rows;
+
+/// <summary>
+/// Finds tables whose rows an extension keeps elsewhere, without knowing any extension. To show such rows it must change the plan of a
+/// query, and to know the table it must list it in a catalog of its own.
+/// </summary>
+internal static class ExtensionStorage
+{
+    /// <summary>A table with another access method than the heap may have a scan of its own, and still holds all its rows.</summary>
+    private const string Scanned = """
+        SELECT format('%I.%I', nspname, relname), nspname::text, relname::text, amname = 'heap', relhassubclass
+        FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_am a ON a.oid = relam
+        WHERE c.oid = ANY ($1::oid[]) AND relkind = 'r' AND EXISTS (SELECT FROM pg_extension WHERE oid >= 16384) ORDER BY c.oid
+        """;
+
+    /// <summary>For each table of an extension that can name a relation, a query for those among $1 that it names.</summary>
+    private const string Catalogs = """
+        SELECT extname::text, format($q$
+            SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = ANY ($1::oid[]) AND EXISTS (
+              SELECT FROM %s t WHERE c.oid = ANY (ARRAY[%s]::oid[]) OR ARRAY[n.nspname, c.relname] <@ ARRAY[%s]::name[]) $q$,
+          c.oid::regclass, string_agg(format('t.%I', attname), ', ') FILTER (WHERE atttypid = 'regclass'::regtype),
+          string_agg(format('t.%I', attname), ', ') FILTER (WHERE atttypid = 'name'::regtype))
+        FROM pg_extension e JOIN pg_depend ON (refclassid, refobjid, deptype) = (e.tableoid, e.oid, 'e')
+          JOIN pg_class c ON (c.tableoid, c.oid) = (classid, objid) AND relkind = 'r'
+          JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND atttypid IN ('regclass'::regtype, 'name'::regtype)
+        GROUP BY extname, c.oid
+        """;
+
+    /// <summary>Refuses tables of which a query shows other rows than their own files hold. Give children and partitions too.</summary>
+    /// <exception cref="HistoryException">There is one.</exception>
+    public static async Task RefuseElsewhereAsync(NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
+    {
+        if (await ElsewhereAsync(connection, tables, cancellation) is [var table, ..])
+        {
+            throw new HistoryException(
+                $"An extension keeps rows of {table} outside that table; create a branch at that point, and copy the rows from there "
+                + "with COPY (SELECT ...).");
+        }
+    }
+
+    /// <summary>The names of those tables of which a query shows other rows than their own files hold.</summary>
+    public static async Task<List<string>> ElsewhereAsync(
+        NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
+    {
+        List<string> found = [];
+        foreach (var (display, schema, name, isHeap, isParent) in await connection.RowsAsync(
+            Scanned, row => (row.GetString(0), row.GetString(1), row.GetString(2), row.GetBoolean(3), row.GetBoolean(4)), cancellation,
+            Oids(tables)))
+        {
+            // An extension may take ONLY as a request for the file's own rows.
+            var plans = await connection.TextsAsync(
+                $"EXPLAIN (FORMAT JSON, VERBOSE) SELECT FROM {(isParent ? "ONLY " : "")}{display}", cancellation, 0);
+            using var plan = JsonDocument.Parse(plans[0]);
+            if (ReadsElsewhere(plan.RootElement[0].GetProperty("Plan"), schema, name, isHeap))
+            {
+                found.Add(display);
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>Whether a node of <c>EXPLAIN (FORMAT JSON, VERBOSE)</c> does more than scan one table.</summary>
+    public static bool ReadsElsewhere(JsonElement node, string schema, string name, bool isHeap) =>
+        (node.TryGetProperty("Relation Name", out var relation)
+            && !(relation.ValueEquals(name) && node.GetProperty("Schema").ValueEquals(schema)))
+        || (node.GetProperty("Node Type").ValueEquals("Custom Scan") && (isHeap || relation.ValueKind == JsonValueKind.Undefined))
+        || (node.TryGetProperty("Plans", out var below) && below.EnumerateArray().Any(each => ReadsElsewhere(each, schema, name, isHeap)));
+
+    /// <summary>By table: the extension whose catalog lists it, as a <c>regclass</c> or in two columns of type <c>name</c>.</summary>
+    public static async Task<Dictionary<uint, string>> ListedAsync(
+        NpgsqlConnection connection, IReadOnlyCollection<uint> tables, CancellationToken cancellation)
+    {
+        Dictionary<uint, string> listed = [];
+        foreach (var (extension, query) in await connection.RowsAsync(Catalogs, row => (row.GetString(0), row.GetString(1)), cancellation))
+        {
+            foreach (uint table in await connection.RowsAsync(query, row => row.GetFieldValue<uint>(0), cancellation, Oids(tables)))
+            {
+                listed[table] = extension;
+            }
+        }
+
+        return listed;
+    }
+
+    private static string Oids(IEnumerable<uint> tables) => $"{{{string.Join(',', tables)}}}";
+}
