@@ -9,8 +9,8 @@ namespace Redoubt.History.Listing;
 /// <param name="tables">Empty if that database does not exist.</param>
 internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint database, List<PastTable> tables)
 {
-    /// <summary>Offset of <c>pg_database.encoding</c>.</summary>
-    private const int EncodingAt = 72;
+    /// <summary>Offsets of <c>encoding</c> and <c>datconnlimit</c> in <c>pg_database</c>.</summary>
+    private const int EncodingAt = 72, ConnectionLimitAt = 80;
 
     private readonly Dictionary<uint, PastTable> _byOid = tables.ToDictionary(table => table.Oid);
     private readonly ILookup<RelFileLocator, PastTable> _byFile = tables.ToLookup(table => table.File);
@@ -30,6 +30,9 @@ internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint data
 
     /// <summary>Null: there is no such database.</summary>
     public string? DatabaseName(uint oid) => databases.TryGetValue(oid, out var row) ? SqlNames.Decode(row.Name, encoding: 0) : null;
+
+    /// <summary>A database has the mark DATCONNLIMIT_INVALID_DB (catalog/pg_database.h).</summary>
+    public bool IsBeingDropped(uint oid) => databases.TryGetValue(oid, out var row) && unchecked((int)row.UInt32(ConnectionLimitAt)) == -2;
 
     public PastTable? WithOid(uint oid) => _byOid.GetValueOrDefault(oid);
 
