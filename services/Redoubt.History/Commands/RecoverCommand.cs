@@ -1,27 +1,45 @@
 using System.Text;
+using Npgsql;
 using Redoubt.Control.History;
 using Redoubt.Control.Values;
 using Redoubt.History.Changes;
+using Redoubt.History.Listing;
 using Redoubt.History.Past;
 using Redoubt.History.Recovery;
+using Redoubt.History.Recovery.Scopes;
 using Redoubt.History.Servers;
 
 namespace Redoubt.History.Commands;
 
-/// <summary><c>recover table</c>.</summary>
+/// <summary><c>recover table</c>, <c>recover schema</c> and <c>recover database</c>.</summary>
 internal static class RecoverCommand
 {
     public static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
     {
         var request = context.Request;
+        bool isDatabase = request.Scope == RecoveryScope.Database;
+        string? named = isDatabase ? request.Recovered[0] : request.Database;
+        if (request.Database is not null && request.Database != named)
+        {
+            throw new HistoryException("--database names another database than the one to recover; leave it out, or use --as for a copy.");
+        }
+
         var commit = request.Xid is { } xid ? await context.Log.FindAsync(xid, cancellation) : null;
         var point = commit is null ? request.From ?? new HistoryPoint() : new HistoryPoint { Lsn = commit.End - 1 };
-        await using var past = await context.Past.OpenAsync(point, cancellation);
-        var (oid, name) = await ChooseDatabaseAsync(context, past, commit, cancellation);
-        var live = await context.LiveAsync(oid, cancellation);
+        await using var past = await (isDatabase
+            ? OpenWithAsync(context, point, named!, cancellation) : context.Past.OpenAsync(point, cancellation));
+
+        // DROP DATABASE runs in another database.
+        var (oid, name) = await ChooseDatabaseAsync(context, past, isDatabase ? null : commit, named, cancellation);
+        var live = await (isDatabase ? context.Live.BesideAsync(name, cancellation) : context.LiveAsync(oid, cancellation));
         string lsn = $"{past.Lsn >> 32:X}/{(uint)past.Lsn:X}";
-        await context.Terminal.Notes.WriteLineAsync($"Recovering {UserText.Quote(request.Table!)} as it was at {lsn}.");
-        var report = await TableRecovery.RunAsync(past.Database(name), live, request, new RecoveryHost(context, past, oid), cancellation);
+        await context.Terminal.Notes.WriteLineAsync(
+            $"Recovering {string.Join(", ", request.Recovered.Select(UserText.Quote))} as of {lsn}.");
+        var host = new RecoveryHost(context, past, oid, name);
+        var report = await (isDatabase
+            ? DatabaseRecovery.RunAsync(past.Database(name), live, request, host, cancellation)
+            : RecoveryRun.RunAsync(past.Database(name), live, request, host, cancellation));
+        string database = isDatabase ? report.Target : live.Name;
         if (report.WayBack is not null && live.Name != context.DefaultDatabase)
         {
             // Without it, a table of that name in the application's database would be replaced.
@@ -31,17 +49,46 @@ internal static class RecoverCommand
         // It is committed, so it is reported even after an interrupt.
         await context.Terminal.Output.WriteAsync(
             request.Output == HistoryOutput.Json
-                ? RecoveryOutput.Json(report, live.Name, lsn) : Encoding.UTF8.GetBytes(RecoveryOutput.Text(report, live.Name)),
+                ? RecoveryOutput.Json(report, database, lsn) : Encoding.UTF8.GetBytes(RecoveryOutput.Text(report, database)),
             CancellationToken.None);
         await context.Terminal.Output.FlushAsync(CancellationToken.None);
         return 0;
     }
 
-    /// <summary>The transaction's, or the one that is named, or the default one, or the only one that had the table.</summary>
-    private static async Task<(uint Oid, string Name)> ChooseDatabaseAsync(
-        HistoryContext context, PastServer past, Commit? commit, CancellationToken cancellation)
+    /// <summary>A point within a database's drop means the state before it.</summary>
+    private static async Task<PastServer> OpenWithAsync(
+        HistoryContext context, HistoryPoint point, string database, CancellationToken cancellation)
     {
-        var (table, named) = (context.Request.Table!, context.Request.Database);
+        if (point.Lsn is not { } lsn || context.Request.Xid is null)
+        {
+            var past = await context.Past.OpenAsync(point, cancellation);
+            if ((await past.DatabasesAsync(cancellation)).Any(each => each.Name == database))
+            {
+                return past;
+            }
+
+            lsn = past.Lsn;
+            await past.DisposeAsync();
+        }
+
+        try
+        {
+            point = new HistoryPoint { Lsn = await DatabaseDrops.BeforeAsync(context.Log.Copies, database, lsn, cancellation) };
+        }
+        catch (PastGoneException)
+        {
+            // The point itself is refused, or the database is not found in it.
+        }
+
+        return await context.Past.OpenAsync(point, cancellation);
+    }
+
+    /// <summary>The transaction's, or the one that is named, or the default one, or the only one that had the first name.</summary>
+    private static async Task<(uint Oid, string Name)> ChooseDatabaseAsync(
+        HistoryContext context, PastServer past, Commit? commit, string? named, CancellationToken cancellation)
+    {
+        var request = context.Request;
+        string sought = $"{(request.Scope == RecoveryScope.Schema ? "schema" : "table")} {request.Recovered[0]}";
         var all = (await past.DatabasesAsync(cancellation)).ToList();
         if (commit is not null && all.Find(database => database.Oid == commit.DatabaseOid) is { Name: not null } its)
         {
@@ -56,7 +103,7 @@ internal static class RecoverCommand
         }
 
         var usual = all.FindAll(database => database.Name == context.DefaultDatabase);
-        if (usual.Count == 1 && await TableRecovery.HasAsync(past.Database(usual[0].Name), table, cancellation))
+        if (usual.Count == 1 && await HasAsync(past.Database(usual[0].Name), request, cancellation))
         {
             return usual[0];
         }
@@ -64,13 +111,28 @@ internal static class RecoverCommand
         List<(uint Oid, string Name)> holders = [];
         foreach (var database in all.Except(usual))
         {
-            holders.AddRange(await TableRecovery.HasAsync(past.Database(database.Name), table, cancellation) ? [database] : []);
+            holders.AddRange(await HasAsync(past.Database(database.Name), request, cancellation) ? [database] : []);
         }
 
         // The default database may still have it under a later name.
         return (holders.Count > 0 ? holders : usual) is [var only] ? only : throw new HistoryException(holders.Count > 0
-            ? $"The databases {Names(holders)} each had a table {table}; choose one with --database."
-            : $"No database had a table {table} at that point; {context.Request.Advice("history")} shows when it was created or dropped.");
+            ? $"The databases {Names(holders)} each had a {sought}; choose one with --database."
+            : $"No database had a {sought} at that point; {request.Advice("history")} shows when it was created or dropped.");
+    }
+
+    private static async Task<bool> HasAsync(Database past, HistoryRequest request, CancellationToken cancellation)
+    {
+        await using var session = await past.OpenAsync(cancellation);
+        try
+        {
+            return await (request.Scope == RecoveryScope.Schema
+                ? SchemaScope.HasAsync(session, request.Recovered[0], cancellation)
+                : TableScope.HasAsync(session, request.Recovered[0], cancellation));
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UntranslatableCharacter)
+        {
+            return false; // its encoding has no such name
+        }
     }
 
     private static string Names(IEnumerable<(uint Oid, string Name)> databases) =>

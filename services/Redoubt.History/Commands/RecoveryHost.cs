@@ -1,3 +1,5 @@
+using Redoubt.Control.History;
+using Redoubt.Control.Values;
 using Redoubt.History.Changes;
 using Redoubt.History.Listing;
 using Redoubt.History.Past;
@@ -11,12 +13,26 @@ namespace Redoubt.History.Commands;
 
 /// <summary>The cluster as a recovery sees it. The context closes the states that it opens.</summary>
 /// <param name="context">Of the command.</param>
-/// <param name="past">The state that the table comes from.</param>
+/// <param name="past">The state that is recovered from.</param>
 /// <param name="database">The OID of its database.</param>
-internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint database) : IRecoveryHost
+/// <param name="name">Its name in that state.</param>
+internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint database, string name) : IRecoveryHost
 {
     private PastServer? _later;
     private CatalogReader? _catalog;
+    private Task<ulong?>? _beforeDrop;
+    private Database? _present;
+
+    /// <summary>A time such as "1 hour ago" would mean another point by then, and the plugin has its own names for snapshots.</summary>
+    public string Command(IEnumerable<string> tables, bool replace)
+    {
+        var request = context.Request;
+        string at = request is { From: { Snapshot: { } snapshot, Time: null }, Command: not HistoryPod.Command }
+            ? UserText.ShellWord(snapshot) : new Lsn(past.Lsn).ToString();
+        string point = request.Xid is { } xid ? $"--before {xid}" : $"--at {at} --database {UserText.ShellWord(name)}";
+        return request.Advice(
+            $"recover table {string.Join(' ', tables.Select(UserText.ShellWord))} {point}{(replace ? " --replace" : "")}");
+    }
 
     public Task<string> KeepPresentAsync(CancellationToken cancellation) => context.KeepPresentAsync(cancellation);
 
@@ -34,11 +50,10 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
             var found = await context.Log.Copies.AskAsync((to, with) => to.ListTransactionsAsync(request, with), cancellation);
             if (found.Transactions is not [var drop])
             {
-                return null;
+                return context.Request.Scope == RecoveryScope.Database ? (await LastOfDatabaseAsync(cancellation), null) : null;
             }
 
-            var server = await OpenAsync(drop.End - 1, cancellation);
-            var state = server.Database((await server.DatabasesAsync(cancellation)).First(each => each.Oid == database).Name);
+            var state = await StateAsync(drop.End - 1, cancellation);
             if (_catalog is null)
             {
                 await using var session = await state.OpenAsync(cancellation);
@@ -52,6 +67,17 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
         {
             return null;
         }
+    }
+
+    /// <summary>The state before the database was dropped, or else its present one.</summary>
+    private async Task<Database> LastOfDatabaseAsync(CancellationToken cancellation) =>
+        await (_beforeDrop ??= DatabaseDrops.LastAsync(context.Log.Copies, database, past.Lsn, cancellation)) is { } lsn
+            ? await StateAsync(lsn, cancellation) : _present ??= await context.LiveAsync(database, cancellation);
+
+    private async Task<Database> StateAsync(ulong lsn, CancellationToken cancellation)
+    {
+        var server = await OpenAsync(lsn, cancellation);
+        return server.Database((await server.DatabasesAsync(cancellation)).First(each => each.Oid == database).Name);
     }
 
     /// <summary>At most one more server runs at a time.</summary>

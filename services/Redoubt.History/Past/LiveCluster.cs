@@ -19,7 +19,13 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     private const int ConnectTimeoutSeconds = 60;
 
     /// <exception cref="HistoryException">It is gone or closed, or the cluster cannot be reached or takes no writes.</exception>
-    public async Task<Database> FindAsync(uint oid, CancellationToken cancellation)
+    public Task<Database> FindAsync(uint oid, CancellationToken cancellation) => FindAsync(oid, avoided: null, cancellation);
+
+    /// <summary>Any database but one, from which that one can be created or renamed.</summary>
+    /// <exception cref="HistoryException">The cluster cannot be reached or takes no writes.</exception>
+    public Task<Database> BesideAsync(string name, CancellationToken cancellation) => FindAsync(oid: null, name, cancellation);
+
+    private async Task<Database> FindAsync(uint? oid, string? avoided, CancellationToken cancellation)
     {
         try
         {
@@ -31,7 +37,8 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
 
             string[] names =
                 [.. known.Where(d => d.Oid == oid).Select(d => d.Name), "postgres", live.Database ?? "postgres", "template1"];
-            var (entered, session) = await EnterAsync([.. names.Union(known.Select(d => d.Name))], cancellation);
+            var (entered, session) = await EnterAsync(
+                [.. names.Union(known.Select(d => d.Name)).Where(name => name != avoided)], cancellation);
             await using (session)
             {
                 var database = entered with { Name = await NameAsync(session, oid, known.Find(d => d.Oid == oid).Name, cancellation) };
@@ -69,14 +76,19 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
         }
     }
 
-    private async Task<string> NameAsync(NpgsqlConnection session, uint oid, string? earlier, CancellationToken cancellation)
+    private async Task<string> NameAsync(NpgsqlConnection session, uint? oid, string? earlier, CancellationToken cancellation)
     {
         if (await session.ScalarAsync<bool>("SELECT pg_is_in_recovery()", cancellation))
         {
             throw new HistoryException("This is a standby cluster, which takes no writes; run the command on the cluster that it follows.");
         }
 
-        string number = oid.ToString(CultureInfo.InvariantCulture);
+        if (oid is null)
+        {
+            return session.Database;
+        }
+
+        string number = oid.Value.ToString(CultureInfo.InvariantCulture);
         var rows = await session.RowsAsync(
             $"SELECT datname::text, datallowconn FROM pg_database WHERE oid = '{number}' AND datconnlimit <> -2",
             row => (Name: row.GetString(0), IsOpen: row.GetBoolean(1)),
@@ -88,7 +100,8 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
                 $"Database {UserText.Quote(closed.Name)} takes no connections; allow them with ALTER DATABASE … ALLOW_CONNECTIONS true."),
             _ => throw new HistoryException(
                 $"Database {(earlier is null ? $"with OID {number}" : UserText.Quote(earlier))} has been dropped since; "
-                + "create a branch at an earlier point, and copy the database from there with pg_dump."),
+                + $"{request.Advice($"recover database {UserText.ShellWord(earlier ?? "NAME")} --before XID")} brings it back, with the ID "
+                + "that history shows for the drop."),
         };
     }
 

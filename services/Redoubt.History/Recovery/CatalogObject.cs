@@ -10,15 +10,34 @@ namespace Redoubt.History.Recovery;
 internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column = 0)
 {
     public const uint Types = 1247, Functions = 1255, Relations = 1259, Constraints = 2606, LargeObjects = 2613, Schemas = 2615;
+    public const uint Attributes = 1249, Databases = 1262, Defaults = 2604, PublishedTables = 6106, PublishedSchemas = 6237;
 
-    private object[] Arguments => [(long)Catalog, (long)Oid, Column];
+    /// <summary>For <c>$1::oid, $2::oid, $3</c>.</summary>
+    public object[] Arguments => [(long)Catalog, (long)Oid, Column];
+
+    /// <summary>A column's relation; otherwise itself.</summary>
+    public CatalogObject Whole => this with { Column = 0 };
+
+    /// <summary>For <c>unnest($1::oid[], $2::oid[], $3::int4[])</c>.</summary>
+    public static object[] ArgumentsOf(IReadOnlyCollection<CatalogObject> items) =>
+    [
+        Statements.Oids(items.Select(item => item.Catalog)), Statements.Oids(items.Select(item => item.Oid)),
+        Statements.Oids(items.Select(item => (uint)item.Column)),
+    ];
+
+    /// <summary>From the first three columns.</summary>
+    public static CatalogObject ReadColumn(NpgsqlDataReader row) => Read(row) with { Column = row.GetInt32(2) };
 
     /// <summary>From the first two columns.</summary>
     public static CatalogObject Read(NpgsqlDataReader row) => new(row.GetFieldValue<uint>(0), row.GetFieldValue<uint>(1));
 
     /// <summary>Its kind and name, such as <c>view public.open_orders</c>; null if that state lacks it.</summary>
     public Task<string?> DescribeAsync(NpgsqlConnection connection, CancellationToken cancellation) => connection.ScalarAsync<string>(
-        "SELECT type || ' ' || identity FROM pg_identify_object($1::oid, $2::oid, $3)", cancellation, Arguments);
+        """
+        SELECT type || ' ' || identity FROM pg_identify_object($1::oid, $2::oid, $3)
+        WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE (attrelid, attnum) = ($2::oid, $3) AND attisdropped)
+        """,
+        cancellation, Arguments);
 
     /// <summary>The OID of the live object that has the name which this one has in the past state; null without one.</summary>
     /// <remarks>Within a transaction it must exist.</remarks>
@@ -37,4 +56,15 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
             return null;
         }
     }
+
+    /// <summary>Within a transaction, whether the live database has an object of its name.</summary>
+    public async Task<bool> HasNamesakeAsync(Sessions sessions, CancellationToken cancellation)
+    {
+        await sessions.Live.ExecuteAsync("SAVEPOINT lookup", cancellation);
+        bool found = await FindByNameAsync(sessions, cancellation) is not null;
+        await sessions.Live.ExecuteAsync("ROLLBACK TO lookup; RELEASE lookup", cancellation);
+        return found;
+    }
+
+    public override string ToString() => $"{Catalog}/{Oid}/{Column}";
 }

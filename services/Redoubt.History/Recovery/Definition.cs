@@ -4,7 +4,7 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>The entries of a dump that make up a table, and those that it needs and the live database lacks.</summary>
+/// <summary>The entries of a dump that make up a plan, and those that its tables need and the live database lacks.</summary>
 internal sealed class Definition
 {
     /// <summary>Objects without rows. A missing table or view is for the user to bring back.</summary>
@@ -14,15 +14,18 @@ internal sealed class Definition
         "TEXT SEARCH CONFIGURATION", "TEXT SEARCH DICTIONARY", "TYPE",
     ];
 
+    private readonly RecoveryPlan _plan;
     private readonly Dictionary<int, DumpEntry> _archive;
-    private readonly HashSet<int> _chosen = [];
+    private readonly Dictionary<int, CatalogObject> _columns;
+    private readonly HashSet<int> _chosen = [], _optional = [];
 
-    private Definition(List<DumpEntry> archive) => _archive = archive.ToDictionary(entry => entry.Number);
+    private Definition(RecoveryPlan plan, List<DumpEntry> archive, Dictionary<int, CatalogObject> columns) =>
+        (_plan, _archive, _columns) = (plan, archive.ToDictionary(entry => entry.Number), columns);
 
     /// <summary>In the order of a restore.</summary>
     public List<DumpEntry> Entries { get; } = [];
 
-    /// <summary>The entries that are not parts of the table.</summary>
+    /// <summary>The entries that the tables need, and that are not their parts.</summary>
     public List<DumpEntry> Recreated { get; } = [];
 
     /// <summary>The parts that a copy does not get.</summary>
@@ -33,44 +36,82 @@ internal sealed class Definition
 
     /// <summary>Dumps the past state again until its names are those of the live database.</summary>
     public static async Task<Definition> ReadAsync(
-        Sessions sessions, Family family, bool isCopy, RecoveryReport report, CancellationToken cancellation)
+        Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
     {
+        if (plan is { Created: [], Objects.Count: 0, Schema: null, IsDatabase: false })
+        {
+            return new Definition(plan, [], []);
+        }
+
+        var family = plan.AllCreated;
         var parts = await family.PartsAsync(sessions.Past, cancellation);
         var related = await family.RelatedAsync(sessions.Past, cancellation);
         var inward = await sessions.Past.RowsAsync(
             "SELECT tableoid, oid FROM pg_constraint WHERE confrelid = ANY ($1::oid[])", CatalogObject.Read, cancellation, family.Oids);
+        Dictionary<CatalogObject, List<CatalogObject>> references = [];
+        foreach (var (item, dependent) in plan.Objects)
+        {
+            references[item] = await References.ReadAsync(sessions.Past, item, cancellation);
+            related.AddRange(references[item].Select(named => named.Oid).Append(dependent.Relation));
+        }
+
         while (true)
         {
             var archive = await SchemaArchive.DumpAsync(sessions, related, cancellation);
-            var definition = new Definition(archive);
-            var own = archive.FindAll(entry => parts.Contains(entry.Item()));
+            var definition = new Definition(plan, archive, await InlineParts.AddAsync(sessions, plan, archive, cancellation));
+            var own = archive.FindAll(entry => parts.Contains(entry.Item()) || entry.Kind == InlineParts.Column);
             if (family.Members.FirstOrDefault(table => !own.Exists(entry => entry.Id.Oid == table.Oid)) is { } absent)
             {
                 throw new HistoryException(
                     $"Table {absent.Display} belongs to an extension; create the extension, and recover the rows with --replace.");
             }
 
-            definition.Omitted.AddRange(own.Where(entry =>
-                isCopy && (entry.Kind is "TRIGGER" or "RULE" || (entry.Kind == "FK CONSTRAINT" && !inward.Contains(entry.Item())))));
-            bool renamed = await definition.ChooseAsync(sessions, [.. own.Except(definition.Omitted)], cancellation);
+            var others = archive.Except(own).Where(entry => entry.Kind != "TABLE" && definition.IsPlanned(entry)).ToList();
+            definition.Omitted.AddRange(own.Concat(others).Where(entry => plan.IsCopy && !others.Exists(view => entry.Completes(view))
+                && (entry.Kind is "TRIGGER" or "RULE" || (entry.Kind == "FK CONSTRAINT" && !inward.Contains(entry.Item())))));
+            bool renamed = await definition.ChooseAsync(sessions, [.. own.Except(definition.Omitted)], isRequired: true, cancellation);
+            renamed |= await definition.ChooseAsync(sessions, [.. others.Except(definition.Omitted)], isRequired: false, cancellation);
             definition.Complete(archive);
             await definition.FindSchemasAsync(sessions, cancellation);
-            if (!renamed && !await Renames.FollowRolesAsync(
-                sessions, [.. definition.Entries.Select(entry => entry.Item()), .. definition.Schemas], report, cancellation))
+            var items = definition.Entries.Select(definition.ItemOf).Where(item => !plan.Blocked.ContainsKey(item));
+            if (renamed || await Renames.FollowRolesAsync(sessions, [.. items, .. definition.Schemas], report, cancellation))
             {
-                return definition;
+                continue;
             }
+
+            foreach (var (item, named) in references)
+            {
+                var present = named.Where(other => !parts.Contains(other.Whole) && !plan.Objects.ContainsKey(other.Whole));
+                if (await References.RenamedAsync(sessions, present, cancellation) is { } reason)
+                {
+                    plan.Blocked.TryAdd(item, reason);
+                }
+            }
+
+            return definition;
         }
     }
+
+    /// <summary>It has no catalog if the entry only adds to others.</summary>
+    public CatalogObject ItemOf(DumpEntry entry) => _columns.GetValueOrDefault(entry.Number, entry.Item());
+
+    /// <summary>The tables do not need it.</summary>
+    public bool IsOptional(DumpEntry entry) => _optional.Contains(entry.Number);
+
+    /// <summary>The optional entry that would be wrong without this one, as a view is without its grants.</summary>
+    public DumpEntry? CompletedBy(DumpEntry entry) => entry.AddsTo(_optional)
+        ? _archive[entry.Needs.First(_optional.Contains)] : Needs(entry, "VIEW").FirstOrDefault(view => entry.Completes(view));
 
     /// <summary>The entries of one kind that an entry depends on, also those that are not chosen.</summary>
     public IEnumerable<DumpEntry> Needs(DumpEntry entry, string kind) =>
         entry.Needs.Select(id => _archive.GetValueOrDefault(id)).OfType<DumpEntry>().Where(need => need.Kind == kind);
 
+    private bool IsPlanned(DumpEntry entry) => _plan.IsDatabase ? entry.Id.Catalog != 0 : _plan.Objects.ContainsKey(ItemOf(entry));
+
     /// <returns>Whether an object of the past state was renamed.</returns>
-    private async Task<bool> ChooseAsync(Sessions sessions, List<DumpEntry> own, CancellationToken cancellation)
+    private async Task<bool> ChooseAsync(Sessions sessions, List<DumpEntry> own, bool isRequired, CancellationToken cancellation)
     {
-        _chosen.UnionWith(own.Select(entry => entry.Number));
+        _optional.UnionWith(own.Select(entry => entry.Number).Where(number => _chosen.Add(number) && !isRequired));
         HashSet<int> seen = [.. _chosen];
         bool renamed = false;
         for (Queue<DumpEntry> open = new(own); open.TryDequeue(out var entry);)
@@ -84,11 +125,11 @@ internal sealed class Definition
                     continue;
                 }
 
-                if (await Renames.FollowAsync(sessions, need.Item(), cancellation))
+                if (!IsPlanned(need) && await Renames.FollowAsync(sessions, need.Item(), cancellation))
                 {
                     renamed = true;
                 }
-                else if (recreatable)
+                else if (recreatable && isRequired)
                 {
                     Recreated.Add(need);
 
@@ -108,20 +149,31 @@ internal sealed class Definition
         return renamed;
     }
 
-    private void Complete(List<DumpEntry> archive) => Entries.AddRange(archive.Where(entry => _chosen.Contains(entry.Number)
-        || (entry.AddsTo(_chosen) && !(entry.Kind == "SEQUENCE OWNED BY" && Recreated.Exists(other => other.Number == entry.Needs[0])))));
+    private void Complete(List<DumpEntry> archive) => Entries.AddRange(archive.Where(entry => entry.Kind switch
+    {
+        _ when _plan.IsDatabase || _chosen.Contains(entry.Number) => true,
+        "SHELL TYPE" => archive.Exists(
+            type => (type.Kind, type.Schema, type.Tag) == ("TYPE", entry.Schema, entry.Tag) && _chosen.Contains(type.Number)),
+        "SEQUENCE OWNED BY" when Recreated.Exists(other => other.Number == entry.Needs[0] && !IsPlanned(other)) => false,
+        _ => entry.AddsTo(_chosen),
+    }));
 
     /// <summary>A dump has no entry that creates <c>public</c>, so schemas come from the catalog.</summary>
     private async Task FindSchemasAsync(Sessions sessions, CancellationToken cancellation)
     {
+        if (_plan.IsDatabase)
+        {
+            return;
+        }
+
         var schemas = await sessions.Past.RowsAsync(
             """
             SELECT DISTINCT refclassid, refobjid FROM pg_depend JOIN unnest($1::oid[], $2::oid[]) o (classid, objid) USING (classid, objid)
             WHERE refclassid = 'pg_namespace'::regclass
             """,
             CatalogObject.Read, cancellation,
-            Statements.Oids(Entries.Select(entry => entry.Id.Catalog)), Statements.Oids(Entries.Select(entry => entry.Id.Oid)));
-        foreach (var schema in schemas)
+            CatalogObject.ArgumentsOf([.. Entries.Where(entry => !IsOptional(entry)).Select(entry => entry.Item())]));
+        foreach (var schema in schemas.Union(_plan.Schema is { } recovered ? [recovered] : []))
         {
             if (await schema.FindByNameAsync(sessions, cancellation) is null)
             {

@@ -2,95 +2,111 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Finds what else a <c>DROP … CASCADE</c> took: what depended on the table, and the live database lacks.</summary>
+/// <summary>Finds what a <c>DROP … CASCADE</c> took: what depended on the dropped objects, and the live database lacks.</summary>
 internal static class Dependents
 {
-    /// <summary>Follows <c>pg_depend</c> as a drop does: to what depends on an object, and from an internal part to its whole.</summary>
-    private const string Closure = $"""
-        WITH RECURSIVE parts (catalog, oid) AS ({Family.Parts}), taken (catalog, oid, sub) AS (
-          SELECT catalog, oid, 0 FROM parts
+    /// <summary>
+    /// Follows <c>pg_depend</c> as a drop does: to what depends on an object, and from a part to its whole. An extension stands for its
+    /// members, and a relation for its columns.
+    /// </summary>
+    private const string Closure = """
+        WITH RECURSIVE taken (catalog, oid, sub) AS (
+          SELECT * FROM unnest($1::oid[], $2::oid[], $3::int4[])
           UNION
           SELECT next.* FROM taken t, LATERAL (
             SELECT classid, objid, objsubid FROM pg_depend WHERE refclassid = t.catalog AND refobjid = t.oid AND t.sub IN (0, refobjsubid)
             UNION ALL
-            SELECT refclassid, refobjid, refobjsubid FROM pg_depend WHERE classid = t.catalog AND objid = t.oid AND deptype = 'i'
+            SELECT refclassid, refobjid, refobjsubid FROM pg_depend WHERE classid = t.catalog AND objid = t.oid AND deptype IN ('i', 'e')
               AND objsubid = t.sub) next)
-        SELECT catalog, oid, sub,
-          coalesce((SELECT conrelid FROM pg_constraint c WHERE (c.tableoid, c.oid) = (catalog, t.oid)),
+        SELECT catalog, t.oid, sub, type || ' ' || identity, coalesce(r.oid, 0),
+          coalesce(relnamespace, to_regnamespace(schema)::oid, 0),
+          EXISTS (SELECT FROM pg_depend WHERE (classid, objid, objsubid) = (catalog, t.oid, sub) AND deptype IN ('i', 'P'))
+        FROM taken t CROSS JOIN pg_identify_object(catalog, t.oid, sub) LEFT JOIN pg_class r ON r.oid = coalesce(
+            (SELECT conrelid FROM pg_constraint c WHERE (c.tableoid, c.oid) = (catalog, t.oid)),
             (SELECT tgrelid FROM pg_trigger c WHERE (c.tableoid, c.oid) = (catalog, t.oid)),
             (SELECT ev_class FROM pg_rewrite c WHERE (c.tableoid, c.oid) = (catalog, t.oid)),
-            (SELECT polrelid FROM pg_policy c WHERE (c.tableoid, c.oid) = (catalog, t.oid)), oid),
-          (SELECT format('ALTER TABLE ONLY %s ALTER %I SET DEFAULT %s;', adrelid::regclass, attname, pg_get_expr(adbin, adrelid))
-            FROM pg_attrdef c JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE (c.tableoid, c.oid) = (catalog, t.oid))
-        FROM taken t WHERE (catalog, oid) NOT IN (TABLE parts)
-          AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, objsubid) = (catalog, t.oid, sub) AND deptype IN ('i', 'P'))
-          AND (catalog, oid) NOT IN (SELECT tableoid, oid FROM pg_class WHERE relnamespace = 'pg_toast'::regnamespace)
-          AND (sub = 0 OR (catalog, oid, 0) NOT IN (TABLE taken))
+            (SELECT polrelid FROM pg_policy c WHERE (c.tableoid, c.oid) = (catalog, t.oid)),
+            (SELECT adrelid FROM pg_attrdef c WHERE (c.tableoid, c.oid) = (catalog, t.oid)),
+            CASE WHEN catalog = 'pg_class'::regclass THEN coalesce((SELECT indrelid FROM pg_index WHERE indexrelid = t.oid), t.oid) END)
+        WHERE NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid) = (catalog, t.oid)
+            AND (deptype = 'e' OR (deptype = 'i' AND catalog IN ('pg_type'::regclass, 'pg_trigger'::regclass))))
+          AND relkind IS DISTINCT FROM 't' AND relpersistence IS DISTINCT FROM 't' AND (sub = 0 OR (catalog, t.oid, 0) NOT IN (TABLE taken))
         ORDER BY 2, 3
         """;
 
-    /// <summary>Call it before the past state is changed.</summary>
-    public static async Task<List<Leftover>> FindAsync(Sessions sessions, Family family, CancellationToken cancellation)
+    /// <summary>The objects, and all that a drop of them takes.</summary>
+    public static Task<List<Dependent>> ReadAsync(
+        Sessions sessions, IReadOnlyCollection<CatalogObject> dropped, CancellationToken cancellation) => sessions.Past.RowsAsync(
+        Closure,
+        row => new Dependent(
+            CatalogObject.ReadColumn(row), row.GetString(3), row.GetFieldValue<uint>(4), row.GetFieldValue<uint>(5), row.GetBoolean(6)),
+        cancellation, CatalogObject.ArgumentsOf(dropped));
+
+    /// <summary>Those that the live database has neither under their names nor under others.</summary>
+    public static async Task<List<Dependent>> MissingAsync(Sessions sessions, IEnumerable<Dependent> all, CancellationToken cancellation)
     {
-        var candidates = await sessions.Past.RowsAsync(
-            Closure,
-            row => (Object: CatalogObject.Read(row) with { Column = row.GetInt32(2) }, Table: row.GetFieldValue<uint>(3),
-                Sql: row.GetValue(4) as string),
-            cancellation, family.Oids);
-        Dictionary<CatalogObject, Leftover> gone = [];
-        foreach (var (item, _, sql) in candidates)
+        List<Dependent> missing = [];
+        foreach (var each in all)
         {
-            if ((item.Column != 0 || await item.DescribeAsync(sessions.Live, cancellation) is null)
-                && await item.FindByNameAsync(sessions, cancellation) is null)
+            if (await each.Item.DescribeAsync(sessions.Live, cancellation) is null
+                && await each.Item.FindByNameAsync(sessions, cancellation) is null)
             {
-                gone[item] = new Leftover((await item.DescribeAsync(sessions.Past, cancellation))!, sql);
+                missing.Add(each with { Sql = await InlineParts.ClauseAsync(sessions.Past, each.Item, cancellation) });
             }
         }
 
+        return missing;
+    }
+
+    /// <summary>Gives each its statements, for the user to run. Call it before the past state is changed.</summary>
+    public static async Task<List<Leftover>> ScriptAsync(
+        Sessions sessions, Family family, List<Dependent> missing, CancellationToken cancellation)
+    {
+        var gone = missing.Where(each => !each.IsPart).ToDictionary(each => each.Item, each => new Leftover(each.Name, each.Sql));
         if (gone.Count == 0)
         {
             return [];
         }
 
         var archive = await SchemaArchive.DumpAsync(
-            sessions, [.. family.Members.Select(table => table.Oid), .. candidates.Select(candidate => candidate.Table)], cancellation);
-        var additions = archive.Where(entry => entry.Id.Catalog == 0 && entry.Needs.Count > 0).ToLookup(entry => entry.Needs[0]);
+            sessions, [.. family.Members.Select(table => table.Oid), .. missing.Select(each => each.Relation)], cancellation);
         List<Leftover> defined = [];
         foreach (var entry in archive)
         {
             if (gone.Remove(entry.Item(), out var item))
             {
-                defined.Add(item with { Sql = string.Join('\n', additions[entry.Number].Prepend(entry).Select(part => part.Script())) });
+                defined.Add(item with { Sql = entry.Script(archive) });
             }
         }
 
         return [.. gone.Values, .. defined];
     }
 
-    /// <summary>Names the tables whose rows a <c>DELETE</c> or a <c>TRUNCATE … CASCADE</c> of the table may have changed.</summary>
+    /// <summary>Names the tables whose rows a <c>DELETE</c> or a <c>TRUNCATE … CASCADE</c> of the tables may have changed.</summary>
     public static async Task<List<string>> OfRowsAsync(Sessions sessions, Family family, CancellationToken cancellation)
     {
         var referencing = await sessions.Past.RowsAsync(
             """
-            SELECT conrelid, conrelid::regclass::text, bool_or(confdeltype IN ('c', 'n', 'd')) FROM pg_constraint
+            SELECT conrelid, conrelid::regclass::text, min(confrelid::regclass::text), bool_or(confdeltype IN ('c', 'n', 'd'))
+            FROM pg_constraint
             WHERE confrelid = ANY ($1::oid[]) AND conrelid <> ALL ($1::oid[]) AND conparentid = 0 GROUP BY 1 ORDER BY 2
             """,
-            row => (Oid: (long)row.GetFieldValue<uint>(0), Name: row.GetString(1), Cascades: row.GetBoolean(2)), cancellation, family.Oids);
+            row => ((long)row.GetFieldValue<uint>(0), row.GetString(1), row.GetString(2), row.GetBoolean(3)), cancellation, family.Oids);
         const string Files = """
             SELECT string_agg(pg_relation_filenode(oid)::text, ' ' ORDER BY oid)
             FROM (SELECT $1::oid UNION SELECT relid::oid FROM pg_partition_tree($1::oid)) tree (oid)
             """;
         List<string> notes = [];
-        foreach (var (oid, name, cascades) in referencing)
+        foreach (var (oid, name, parent, cascades) in referencing)
         {
             if (await sessions.Live.ScalarAsync<string>(Files, cancellation, oid) is { } now
                 && now != await sessions.Past.ScalarAsync<string>(Files, cancellation, oid))
             {
-                notes.Add($"Table {name} references it, and has been truncated or rewritten since; its rows were not recovered.");
+                notes.Add($"Table {name} references {parent}, and has been truncated or rewritten since; its rows were not recovered.");
             }
             else if (cascades)
             {
-                notes.Add($"Table {name} references it with an ON DELETE action; rows that the action changed were not recovered.");
+                notes.Add($"Table {name} references {parent} with an ON DELETE action; rows that the action changed were not recovered.");
             }
         }
 

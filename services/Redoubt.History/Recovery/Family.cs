@@ -4,10 +4,9 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>A table with its partitions or inheritance children: all that a query of it reads.</summary>
-/// <param name="Root">The table.</param>
+/// <summary>A table with its partitions or inheritance children: all that a query of it reads. Or the union of several.</summary>
 /// <param name="Members">With the table, which is the first.</param>
-internal sealed record Family(Table Root, IReadOnlyList<Table> Members)
+internal sealed record Family(IReadOnlyList<Table> Members)
 {
     /// <summary>The catalog and OID of each object that is a part of the tables $1.</summary>
     public const string Parts = """
@@ -26,6 +25,27 @@ internal sealed record Family(Table Root, IReadOnlyList<Table> Members)
     /// <summary>The members, as an argument.</summary>
     public string Oids => Statements.Oids(Members.Select(table => table.Oid));
 
+    /// <summary>The table, unless it is a union.</summary>
+    public Table Root => Members[0];
+
+    public static Family Union(IEnumerable<Family> families) =>
+        new([.. families.SelectMany(family => family.Members).DistinctBy(table => table.Oid)]);
+
+    /// <summary>The families of tables, without those that are within another one.</summary>
+    public static async Task<List<Family>> OutermostAsync(
+        NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
+    {
+        List<Family> families = [];
+        foreach (uint oid in tables.Where(oid => !families.Exists(family => family.Has(oid))))
+        {
+            var family = await ReadAsync(connection, oid, cancellation);
+            families.RemoveAll(inner => family.Has(inner.Root.Oid));
+            families.Add(family);
+        }
+
+        return families;
+    }
+
     public static async Task<Family> ReadAsync(NpgsqlConnection connection, uint root, CancellationToken cancellation)
     {
         var oids = await connection.RowsAsync(
@@ -35,7 +55,7 @@ internal sealed record Family(Table Root, IReadOnlyList<Table> Members)
             """,
             row => row.GetFieldValue<uint>(0), cancellation, (long)root);
         var tables = await TableCatalog.ReadAsync(connection, oids, cancellation);
-        return new Family(tables[root], [.. tables.Values.OrderBy(table => table.Oid != root).ThenBy(table => table.Oid)]);
+        return new Family([.. tables.Values.OrderBy(table => table.Oid != root).ThenBy(table => table.Oid)]);
     }
 
     public bool Has(uint oid) => Members.Any(table => table.Oid == oid);

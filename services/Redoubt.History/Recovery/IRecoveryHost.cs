@@ -6,6 +6,9 @@ namespace Redoubt.History.Recovery;
 /// <summary>What a recovery needs of the cluster, beside the two databases.</summary>
 internal interface IRecoveryHost
 {
+    /// <summary>The command that recovers these tables from the same point and database.</summary>
+    string Command(IEnumerable<string> tables, bool replace);
+
     /// <summary>Saves the present state, and returns the sentence that says how to get back to it.</summary>
     Task<string> KeepPresentAsync(CancellationToken cancellation);
 

@@ -15,25 +15,31 @@ internal static class Privileges
             && await live.ScalarAsync<bool>($"SELECT acl IS NOT NULL FROM {source}", cancellation, (long)item.Oid))
         {
             await live.ApplyResultsAsync(
-                $"SELECT DISTINCT format('REVOKE ALL ON %s FROM %s', name, {Grantee}) FROM {source}, {Items("acl")}", cancellation,
-                (long)item.Oid);
-            await live.ApplyResultsAsync(Grants(source, "builtin"), cancellation, (long)item.Oid);
+                $"SELECT DISTINCT format('REVOKE ALL ON %s FROM %s CASCADE', name, {Grantee}) FROM {source}, {Items("acl")}",
+                cancellation, (long)item.Oid);
+            await live.ApplyResultsAsync($"SELECT {Grant("name")} FROM {source}, aclexplode(builtin)", cancellation, (long)item.Oid);
         }
     }
 
-    /// <summary>Gives it the privileges and the comment that it has in the past state, with its owner as the grantor.</summary>
+    /// <summary>Gives it the privileges and the comment that it has in the past state.</summary>
     public static async Task CopyAsync(Sessions sessions, CatalogObject past, uint liveOid, CancellationToken cancellation)
     {
         string source = Source(past.Catalog)!;
         await ResetAsync(sessions.Live, past with { Oid = liveOid }, cancellation);
+        string name = (await sessions.Live.ScalarAsync<string>($"SELECT name FROM {source}", cancellation, (long)liveOid))!;
+
+        // A superuser grants as the owner. Any other grantor is recorded only if it runs the statement.
         string statements = $"""
-            SELECT format('REVOKE ALL ON %s FROM %s', name, {Grantee}) FROM {source}, aclexplode(builtin) WHERE acl IS NOT NULL
-            UNION ALL {Grants(source, "acl")}
-            UNION ALL SELECT format('COMMENT ON %s IS %L', name, description) FROM {source}, pg_description
+            SELECT format('REVOKE ALL ON %s FROM %s', $3, {Grantee}) FROM {source}, aclexplode(builtin) WHERE acl IS NOT NULL
+            UNION ALL SELECT unnest(CASE WHEN grantor IN (SELECT b.grantor FROM aclexplode(builtin) b) THEN ARRAY[statement]
+                ELSE ARRAY['SET LOCAL ROLE ' || grantor::regrole, statement, 'RESET ROLE'] END)
+              FROM {source}, {Items("acl")}, {Grant("$3")} statement
+            UNION ALL SELECT format('COMMENT ON %s IS %L', $3, description)
+              FROM (SELECT objoid, classoid, description FROM pg_description WHERE objsubid = 0 UNION ALL TABLE pg_shdescription) d
               WHERE (classoid, objoid) = ($2::oid, $1::oid)
             """;
         await sessions.Live.ApplyAsync(
-            await sessions.Past.TextsAsync(statements, cancellation, (long)past.Oid, (long)past.Catalog), cancellation);
+            await sessions.Past.TextsAsync(statements, cancellation, (long)past.Oid, (long)past.Catalog, name), cancellation);
     }
 
     /// <summary>Gives the objects of a recreated extension their past privileges, if its version still has them.</summary>
@@ -64,10 +70,8 @@ internal static class Privileges
     /// <summary><c>aclexplode</c> refuses an empty array.</summary>
     private static string Items(string list) => $"aclexplode(CASE WHEN cardinality({list}) > 0 THEN {list} END)";
 
-    private static string Grants(string source, string list) => $"""
-        SELECT format('GRANT %s ON %s TO %s%s', privilege_type, name, {Grantee}, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
-        FROM {source}, {Items(list)}
-        """;
+    private static string Grant(string name) =>
+        $"format('GRANT %s ON %s TO %s%s', privilege_type, {name}, {Grantee}, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)";
 
     /// <summary>The name in a grant, the privileges and the built-in ones of the object $1; null if that catalog has none.</summary>
     private static string? Source(uint catalog) => catalog switch
@@ -78,6 +82,7 @@ internal static class Privileges
         CatalogObject.Types => "'TYPE ' || oid::regtype, typacl, acldefault('T', typowner) FROM pg_type",
         CatalogObject.Schemas => "'SCHEMA ' || oid::regnamespace, nspacl, acldefault('n', nspowner) FROM pg_namespace",
         CatalogObject.LargeObjects => "'LARGE OBJECT ' || oid, lomacl, acldefault('L', lomowner) FROM pg_largeobject_metadata",
+        CatalogObject.Databases => "format('DATABASE %I', datname), datacl, acldefault('d', datdba) FROM pg_database",
         _ => null,
     } is { } columns ? $"(SELECT {columns} WHERE oid = $1::oid) o (name, acl, builtin)" : null;
 }

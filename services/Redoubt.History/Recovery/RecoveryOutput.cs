@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Redoubt.Control.History;
 using Redoubt.Processes;
 
 namespace Redoubt.History.Recovery;
@@ -12,18 +13,29 @@ internal static class RecoveryOutput
     public static string Text(RecoveryReport report, string database)
     {
         var text = new StringBuilder();
-        string rows = Plural.Of(report.Rows, "row"), renamed = report.Source == report.Table ? "" : $" as {report.Table}";
-        Line(report.ReplacedRows is { } replaced
-            ? $"Replaced the {Plural.Of(replaced, "row")} of {report.Table} in database {database} with {rows}."
-            : $"Recovered {report.Source}{renamed} in database {database} with {rows}.");
-        foreach (string sentence in report.Notes.Prepend(report.WayBack).OfType<string>())
+        if (report.Scope != RecoveryScope.Table)
+        {
+            string name = Renamed(report.Source, report.Target);
+            Line($"Recovered {(report.Scope == RecoveryScope.Schema ? $"schema {name} in database {database}" : $"database {name}")} "
+                + $"with {Plural.Of(report.Tables.Count, "table")} and {Plural.Of(report.Rows, "row")}.");
+        }
+
+        foreach (var table in report.Tables.Where(table => report.Scope == RecoveryScope.Table || table.ReplacedRows is not null))
+        {
+            string rows = Plural.Of(table.Rows, "row");
+            Line(table.ReplacedRows is { } replaced
+                ? $"Replaced the {Plural.Of(replaced, "row")} of {table.Table} in database {database} with {rows}."
+                : $"Recovered {Renamed(table.Source, table.Table)} in database {database} with {rows}.");
+        }
+
+        foreach (string sentence in report.Notes.Prepend(report.WayBack).OfType<string>().Distinct())
         {
             Line(sentence);
         }
 
-        Section("Also recreated, because the table needs them:", [.. report.Recreated.Select(name => new Leftover(name, null))]);
+        Section("Also recreated:", [.. report.Recreated.Select(name => new Leftover(name, null))]);
         Section("Left out:", report.LeftOut);
-        Section("These depended on the table and are gone, as after a DROP with CASCADE. They were not recovered:", report.Dependents);
+        Section("These are gone too, as after a DROP with CASCADE. They were not recovered:", report.Dependents);
         return text.ToString();
 
         void Line(string line) =>
@@ -58,23 +70,61 @@ internal static class RecoveryOutput
             json.WriteStartObject();
             json.WriteString("database", database);
             json.WriteString("lsn", lsn);
-            json.WriteString("source", report.Source);
-            json.WriteString("table", report.Table);
-            json.WriteNumber("rows", report.Rows);
-            if (report.ReplacedRows is { } replaced)
+            if (report is { Scope: RecoveryScope.Table, Source.Length: > 0 })
             {
-                json.WriteNumber("replacedRows", replaced);
+                Write(json, report.Tables.First(table => table.Source == report.Source));
+            }
+            else
+            {
+                WriteTables(json, report);
             }
 
             Write(json, "recreated", report.Recreated);
             Write(json, "leftOut", report.LeftOut);
             Write(json, "dependents", report.Dependents);
-            Write(json, "notes", [.. report.Notes.Prepend(report.WayBack).OfType<string>()]);
+            Write(json, "notes", [.. report.Notes.Prepend(report.WayBack).OfType<string>().Distinct()]);
             json.WriteEndObject();
         }
 
         bytes.WriteByte((byte)'\n');
         return bytes.ToArray();
+    }
+
+    private static string Renamed(string source, string target) => source == target ? source : $"{source} as {target}";
+
+    private static void WriteTables(Utf8JsonWriter json, RecoveryReport report)
+    {
+        if (report.Scope != RecoveryScope.Table)
+        {
+            json.WriteString("source", report.Source);
+        }
+
+        if (report.Scope == RecoveryScope.Schema)
+        {
+            json.WriteString("schema", report.Target);
+        }
+
+        json.WriteNumber("rows", report.Rows);
+        json.WriteStartArray("tables");
+        foreach (var table in report.Tables)
+        {
+            json.WriteStartObject();
+            Write(json, table);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    private static void Write(Utf8JsonWriter json, RecoveredTable table)
+    {
+        json.WriteString("source", table.Source);
+        json.WriteString("table", table.Table);
+        json.WriteNumber("rows", table.Rows);
+        if (table.ReplacedRows is { } replaced)
+        {
+            json.WriteNumber("replacedRows", replaced);
+        }
     }
 
     private static void Write(Utf8JsonWriter json, string name, List<string> texts)

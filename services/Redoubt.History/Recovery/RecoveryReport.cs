@@ -1,30 +1,33 @@
+using Redoubt.Control.History;
+
 namespace Redoubt.History.Recovery;
 
 /// <summary>What a recovery has done, and what it has not.</summary>
 internal sealed class RecoveryReport
 {
-    /// <summary>The table in the past state.</summary>
+    public RecoveryScope Scope { get; init; }
+
+    /// <summary>The name at that point of the one table, the schema or the database; empty for several tables.</summary>
     public string Source { get; set; } = "";
 
-    /// <summary>The live table that has the rows.</summary>
-    public string Table { get; set; } = "";
+    /// <summary>The live schema or database.</summary>
+    public string Target { get; set; } = "";
 
-    /// <summary>With those of partitions and inheritance children.</summary>
-    public long Rows { get; set; }
+    /// <summary>Partitions and inheritance children count with their parents.</summary>
+    public List<RecoveredTable> Tables { get; } = [];
 
-    /// <summary>The rows that <c>--replace</c> has deleted; null if the table is new.</summary>
-    public long? ReplacedRows { get; set; }
+    public long Rows => Tables.Sum(table => table.Rows);
 
     /// <summary>How to reach the state before <c>--replace</c>.</summary>
     public string? WayBack { get; set; }
 
-    /// <summary>Other objects that were missing, and that the table needs.</summary>
+    /// <summary>Other objects that were missing.</summary>
     public List<string> Recreated { get; } = [];
 
-    /// <summary>Parts of the table's definition.</summary>
+    /// <summary>Parts of the definitions.</summary>
     public List<Leftover> LeftOut { get; } = [];
 
-    /// <summary>Other objects that depended on the table and are gone, in an order in which they can be created.</summary>
+    /// <summary>Other objects that depended on them and are still gone, in an order in which they can be created.</summary>
     public List<Leftover> Dependents { get; } = [];
 
     /// <summary>Sentences.</summary>
@@ -33,10 +36,11 @@ internal sealed class RecoveryReport
     /// <summary>The result forgets the rows and all else that is added from now on.</summary>
     public Action Mark()
     {
-        var (rows, recreated, leftOut, notes) = (Rows, Recreated.Count, LeftOut.Count, Notes.Count);
+        var (recreated, leftOut, dependents, notes) = (Recreated.Count, LeftOut.Count, Dependents.Count, Notes.Count);
         return () =>
         {
-            Rows = rows;
+            Tables.Clear();
+            Dependents.RemoveRange(dependents, Dependents.Count - dependents);
             Recreated.RemoveRange(recreated, Recreated.Count - recreated);
             LeftOut.RemoveRange(leftOut, LeftOut.Count - leftOut);
             Notes.RemoveRange(notes, Notes.Count - notes);
@@ -46,7 +50,8 @@ internal sealed class RecoveryReport
     /// <summary>Changes every text that has names of the database.</summary>
     public void Convert(Func<string, string> convert)
     {
-        (Source, Table) = (convert(Source), convert(Table));
+        (Source, Target) = (convert(Source), convert(Target));
+        Replace(Tables, table => table with { Source = convert(table.Source), Table = convert(table.Table) });
         Replace(Recreated, convert);
         Replace(Notes, convert);
         Replace(LeftOut, Converted);

@@ -73,17 +73,16 @@ internal static class Renames
             """
             SELECT refobjid::int8, pg_get_userbyid(refobjid)::text, min(pg_describe_object(classid, objid, 0)) FILTER (WHERE deptype = 'o')
             FROM pg_shdepend JOIN unnest($1::oid[], $2::oid[]) o (classid, objid) USING (classid, objid)
-            WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND refclassid = 'pg_authid'::regclass
+            WHERE dbid IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) AND refclassid = 'pg_authid'::regclass
             GROUP BY refobjid
             """,
             row => (Oid: row.GetInt64(0), Name: row.GetString(1), Owns: row.GetValue(2) as string), cancellation,
-            Statements.Oids(objects.Select(item => item.Catalog)), Statements.Oids(objects.Select(item => item.Oid)));
+            CatalogObject.ArgumentsOf(objects));
         bool changed = false;
         foreach (var (oid, name, owns) in roles)
         {
             string role = SqlText.Name(name);
-            string? now = await sessions.Live.ScalarAsync<string>(
-                "SELECT rolname::text FROM pg_roles WHERE oid = $1::oid OR rolname = $2 ORDER BY oid <> $1::oid", cancellation, oid, name);
+            string? now = await LiveRoleAsync(sessions, oid, name, cancellation);
             changed |= now != name;
             if (now is null && owns is not null)
             {
@@ -104,6 +103,11 @@ internal static class Renames
 
         return changed;
     }
+
+    /// <summary>The present name of a past role, or of the one that has its name; null without either.</summary>
+    public static Task<string?> LiveRoleAsync(Sessions sessions, long oid, string name, CancellationToken cancellation) =>
+        sessions.Live.ScalarAsync<string>(
+            "SELECT rolname::text FROM pg_roles WHERE oid = $1::oid OR rolname = $2 ORDER BY oid <> $1::oid", cancellation, oid, name);
 
     /// <summary>A name that no object has.</summary>
     public static string Unused() => $"redoubt_{Guid.NewGuid():N}";

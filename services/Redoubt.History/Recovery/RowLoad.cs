@@ -5,12 +5,32 @@ using Redoubt.Migration.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Streams the rows of past tables into one live table.</summary>
+/// <summary>Streams the rows of past tables into one live table, and proves that they have arrived as they were.</summary>
 /// <param name="Source">Has the columns.</param>
 /// <param name="Target">The live table.</param>
 /// <param name="Columns">Each column of the source with the live one that it has become.</param>
 internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column Then, Column Now)> Columns)
 {
+    /// <summary>
+    /// The output function of <c>xml</c> drops the declaration, also within arrays and composites. A value is stored as text is, so the
+    /// past state uses that type's function meanwhile. A domain has a copy of its base type's.
+    /// </summary>
+    private const string BeginExactOutput =
+        "BEGIN; UPDATE pg_type SET typoutput = 'textout'::regproc WHERE typoutput = 'xml_out'::regproc";
+
+    /// <summary>The source, or its partitions. Inheritance children do not count.</summary>
+    public IReadOnlyList<Table> From { get; init; } = [Source];
+
+    /// <summary>A WHERE clause for both sides, or empty.</summary>
+    public string Filter { get; init; } = "";
+
+    /// <summary>The live server computes these again.</summary>
+    private List<(Column Then, Column Now)> Generated { get; init; } = [];
+
+    private bool HasXml { get; init; }
+
+    private IEnumerable<string> Sources => From.Where(table => table.HasRows).Select(table => $"ONLY {table.Sql} {Filter}");
+
     /// <summary>Follows renamed columns if it is the same table.</summary>
     /// <exception cref="HistoryException">A column cannot take its old values.</exception>
     public static async Task<RowLoad> PlanAsync(Sessions sessions, Table source, Table target, CancellationToken cancellation)
@@ -18,7 +38,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
         var then = await ColumnShapes.ReadAsync(sessions.Past, source.Oid, cancellation);
         var now = await ColumnShapes.ReadAsync(sessions.Live, target.Oid, cancellation);
         bool isSame = source.Oid == target.Oid;
-        List<(Column, Column)> columns = [];
+        List<(Column, Column)> columns = [], generated = [];
         foreach (var old in source.Columns)
         {
             var column = (isSame ? target.Column(old.Number) : null)
@@ -27,6 +47,11 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
             {
                 throw new HistoryException(
                     $"Table {target.Display} no longer has the column {old.Sql}; add it again, or recover a copy with --as NAME.");
+            }
+
+            if (column is { Generated: 's' })
+            {
+                generated.Add((old, column));
             }
 
             if (column is not { Generated: '\0' })
@@ -40,26 +65,94 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
                 + "values; change it back, or read the rows in a branch at that point."));
         }
 
-        return new RowLoad(source, target, columns);
+        return new RowLoad(source, target, columns)
+        {
+            Generated = generated,
+            HasXml = then.Values.Any(shape => shape.Contains("xml", StringComparison.Ordinal)),
+        };
     }
 
-    /// <summary>
-    /// Lets the functions that constraints and generated columns call find unqualified names, as in a session of the table's owner.
-    /// </summary>
-    public static async Task UseOwnersPathAsync(Sessions sessions, Table table, string schema, CancellationToken cancellation) =>
+    /// <summary>For the live relation of the same name; null if there is none that has its columns.</summary>
+    public static async Task<RowLoad?> ToNamesakeAsync(Sessions sessions, Table source, CancellationToken cancellation)
+    {
+        var found = await Relation.FindAsync(sessions.Live, source.Schema, source.Name, cancellation);
+        var target = (await TableCatalog.ReadAsync(sessions.Live, [found?.Oid ?? 0], cancellation)).Values.FirstOrDefault();
+        return target is not null && source.Columns.All(old => target.Columns.Any(now => (now.Name, now.Type) == (old.Name, old.Type)))
+            ? await PlanAsync(sessions, source, target, cancellation) : null;
+    }
+
+    /// <summary>Whether a table has the rows that it had, in all the columns that it has now.</summary>
+    public static async Task<bool> IsUnchangedAsync(Sessions sessions, Family then, Family now, CancellationToken cancellation)
+    {
+        bool isSame = then.Oids == now.Oids;
+        foreach (var (source, target) in then.Members.Zip(now.Members))
+        {
+            var columns = source.Columns.Join(
+                target.Columns, old => (old.Number, old.Type), column => (column.Number, column.Type), (old, column) => (old, column));
+            var load = new RowLoad(source, target, [.. columns]);
+            isSame = isSame && load.Columns.Count == target.Columns.Count
+                && (target.Kind == 'p' || (source.HasRows && target.HasRows && await load.IsEqualAsync(sessions, cancellation)));
+        }
+
+        return isSame;
+    }
+
+    /// <summary>Adds the rows to the empty target, compares both sides, and returns their number.</summary>
+    /// <param name="sessions">The live one is in its transaction.</param>
+    /// <param name="schema">In which the functions that constraints and generated columns call may look for names.</param>
+    /// <param name="freeze">The transaction has created the target, so no vacuum has to write its pages again.</param>
+    /// <param name="report">Gets notes.</param>
+    /// <param name="cancellation">Ends both statements.</param>
+    /// <exception cref="HistoryException">The target's rows differ.</exception>
+    public async Task<long> RunAsync(Sessions sessions, string schema, bool freeze, RecoveryReport report, CancellationToken cancellation)
+    {
         await sessions.Live.ExecuteAsync(
             $"SELECT {TargetTable.SetOwnersPath("quote_ident($2)")} FROM pg_class WHERE oid = $1::oid",
-            cancellation, (long)table.Oid, schema);
+            cancellation, (long)Target.Root, schema);
+        long rows = await CopyAsync(sessions, freeze, cancellation);
+        await sessions.Live.ExecuteAsync("RESET search_path", cancellation);
+        if (!await IsEqualAsync(sessions, cancellation))
+        {
+            throw new HistoryException(
+                $"Nothing was recovered, because the rows that were loaded into {Target.Display} differ from those at that point; "
+                + "read them in a branch at that point.");
+        }
 
-    /// <summary>Adds the rows of one table, without those of its children, and returns their number.</summary>
-    /// <param name="sessions">The live one is in its transaction.</param>
-    /// <param name="from">The source, or a partition of it.</param>
-    /// <param name="freeze">The transaction has created the target, so no vacuum has to write its pages again.</param>
-    /// <param name="cancellation">Ends both statements.</param>
-    public async Task<long> RunAsync(Sessions sessions, Table from, bool freeze, CancellationToken cancellation)
+        if (Generated.Count > 0 && !await (this with { Columns = [.. Columns, .. Generated] }).IsEqualAsync(sessions, cancellation))
+        {
+            report.Notes.Add($"The generated columns of {Target.Display} were computed again, and have other values than at that point.");
+        }
+
+        return rows;
+    }
+
+    /// <summary>Whether the target has the rows, and no others.</summary>
+    public async Task<bool> IsEqualAsync(Sessions sessions, CancellationToken cancellation)
     {
+        string target = $"{(Target.Kind == 'p' ? "" : "ONLY ")}{Target.Sql} {Filter}";
+        var digests = await Task.WhenAll(
+            RowDigest.ReadAsync(sessions.Past, Source, Columns.Select(pair => pair.Then), Sources, cancellation),
+            RowDigest.ReadAsync(sessions.Live, Target, Columns.Select(pair => pair.Now), [target], cancellation));
+        return digests[0] == digests[1];
+    }
+
+    /// <summary>Only adds the rows, and returns their number.</summary>
+    public async Task<long> CopyAsync(Sessions sessions, bool freeze, CancellationToken cancellation)
+    {
+        long rows = 0;
+        foreach (string from in Sources)
+        {
+            rows += await CopyAsync(sessions, from, freeze, cancellation);
+        }
+
+        return rows;
+    }
+
+    private async Task<long> CopyAsync(Sessions sessions, string from, bool freeze, CancellationToken cancellation)
+    {
+        await sessions.Past.ExecuteAsync(HasXml ? BeginExactOutput : "BEGIN", cancellation);
         string encoding = $"ENCODING {SqlText.Literal(sessions.Past.PostgresParameters["server_encoding"])}";
-        string read = $"SELECT {string.Join(", ", Columns.Select(pair => pair.Then.Sql))} FROM ONLY {from.Sql}";
+        string read = $"SELECT {string.Join(", ", Columns.Select(pair => pair.Then.Sql))} FROM {from}";
         string into = Columns.Count == 0 ? Target.Sql : $"{Target.Sql} ({string.Join(", ", Columns.Select(pair => pair.Now.Sql))})";
 
         // Neither is disposed of after an error, which would read the rest of the table.
@@ -75,6 +168,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
         }
 
         await source.DisposeAsync();
+        await sessions.Past.ExecuteAsync("ROLLBACK", cancellation);
         await target.DisposeAsync();
         return rows;
     }

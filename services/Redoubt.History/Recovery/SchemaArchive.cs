@@ -16,6 +16,7 @@ internal static class SchemaArchive
     private const string Unrelated = """
         SELECT format(E'exclude table %s.%s\n', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
         WHERE relkind IN ('r', 'p') AND c.oid >= 16384 AND nspname || relname ~ '^[a-z0-9_]+$' AND c.oid NOT IN (SELECT unnest($1::oid[]))
+          AND (c.tableoid, c.oid) NOT IN (SELECT classid, objid FROM pg_depend WHERE deptype = 'e')
         """;
 
     /// <summary>The definitions of the past state, in the order of a restore.</summary>
@@ -27,7 +28,7 @@ internal static class SchemaArchive
         var past = sessions.PastDatabase;
         if (!DumpArchive.IsAvailable(past))
         {
-            throw new HistoryException($"Recovering a table needs pg_dump in {past.Bin}; install PostgreSQL with its client programs.");
+            throw new HistoryException($"A recovery needs pg_dump in {past.Bin}; install PostgreSQL with its client programs.");
         }
 
         string filter = string.Concat(await sessions.Past.TextsAsync(Unrelated, cancellation, Statements.Oids(tables)));
@@ -38,22 +39,31 @@ internal static class SchemaArchive
     public static CatalogObject Item(this DumpEntry entry) => new(entry.Id.Catalog, entry.Id.Oid);
 
     /// <summary>Its definition, and the change of its owner.</summary>
-    public static List<string> Creation(this DumpEntry entry) => HasOwner(entry)
-        ? [
-            .. ScriptText.SplitDump(entry.Definition),
-            $"ALTER {entry.Drop.TrimEnd('\n', ';')["DROP ".Length..]} OWNER TO {SqlText.Name(entry.Owner)}",
-        ]
+    public static List<string> Creation(this DumpEntry entry) => Owned(entry) is { } name
+        ? [.. ScriptText.SplitDump(entry.Definition), $"ALTER {name} OWNER TO {SqlText.Name(entry.Owner)}"]
         : [.. ScriptText.SplitDump(entry.Definition)];
 
-    /// <summary>For a person to run.</summary>
-    public static string Script(this DumpEntry entry) => string.Join('\n', entry.Creation().Select(statement => statement + ";"));
+    /// <summary>For a person to run, with the comments and grants that the dump has for it.</summary>
+    public static string Script(this DumpEntry entry, IEnumerable<DumpEntry> archive) => string.Join(
+        '\n',
+        archive.Where(other => other is { Needs: [var first, ..] } && first == entry.Number && other.Id.Catalog == 0).Prepend(entry)
+            .Concat(archive.Where(other => other.Completes(entry))).SelectMany(Creation).Select(statement => statement + ";"));
+
+    /// <summary>A view that needs a primary key is first created with NULLs, and gets its query from such a later entry.</summary>
+    public static bool Completes(this DumpEntry rule, DumpEntry view) =>
+        (rule.Kind, view.Kind) == ("RULE", "VIEW") && rule.Schema == view.Schema && rule.Tag == $"{view.Tag} _RETURN";
 
     /// <summary>It only adds to one of the entries with these numbers.</summary>
     public static bool AddsTo(this DumpEntry entry, IReadOnlySet<int> numbers) => entry.Id.Catalog == 0
         && (entry.Kind.EndsWith(" ATTACH", StringComparison.Ordinal) ? entry.Needs : entry.Needs.Take(1)).Any(numbers.Contains);
 
-    /// <summary>An identity column's sequence follows its table, and has no statement that drops it.</summary>
-    private static bool HasOwner(DumpEntry entry) => entry.Owner.Length > 0
-        && entry.Drop.StartsWith($"DROP {entry.Kind} ", StringComparison.Ordinal)
-        && entry.Kind is not ("INDEX" or "TRIGGER" or "RULE" or "POLICY" or "CAST" or "EXTENSION");
+    /// <summary>Its kind and name for <c>ALTER … OWNER</c>. An identity column's sequence follows its table, and has no drop.</summary>
+    private static string? Owned(DumpEntry entry) => entry switch
+    {
+        { Owner: "" } or { Kind: "INDEX" or "TRIGGER" or "RULE" or "POLICY" or "CAST" or "EXTENSION" or "USER MAPPING" } => null,
+        { Kind: "SCHEMA" } => $"SCHEMA {SqlText.Name(entry.Tag)}",
+        { Kind: "TYPE" } => $"TYPE {SqlText.Name(entry.Schema, entry.Tag)}",
+        _ when entry.Drop.StartsWith($"DROP {entry.Kind} ", StringComparison.Ordinal) => entry.Drop.TrimEnd('\n', ';')["DROP ".Length..],
+        _ => null,
+    };
 }

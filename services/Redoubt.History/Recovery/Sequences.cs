@@ -22,40 +22,44 @@ internal static class Sequences
           JOIN pg_class s ON s.oid = used.oid AND relkind = 'S'
         """;
 
-    /// <summary>Advances, in the past state, the tables' sequences that have been dropped to where they were when that happened.</summary>
+    /// <summary>Advances, in the past state, the plan's sequences that have been dropped to where they were when that happened.</summary>
     public static async Task CatchUpAsync(
-        Sessions sessions, Family family, IRecoveryHost host, RecoveryReport report, CancellationToken cancellation)
+        Sessions sessions, RecoveryPlan plan, IRecoveryHost host, RecoveryReport report, CancellationToken cancellation)
     {
-        HashSet<uint> dropped = [];
-        foreach (var table in family.Members)
+        HashSet<uint> dropped = [.. plan.Sequences];
+        foreach (var table in plan.AllTables.Members)
         {
             dropped.UnionWith((await ReadAsync(sessions.Past, table, cancellation)).SelectMany(column => column));
         }
 
         dropped.ExceptWith((await TableCatalog.ReadAsync(sessions.Live, dropped, cancellation)).Keys);
-        foreach (var sequence in (await TableCatalog.ReadAsync(sessions.Past, dropped, cancellation)).Values)
+        var sequences = (await TableCatalog.ReadAsync(sessions.Past, dropped, cancellation)).Values;
+        Dictionary<uint, (State Furthest, FileId? File)> followed = [];
+        foreach (var sequence in sequences)
         {
-            var furthest = (await StateAsync(sessions.Past, sequence.Oid, cancellation))!;
+            followed[sequence.Oid] = ((await StateAsync(sessions.Past, sequence.Oid, cancellation))!, sequence.File);
+        }
 
-            // ALTER SEQUENCE and TRUNCATE … RESTART IDENTITY give it another file, and may set it back.
-            FileId? file = sequence.File;
-            for (int count = 0; file is not null && count < MostFiles; count++)
+        // ALTER SEQUENCE and TRUNCATE … RESTART IDENTITY give one another file, and may set it back. All take each step together,
+        // because those that one transaction has changed share a state.
+        for (int count = 0; count < MostFiles; count++)
+        {
+            foreach (uint oid in dropped.ToList())
             {
-                if (await host.LastStateAsync(sequence.Oid, file.Value, cancellation) is not var (state, next))
+                if (followed[oid] is (var state, { } file) && await FollowAsync(host, oid, state, file, cancellation) is { } next)
                 {
-                    break;
+                    followed[oid] = next;
                 }
-
-                await using var later = await state.OpenAsync(cancellation);
-                if (await StateAsync(later, sequence.Oid, cancellation) is not { IsUnlogged: false } last)
+                else
                 {
-                    break;
+                    dropped.Remove(oid);
                 }
-
-                var reached = furthest with { Last = last.Last, IsCalled = last.IsCalled };
-                (furthest, file) = (reached.Used > furthest.Used ? reached : furthest, next);
             }
+        }
 
+        foreach (var sequence in sequences)
+        {
+            var (furthest, file) = followed[sequence.Oid];
             if (file is not null && !sequence.IsUnlogged)
             {
                 report.Notes.Add(
@@ -95,8 +99,20 @@ internal static class Sequences
         }
     }
 
-    /// <summary>Advances a live sequence to a past one.</summary>
-    public static async Task AdvanceAsync(
+    /// <summary>Advances the live sequences that have the names of past ones.</summary>
+    public static async Task AdvanceNamesakesAsync(
+        Sessions sessions, IEnumerable<uint> sequences, RecoveryReport report, CancellationToken cancellation)
+    {
+        foreach (var past in (await TableCatalog.ReadAsync(sessions.Past, sequences, cancellation)).Values)
+        {
+            if (await Relation.FindAsync(sessions.Live, past.Schema, past.Name, cancellation) is { Kind: "sequence" } live)
+            {
+                await AdvanceAsync(sessions, past.Oid, live.Oid, report, cancellation);
+            }
+        }
+    }
+
+    private static async Task AdvanceAsync(
         Sessions sessions, uint source, uint target, RecoveryReport report, CancellationToken cancellation)
     {
         var live = sessions.Live;
@@ -118,6 +134,25 @@ internal static class Sequences
                 await live.ExecuteAsync(SetValue, cancellation, (long)target, wanted.Last, wanted.IsCalled);
             }
         }
+    }
+
+    /// <summary>The furthest position at the end of one file, and the next file. Null if the history does not tell.</summary>
+    private static async Task<(State, FileId?)?> FollowAsync(
+        IRecoveryHost host, uint oid, State furthest, FileId file, CancellationToken cancellation)
+    {
+        if (await host.LastStateAsync(oid, file, cancellation) is not var (state, next))
+        {
+            return null;
+        }
+
+        await using var later = await state.OpenAsync(cancellation);
+        if (await StateAsync(later, oid, cancellation) is not { IsUnlogged: false } last)
+        {
+            return null;
+        }
+
+        var reached = furthest with { Last = last.Last, IsCalled = last.IsCalled };
+        return (reached.Used > furthest.Used ? reached : furthest, next);
     }
 
     private static async Task<ILookup<int, uint>> ReadAsync(NpgsqlConnection connection, Table table, CancellationToken cancellation) =>

@@ -41,7 +41,7 @@ internal static class Statements
             await connection.ExecuteAsync("RELEASE attempt", cancellation);
             return null;
         }
-        catch (PostgresException e) when (!e.IsTransient)
+        catch (PostgresException e) when (!e.IsTransient || e.SqlState == PostgresErrorCodes.ObjectNotInPrerequisiteState)
         {
             await connection.ExecuteAsync("ROLLBACK TO attempt; RELEASE attempt", cancellation);
             return e;

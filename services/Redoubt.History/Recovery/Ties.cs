@@ -23,19 +23,19 @@ internal static class Ties
         FROM pg_attrdef d JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)
           JOIN pg_depend ON (classid, objid) = (d.tableoid, d.oid)
           JOIN pg_class s ON (s.tableoid, s.oid) = (refclassid, refobjid) AND relkind = 'S'
-        WHERE adrelid = ANY ($1::oid[]) AND attgenerated = '' AND (s.tableoid, s.oid) NOT IN ({Family.Parts})
+        WHERE adrelid = ANY ($1::oid[]) AND attgenerated = '' AND s.oid <> ALL ($2::oid[]) AND (s.tableoid, s.oid) NOT IN ({Family.Parts})
         """;
 
     /// <summary>
     /// A partition is always detached, and attached again after its indexes are built. An inheritance child keeps a parent that exists.
     /// </summary>
-    /// <returns>The statement that attaches it to its live parent, or null.</returns>
-    public static async Task<string?> CutParentsAsync(
+    /// <returns>The partitions, each with the statement that attaches it to its live parent.</returns>
+    public static async Task<List<(string Partition, string Sql)>> CutParentsAsync(
         Sessions sessions, Family family, bool isCopy, RecoveryReport report, CancellationToken cancellation)
     {
         var links = await sessions.Past.RowsAsync(
             Parents, row => (row.GetString(0), row.GetFieldValue<uint>(1), row.GetValue(2) as string), cancellation, family.Oids);
-        string? attach = null;
+        List<(string, string)> attach = [];
         foreach (var (child, oid, bound) in links)
         {
             var parent = (await Relation.FindAsync(sessions.Past, oid, cancellation))!;
@@ -55,7 +55,7 @@ internal static class Ties
             }
             else
             {
-                attach = link;
+                attach.Add((child, link));
             }
 
             if (bound is not null)
@@ -73,10 +73,11 @@ internal static class Ties
 
     /// <summary>A copy's default would use up a live sequence, and keep its table from being dropped.</summary>
     public static async Task CutSharedSequencesAsync(
-        Sessions sessions, Family family, RecoveryReport report, CancellationToken cancellation)
+        Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
     {
         foreach (var (name, alter, expression) in await sessions.Past.RowsAsync(
-            SharedDefaults, row => (row.GetString(0), row.GetString(1), row.GetString(2)), cancellation, family.Oids))
+            SharedDefaults, row => (row.GetString(0), row.GetString(1), row.GetString(2)), cancellation, plan.AllCreated.Oids,
+            Statements.Oids(plan.Sequences)))
         {
             await sessions.Past.ApplyAsync($"{alter} DROP DEFAULT", cancellation);
             report.LeftOut.Add(new Leftover(name, $"{alter} SET DEFAULT {expression};", "a copy shares no sequence with other tables"));

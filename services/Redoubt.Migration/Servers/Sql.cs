@@ -11,6 +11,9 @@ public static class Sql
     /// <summary>A string constant, for a session with <c>standard_conforming_strings</c>.</summary>
     public static string Literal(string text) => "'" + text.Replace("'", "''", StringComparison.Ordinal) + "'";
 
+    /// <summary>The <c>SET</c> clause for an element of <c>setconfig</c>, which is <c>name=value</c>.</summary>
+    public static string SetClause(string setting) => Statements.Set(setting);
+
     public static async Task ExecuteAsync(
         this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments)
     {

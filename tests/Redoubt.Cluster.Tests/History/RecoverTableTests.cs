@@ -11,7 +11,7 @@ public sealed partial class RecoverTableTests(HistoryCluster cluster)
     private const string Sum = "SELECT count(*) || ' ' || md5(string_agg(t::text, '' ORDER BY id)) FROM ";
 
     [Fact]
-    public async Task Dropped_table_comes_back_and_the_output_says_what_the_cascade_took()
+    public async Task Dropped_table_comes_back_with_what_the_cascade_took()
     {
         string database = await cluster.CreateDatabaseAsync(Table("dropped") + "; CREATE VIEW recent AS TABLE dropped");
         string? sum = await cluster.SqlAsync(database, Sum + "dropped t");
@@ -23,7 +23,8 @@ public sealed partial class RecoverTableTests(HistoryCluster cluster)
         string output = await cluster.OnAsync("recover", "table", "dropped", "--before", xid);
         var copy = await cluster.JsonAsync("recover", "table", "dropped", "--at", lsn, "--as", "beside");
 
-        Assert.Contains("CREATE VIEW public.recent", output, StringComparison.Ordinal);
+        Assert.Contains("view public.recent", output, StringComparison.Ordinal);
+        Assert.Equal(sum, await cluster.SqlAsync(database, Sum + "recent t"));
         Assert.Equal((database, 5000), (copy.GetProperty("database").GetString(), copy.GetProperty("rows").GetInt32()));
         Assert.Equal(sum, await cluster.SqlAsync(database, Sum + "dropped t"));
         Assert.Equal(sum, await cluster.SqlAsync(database, Sum + "beside t"));

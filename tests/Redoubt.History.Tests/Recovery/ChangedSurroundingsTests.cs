@@ -1,5 +1,6 @@
 using Redoubt.Control.History;
 using Redoubt.History.Recovery;
+using Redoubt.History.Recovery.Scopes;
 using Redoubt.History.Servers;
 using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
@@ -133,7 +134,7 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
         await mistake.RefusedAsync("no schema \"pg_temp\"", "t", "pg_temp.t");
         await mistake.RefusedAsync("from (x integer, y integer) to (y integer, z integer)", "pairs");
         await mistake.RefusedAsync("\"sad\"", "moods");
-        await mistake.RefusedAsync("public.inside", "outside");
+        await mistake.RefusedAsync(": table outside public.inside", "outside");
         Assert.Equal(dump, await Mistake.DumpAsync(mistake.Live));
     }
 
@@ -184,7 +185,7 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
 
         Assert.Contains("renamed to public.later", (await mistake.RecoverAsync("t")).Notes[0], StringComparison.Ordinal);
         Assert.Equal("3", await mistake.ReadAsync("INSERT INTO t DEFAULT VALUES RETURNING id"));
-        Assert.Equal(2, (await mistake.RecoverAsync("later", replace: true)).ReplacedRows);
+        Assert.Equal(2, (await mistake.RecoverAsync("later", replace: true)).Tables[0].ReplacedRows);
         Assert.Equal("1", await mistake.ReadAsync("TABLE later"));
     }
 
@@ -244,7 +245,7 @@ public sealed class ChangedSurroundingsTests(StockServers servers)
         await live.RunAsync("DROP TABLE t; DROP ROLE boss, leaver; ALTER ROLE alice RENAME TO alicia; CREATE ROLE alice");
         await live.RunAsync("DROP TABLESPACE gone");
         await live.RunAsync("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
-        Task<RecoveryReport> RecoverAsync(bool replace) => TableRecovery.RunAsync(
+        Task<RecoveryReport> RecoverAsync(bool replace) => RecoveryRun.RunAsync(
             past, live, new HistoryRequest(HistoryVerb.Recover) { Table = "t", Replace = replace }, new Mistake(past, live), default);
         const string Changes = """
             SELECT chr(get_byte(data, 0)) FROM pg_logical_slot_get_binary_changes(

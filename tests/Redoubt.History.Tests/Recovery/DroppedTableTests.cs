@@ -89,7 +89,7 @@ public sealed class DroppedTableTests(StockServers servers)
 
     [Fact]
     [Full]
-    public async Task What_a_cascade_took_is_reported_with_statements_that_bring_it_back()
+    public async Task What_a_cascade_took_is_only_reported_for_a_copy_and_comes_back_with_the_table()
     {
         await using var mistake = await Mistake.MakeAsync(
             servers,
@@ -103,11 +103,14 @@ public sealed class DroppedTableTests(StockServers servers)
             """,
             "DROP TABLE t CASCADE; DROP EXTENSION citext");
 
+        var copy = await mistake.RecoverAsync("t", "copy");
+        await mistake.Live.RunAsync("DROP TABLE copy");
         var report = await mistake.RecoverAsync("t");
 
-        Assert.Equal(7, report.Dependents.Count);
-        Assert.Contains("  view public.above\n    CREATE VIEW public.above", RecoveryOutput.Text(report, "app"), StringComparison.Ordinal);
-        await mistake.Live.RunAsync(string.Concat(report.Dependents.Select(item => item.Sql)));
+        Assert.Equal((7, 6), (copy.Dependents.Count, report.Recreated.Count));
+        Assert.Contains("  view public.above\n    CREATE VIEW public.above", RecoveryOutput.Text(copy, "app"), StringComparison.Ordinal);
+        Assert.Contains("subscribers", Assert.Single(report.Dependents).Reason, StringComparison.Ordinal);
+        await mistake.Live.RunAsync(report.Dependents[0].Sql!);
         await mistake.AssertAsBeforeAsync();
     }
 
@@ -130,9 +133,9 @@ public sealed class DroppedTableTests(StockServers servers)
         var report = await mistake.RecoverAsync(Name);
 
         await mistake.AssertAsBeforeAsync();
-        Assert.Equal($"public.{Name}", report.Table);
+        Assert.Equal($"public.{Name}", report.Tables[0].Table);
         Assert.DoesNotContain('\u001b', RecoveryOutput.Text(report, "app"));
-        Assert.Equal(3, (await mistake.RecoverAsync(Name, replace: true)).ReplacedRows);
+        Assert.Equal(3, (await mistake.RecoverAsync(Name, replace: true)).Tables[0].ReplacedRows);
         Assert.Equal(3, (await mistake.RecoverAsync(Name, "\"'\n\"")).Rows);
         Assert.Equal(0, (await mistake.RecoverAsync("keep", "kept")).Rows);
     }

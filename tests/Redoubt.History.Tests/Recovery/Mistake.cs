@@ -3,6 +3,7 @@ using System.Text;
 using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Recovery;
+using Redoubt.History.Recovery.Scopes;
 using Redoubt.History.Servers;
 
 namespace Redoubt.History.Tests.Recovery;
@@ -36,9 +37,9 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
     public static string Role() => $"r{Guid.NewGuid():N}";
 
     /// <summary>All of a database, byte for byte.</summary>
-    public static async Task<string> DumpAsync(Database database)
+    public static async Task<string> DumpAsync(Database database, params string[] arguments)
     {
-        var start = database.Client("pg_dump", []);
+        var start = database.Client("pg_dump", arguments);
         (start.RedirectStandardOutput, start.StandardOutputEncoding) = (true, Encoding.Latin1);
         using var process = Process.Start(start)!;
         string dump = await process.StandardOutput.ReadToEndAsync();
@@ -47,15 +48,37 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
         return string.Join('\n', dump.Split('\n').Where(line => !line.Contains("restrict ", StringComparison.Ordinal)));
     }
 
+    public Task<RecoveryReport> RecoverAsync(
+        string table, string? name = null, bool replace = false, CancellationToken cancellation = default) =>
+        RunAsync(new(HistoryVerb.Recover) { Table = table, As = name, Replace = replace }, cancellation);
+
+    /// <summary>Runs a command line such as <c>table a b --replace</c> or <c>schema s --as copy</c>.</summary>
+    public Task<RecoveryReport> RunAsync(string command) => RunAsync(Parse(command), default);
+
+    /// <summary>The message with which a command line is refused.</summary>
+    public async Task<string> RefusalAsync(string command) => (await Assert.ThrowsAsync<HistoryException>(() => RunAsync(command))).Message;
+
+    public static HistoryRequest Parse(string command)
+    {
+        string[] words = command.Split(' ');
+        return new(HistoryVerb.Recover)
+        {
+            Scope = Enum.Parse<RecoveryScope>(words[0], ignoreCase: true),
+            Names = [.. words.Skip(1).TakeWhile(word => !word.StartsWith('-'))],
+            As = words.SkipWhile(word => word != "--as").ElementAtOrDefault(1),
+            Replace = words.Contains("--replace"),
+        };
+    }
+
+    public string Command(IEnumerable<string> tables, bool replace) => $"table {string.Join(' ', tables)}{(replace ? " --replace" : "")}";
+
     /// <summary>Each recovery gets a past state of its own, as it gets a branch.</summary>
-    public async Task<RecoveryReport> RecoverAsync(
-        string table, string? name = null, bool replace = false, CancellationToken cancellation = default)
+    private async Task<RecoveryReport> RunAsync(HistoryRequest request, CancellationToken cancellation)
     {
         var past = await StockServers.CopyAsync(Before);
         try
         {
-            var request = new HistoryRequest(HistoryVerb.Recover) { Table = table, As = name, Replace = replace };
-            return await TableRecovery.RunAsync(past, live, request, this, cancellation);
+            return await RecoveryRun.RunAsync(past, live, request, this, cancellation);
         }
         finally
         {
@@ -77,9 +100,11 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
     public async Task RefusedAsync(string words, string table, string? name = null, bool replace = false) => Assert.Contains(
         words, (await Assert.ThrowsAsync<HistoryException>(() => RecoverAsync(table, name, replace))).Message, StringComparison.Ordinal);
 
-    public async Task AssertAsBeforeAsync()
+    public async Task AssertAsBeforeAsync() => AssertSame(await DumpAsync(Before), await DumpAsync(live));
+
+    public static void AssertSame(string expected, string dump)
     {
-        var (then, now) = ((await DumpAsync(Before)).Split('\n'), (await DumpAsync(live)).Split('\n'));
+        var (then, now) = (expected.Split('\n'), dump.Split('\n'));
         Assert.True(
             then.SequenceEqual(now), $"Missing:\n{string.Join('\n', then.Except(now))}\nExtra:\n{string.Join('\n', now.Except(then))}");
     }

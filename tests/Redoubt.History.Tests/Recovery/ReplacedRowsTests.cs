@@ -28,8 +28,9 @@ public sealed class ReplacedRowsTests(StockServers servers)
 
         var report = await mistake.RecoverAsync("t", replace: true);
 
-        Assert.Equal((2, 2, "Kept."), (report.Rows, report.ReplacedRows, report.WayBack));
-        Assert.Contains("public.lines", Assert.Single(report.Notes), StringComparison.Ordinal);
+        Assert.Equal((2, 2, "Kept."), (report.Rows, report.Tables[0].ReplacedRows, report.WayBack));
+        Assert.Contains("public.lines", report.Notes[0], StringComparison.Ordinal);
+        Assert.Contains("trigger log on public.t", report.Notes[1], StringComparison.Ordinal);
         Assert.Equal(["0", "0"], await older.TextsAsync("SELECT n::text FROM t", default));
         await mistake.AssertAsBeforeAsync();
     }
@@ -72,7 +73,7 @@ public sealed class ReplacedRowsTests(StockServers servers)
 
         await mistake.Live.RunAsync("ALTER TABLE t ALTER n TYPE numeric(9, 2)");
         await mistake.RefusedAsync("column \"n\" of public.t has changed", "t", replace: true);
-        await mistake.Live.RunAsync("ALTER TABLE t DROP n");
+        await mistake.Live.RunAsync("DROP TABLE t; CREATE TABLE t (id int, a text, b text)");
         await mistake.RefusedAsync("no longer has the column \"n\"", "t", replace: true);
         await mistake.Live.RunAsync("ALTER TABLE t ADD n numeric(9, 4), SET UNLOGGED");
         await mistake.RefusedAsync("now unlogged", "t", replace: true);
@@ -97,8 +98,8 @@ public sealed class ReplacedRowsTests(StockServers servers)
         using var interrupt = new CancellationTokenSource();
         mistake.AtSnapshot = interrupt.CancelAsync;
 
-        await mistake.RefusedAsync("child_id_fkey; delete those rows", "parent", replace: true);
-        await mistake.RefusedAsync("child_id_fkey; recover public.parent first", "child", replace: true);
+        await mistake.RefusedAsync(": table parent public.child --replace", "parent", replace: true);
+        await mistake.RefusedAsync(": table child public.parent --replace", "child", replace: true);
         await mistake.RefusedAsync("twins_n_key", "twins", replace: true);
         Assert.False(interrupt.IsCancellationRequested, "A refusal leaves no snapshot.");
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => mistake.RecoverAsync("t", null, replace: true, interrupt.Token));

@@ -2,9 +2,9 @@ using Redoubt.History.Rows;
 using Redoubt.Migration.Servers;
 using Redoubt.Processes;
 
-namespace Redoubt.History.Recovery;
+namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>Brings back the large objects that a table's <c>oid</c> and <c>lo</c> columns name, and that have been unlinked.</summary>
+/// <summary>Brings back a database's large objects, or the unlinked ones that tables name in <c>oid</c> and <c>lo</c> columns.</summary>
 internal static class LargeObjects
 {
     private const int ChunkBytes = 4 << 20;
@@ -17,15 +17,22 @@ internal static class LargeObjects
         """;
 
     /// <summary>The missing ones. Call it before the live transaction takes locks.</summary>
-    public static async Task<List<uint>> FindAsync(Sessions sessions, Family family, RecoveryReport report, CancellationToken cancellation)
+    public static async Task<List<uint>> FindAsync(
+        Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
     {
+        if (plan.IsDatabase)
+        {
+            return await sessions.Past.RowsAsync(
+                "SELECT oid FROM pg_largeobject_metadata", row => row.GetFieldValue<uint>(0), cancellation);
+        }
+
         if (!await sessions.Past.ScalarAsync<bool>("SELECT EXISTS (SELECT FROM pg_largeobject_metadata)", cancellation))
         {
             return [];
         }
 
         HashSet<uint> named = [];
-        foreach (var table in family.Members.Where(table => table.HasRows))
+        foreach (var table in plan.AllTables.Members.Where(table => table.HasRows))
         {
             foreach (var (column, shape) in await ColumnShapes.ReadAsync(sessions.Past, table.Oid, cancellation))
             {

@@ -1,7 +1,7 @@
 using Npgsql;
 using Redoubt.Migration.Servers;
 
-namespace Redoubt.History.Recovery;
+namespace Redoubt.History.Recovery.Restoring;
 
 /// <summary>A <c>NOT VALID</c> check of a table or domain allows old rows, which COPY would refuse. A load drops it meanwhile.</summary>
 internal static class UnvalidatedChecks

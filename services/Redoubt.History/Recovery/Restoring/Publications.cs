@@ -1,8 +1,7 @@
 using Npgsql;
-using Redoubt.History.Rows;
 using Redoubt.Migration.Servers;
 
-namespace Redoubt.History.Recovery;
+namespace Redoubt.History.Recovery.Restoring;
 
 /// <summary>Keeps the subscribers of publications that include a new table by themselves equal to it, or says that they are not.</summary>
 internal static class Publications
@@ -45,11 +44,11 @@ internal static class Publications
 
     /// <summary>Attaching a partition publishes nothing.</summary>
     public static async Task NoteParentsAsync(
-        NpgsqlConnection live, Table partition, List<string> loaded, RecoveryReport report, CancellationToken cancellation)
+        NpgsqlConnection live, string partition, List<string> loaded, RecoveryReport report, CancellationToken cancellation)
     {
-        uint oid = (await Relation.FindAsync(live, partition.Schema, partition.Name, cancellation))!.Oid;
+        uint oid = await live.ScalarAsync<uint>("SELECT to_regclass($1)::oid", cancellation, partition);
         report.Notes.AddRange((await ReadAsync(live, Statements.Oids([oid]), cancellation)).Select(each => each.Name).Except(loaded)
-            .Select(name => $"Publication {name} includes the partition through its parent, and has not published the recovered rows; "
+            .Select(name => $"Publication {name} includes {partition} through its parent, and has not published the recovered rows; "
                 + "compare the partition on its subscribers."));
     }
 

@@ -1,0 +1,8 @@
+namespace Redoubt.History.Recovery;
+
+/// <summary>One table of a <see cref="RecoveryReport"/>.</summary>
+/// <param name="Source">The table in the past state.</param>
+/// <param name="Table">The live table that has the rows.</param>
+/// <param name="Rows">With those of partitions and inheritance children.</param>
+/// <param name="ReplacedRows">The rows that were deleted; null if the table is new.</param>
+internal sealed record RecoveredTable(string Source, string Table, long Rows, long? ReplacedRows = null);

@@ -1,0 +1,148 @@
+using Npgsql;
+using Redoubt.History.Rows;
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.History.Recovery.Restoring;
+
+/// <summary>
+/// Carries out a plan in one transaction. The past state is changed until its dump fits the live database, so no definition is ever
+/// edited as text. Then come the tables, the rows, the indexes, and last what locks other tables.
+/// </summary>
+internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
+{
+    /// <summary>The check $2 of the tables $1, if $3.$4 is one of them.</summary>
+    private const string Invalidate = """
+        UPDATE pg_constraint SET convalidated = false
+        WHERE conrelid = ANY ($1::oid[]) AND conname = $2::name AND contype = 'c' AND convalidated
+          AND to_regclass(format('%I.%I', $3, $4)) = ANY ($1::oid[])
+        RETURNING conname::text
+        """;
+
+    /// <summary>A dump attaches only the indexes of the partitions that it knows.</summary>
+    private const string IncompleteIndexes = """
+        SELECT format('Index %s is invalid until every partition has one that is attached to it.', oid::regclass)
+        FROM pg_index JOIN pg_class c ON oid = indexrelid WHERE relkind = 'I' AND NOT indisvalid AND age(c.xmin) <= 0
+        """;
+
+    private readonly NpgsqlConnection _live = sessions.Live;
+
+    /// <summary>Leaves the live transaction open.</summary>
+    public async Task RunAsync(IRecoveryHost host)
+    {
+        await Extensions.CheckAsync(sessions, plan, report, cancellation);
+        await Renames.FollowLabelsAsync(sessions, cancellation);
+        await Sequences.CatchUpAsync(sessions, plan, host, report, cancellation);
+        var unlinked = await LargeObjects.FindAsync(sessions, plan, report, cancellation);
+        var links = plan.IsDatabase ? [] : await PreparePastAsync();
+        while (!await AttemptAsync(await Definition.ReadAsync(sessions, plan, report, cancellation), links))
+        {
+            await _live.ExecuteAsync("ROLLBACK", cancellation);
+        }
+
+        await LargeObjects.CopyAsync(sessions, unlinked, report, cancellation);
+        if (plan.Replaced.Count > plan.Unchanged.Count)
+        {
+            // Under the lock, and after a flush for asynchronous commits, the saved state has every row that is being deleted.
+            await _live.ExecuteAsync("SELECT pg_logical_emit_message(false, 'redoubt.recover', '', true)", cancellation);
+            report.WayBack = await host.KeepPresentAsync(cancellation);
+        }
+    }
+
+    /// <returns>The partitions that are to be attached.</returns>
+    private async Task<List<(string, string)>> PreparePastAsync()
+    {
+        var created = plan.AllCreated;
+        if (!plan.IsCopy)
+        {
+            await Ties.CutSurvivingSequencesAsync(sessions, created, cancellation);
+        }
+
+        foreach (var (family, schema, name) in plan.Created)
+        {
+            await NewNames.GiveAsync(sessions, family, schema, name, report, cancellation);
+        }
+
+        var links = await Ties.CutParentsAsync(sessions, created, plan.IsCopy, report, cancellation);
+        if (plan.IsCopy)
+        {
+            await Ties.CutSharedSequencesAsync(sessions, plan, report, cancellation);
+        }
+
+        return links;
+    }
+
+    /// <returns>False if the plan or the past state has been changed for another attempt.</returns>
+    private async Task<bool> AttemptAsync(Definition definition, List<(string, string)> links)
+    {
+        var rewind = report.Mark();
+        try
+        {
+            await WriteAsync(definition, links);
+            return true;
+        }
+        catch (PlanChangedException)
+        {
+            rewind();
+            return false;
+        }
+        catch (PostgresException e) when (
+            e is { SqlState: PostgresErrorCodes.CheckViolation, SchemaName: { } schema, TableName: { } table, ConstraintName: { } check })
+        {
+            // It depends on the time, on other tables, or on a function that has changed. A dump adds a NOT VALID one after the rows.
+            foreach (var (family, _, _) in plan.Created)
+            {
+                if (await sessions.Past.TextsAsync(Invalidate, cancellation, family.Oids, check, schema, table) is not [])
+                {
+                    rewind();
+                    report.Notes.Add(
+                        $"Check constraint {SqlText.Name(check)} of {family.Root.Display} is NOT VALID, because recovered rows no longer "
+                        + "pass it; fix them, and run ALTER TABLE ... VALIDATE CONSTRAINT.");
+                    return false;
+                }
+            }
+
+            throw;
+        }
+    }
+
+    private async Task WriteAsync(Definition definition, List<(string, string)> links)
+    {
+        var entries = new EntryCreation(sessions, plan, definition, report, cancellation);
+        var creation = new TableCreation(sessions, plan, report, cancellation);
+        var replacement = new TableReplacement(sessions, plan, report, cancellation);
+        await _live.ExecuteAsync("BEGIN", cancellation);
+
+        // Only an empty table takes a column that is NOT NULL.
+        await replacement.EmptyAsync();
+        await SchemaCreation.RunAsync(sessions, plan, definition, report, cancellation);
+        await entries.BeforeRowsAsync();
+        foreach (var extension in entries.Kept.Where(entry => entry.Kind == "EXTENSION"))
+        {
+            await Extensions.FillAsync(sessions, plan, extension, report, cancellation);
+        }
+
+        await replacement.RefillAsync();
+        await creation.LoadAsync();
+        await entries.AfterRowsAsync();
+
+        // The checks of foreign keys need plans for the new rows.
+        List<RowLoad> loads = [.. replacement.Loads, .. creation.Loads];
+        await _live.TryAsync(loads.Where(load => load.Target.Kind != 'f').Select(load => $"ANALYZE {load.Target.Sql}"), cancellation);
+        await entries.LinkAsync();
+        await creation.AttachAsync(links);
+        await replacement.CheckAsync();
+        await entries.FinishAsync();
+        foreach (var load in loads)
+        {
+            await Sequences.AdvanceAsync(sessions, load, report, cancellation);
+        }
+
+        await Sequences.AdvanceNamesakesAsync(sessions, [.. plan.Sequences, .. OidsOf("SEQUENCE")], report, cancellation);
+
+        // A refresh runs as the owner, who needs the grants.
+        await MaterializedViews.RefreshAsync(sessions, OidsOf("MATERIALIZED VIEW"), report, cancellation);
+        report.Notes.AddRange(await _live.TextsAsync(IncompleteIndexes, cancellation));
+
+        List<uint> OidsOf(string kind) => [.. entries.Kept.Where(entry => entry.Kind == kind).Select(entry => entry.Id.Oid)];
+    }
+}

@@ -1,0 +1,247 @@
+using Npgsql;
+using Redoubt.History.Rows;
+using Redoubt.History.Scripts;
+using Redoubt.History.Servers;
+using Redoubt.Migration.Servers;
+using Redoubt.Processes;
+
+namespace Redoubt.History.Recovery.Restoring;
+
+/// <summary>
+/// Gives live tables their past rows. They are deleted and inserted, never truncated: older snapshots keep their rows, and logical
+/// decoding sees every change.
+/// </summary>
+internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
+{
+    private readonly NpgsqlConnection _live = sessions.Live;
+    private readonly List<(RecoveredTable Result, List<(Family From, uint Target)> Pairs)> _tables = [];
+    private readonly List<(ForeignKey Key, long Orphans)> _keys = [];
+    private readonly List<Table> _written = [];
+    private readonly List<string> _resume = [];
+
+    public List<RowLoad> Loads { get; } = [];
+
+    /// <summary>Locks the tables, so that readers go on and writers wait, and deletes their rows.</summary>
+    public async Task EmptyAsync()
+    {
+        if (plan.Replaced.Count == 0)
+        {
+            return;
+        }
+
+        var names = plan.Replaced.Select(table => table.Present).OrderBy(table => table.Oid).Select(table => table.Sql);
+        await _live.ApplyAsync($"LOCK TABLE {string.Join(", ", names)} IN EXCLUSIVE MODE", cancellation);
+        List<(RecoveredTable Result, List<(Family, uint)> Pairs, List<Table> Written)> tables = [];
+        foreach (var (family, present) in plan.Replaced)
+        {
+            var (then, now) = await ReadAsync(family.Root.Oid, present);
+            if (then.Root.Kind != 'p' && await DroppedAsync(then.Members.Skip(1)) is [var child, ..] dropped)
+            {
+                throw new TablesNeededException($"{child}, a child of {present.Display}, has been dropped", dropped);
+            }
+
+            // Two tables may share an inheritance child.
+            var pairs = Pair(then, now).FindAll(pair => !_written.Exists(table => table.Oid == pair.Target));
+            var written = now.Members.Where(table => now.Root.Kind == 'p' || pairs.Exists(pair => pair.Target == table.Oid)).ToList();
+            RefuseWithoutRows(written, then);
+            _written.AddRange(written);
+            tables.Add((new RecoveredTable(family.Root.Display, present.Display, 0), pairs, written));
+        }
+
+        await SuspendAsync([.. _written.Select(table => table.Oid)]);
+        foreach (var (result, pairs, written) in tables)
+        {
+            _tables.Add((result with { ReplacedRows = await DeleteAsync(written) }, pairs));
+        }
+    }
+
+    /// <summary>Loads the rows. Dropped columns have been added meanwhile.</summary>
+    public async Task RefillAsync()
+    {
+        var checks = await UnvalidatedChecks.DropAsync(_live, new Family(_written), cancellation);
+        var targets = await TableCatalog.ReadAsync(_live, _written.Select(table => table.Oid), cancellation);
+        foreach (var (result, pairs) in _tables)
+        {
+            long rows = 0;
+            foreach (var (from, oid) in pairs)
+            {
+                var load = await RowLoad.PlanAsync(sessions, from.Root, targets[oid], cancellation) with { From = from.Members };
+                var newer = load.Target.Columns.Where(column => column.Generated == 0 && load.Columns.All(pair => pair.Now != column));
+                report.Notes.AddRange(newer.Select(
+                    column => $"Column {column.Sql} of {load.Target.Display} is newer, and now has its default in every row."));
+                rows += await LoadAsync(load);
+                Loads.Add(load);
+            }
+
+            report.Tables.Add(result with { Rows = rows });
+        }
+
+        await _live.ApplyAsync([.. _resume, .. checks], cancellation);
+    }
+
+    /// <summary>Checks the constraints that the load has not.</summary>
+    public async Task CheckAsync()
+    {
+        uint[] oids = [.. _written.Select(table => table.Oid)];
+        foreach (var (key, before) in _keys)
+        {
+            // A foreign key that is NOT VALID may have had violations, and the past rows may have their own.
+            long orphans = await CountAsync(key.CountOrphans);
+            string rows = $"{Plural.Of(orphans, "row")} of {key.Child.Table.Display}";
+            if (orphans > before && !key.IsValidated && key.Children.Count > 0)
+            {
+                report.Notes.Add($"Foreign key {key.Name}, which is NOT VALID, is violated by {rows}.");
+            }
+            else if (orphans > before)
+            {
+                string problem = $"{rows} would violate foreign key {key.Name}";
+                string advice = key.Children.Count > 0 ? "drop that key" : "delete those rows";
+                throw await new NeededTables(sessions, oids, cancellation).FindAsync(_keys) is [_, ..] needed
+                    ? new TablesNeededException(problem, needed)
+                    : new HistoryException($"Nothing was replaced, because {problem}; {advice} first, or use --as NAME.");
+            }
+        }
+
+        await CheckDeferrableAsync(oids);
+    }
+
+    private static void RefuseWithoutRows(List<Table> written, Family then)
+    {
+        if (written.Concat(then.Members).FirstOrDefault(table => table.Kind == 'f') is { } foreign)
+        {
+            throw new HistoryException(
+                $"The rows of foreign table {foreign.Display} are on another server; recover each other partition by itself.");
+        }
+
+        if (written.Find(table => table is { IsUnlogged: true, Kind: 'r' }) is { } unlogged)
+        {
+            throw new HistoryException(
+                $"Table {unlogged.Display} is now unlogged, so no snapshot could keep its present rows; run ALTER TABLE ... SET LOGGED, "
+                + "or recover a copy with --as NAME.");
+        }
+    }
+
+    /// <summary>Both sides under the lock. Partitions and children that are being created get their rows there.</summary>
+    private async Task<(Family Then, Family Now)> ReadAsync(uint source, Relation present)
+    {
+        if (await Relation.FindAsync(_live, present.Schema, present.Name, cancellation) != present)
+        {
+            throw new HistoryException($"Table {present.Display} has just been exchanged for another one; run the command again.");
+        }
+
+        var then = await Family.ReadAsync(sessions.Past, source, cancellation);
+        var now = await Family.ReadAsync(_live, present.Oid, cancellation);
+        await ExtensionStorage.RefuseElsewhereAsync(_live, now.Members.Select(table => table.Oid), cancellation);
+        if (plan.Unchanged.Contains(source) && !await RowLoad.IsUnchangedAsync(sessions, then, now, cancellation))
+        {
+            throw new HistoryException($"Table {present.Display}, which lost a column, has just been changed; run the command again.");
+        }
+
+        var created = plan.AllCreated;
+        return (created.Has(source) ? then : new Family([.. then.Members.Where(table => !created.Has(table.Oid))]), now);
+    }
+
+    /// <summary>A partitioned table takes all rows itself, whatever partitions it has now. Inheritance children are paired.</summary>
+    private List<(Family From, uint Target)> Pair(Family then, Family now)
+    {
+        List<(Family From, uint Target)> pairs = [];
+        if (then.Root.Kind == 'p' || now.Root.Kind == 'p')
+        {
+            if (then.Root.Kind != 'p' && then.Members.Count > 1)
+            {
+                throw new HistoryException(
+                    $"Table {now.Root.Display} had inheritance children and is now partitioned; recover a copy with --as NAME.");
+            }
+
+            pairs.Add((then, now.Root.Oid));
+        }
+        else
+        {
+            foreach (var table in then.Members)
+            {
+                var target = table == then.Root ? now.Root
+                    : now.Members.Skip(1).OrderBy(other => other.Oid != table.Oid)
+                        .FirstOrDefault(other => other.Oid == table.Oid || other.Sql == table.Sql)
+                    ?? throw new HistoryException(
+                        $"Table {table.Display} is no longer a child of {now.Root.Display}; attach it, or recover a copy with --as NAME.");
+                pairs.Add((new Family([table]), target.Oid));
+            }
+        }
+
+        foreach (var child in now.Members.Where(table => now.Root.Kind != 'p' && !pairs.Exists(pair => pair.Target == table.Oid)))
+        {
+            report.Notes.Add($"Table {child.Display} was not a child then, and keeps its rows.");
+        }
+
+        return pairs;
+    }
+
+    private async Task SuspendAsync(uint[] tables)
+    {
+        await Suspension.RefuseNewerAsync(sessions.Past, _live, tables, cancellation);
+        var suspension = await Suspension.ReadAsync(_live, tables, tables, cancellation);
+        report.Notes.AddRange(suspension.Notes);
+        _resume.AddRange(suspension.End);
+        foreach (var key in await ForeignKey.ReadAsync(_live, tables, cancellation))
+        {
+            _keys.Add((key, key.IsValidated ? 0 : await CountAsync(key.CountOrphans)));
+        }
+
+        await _live.ApplyAsync(["SET LOCAL session_replication_role = replica", .. suspension.Begin], cancellation);
+    }
+
+    private async Task<long> DeleteAsync(List<Table> tables)
+    {
+        long rows = 0;
+        foreach (var table in tables.Where(table => table.Kind == 'r'))
+        {
+            await using var delete = _live.Command($"DELETE FROM ONLY {table.Sql}", 0);
+            await using var result = await delete.ExecuteReaderAsync(cancellation);
+            await result.CloseAsync();
+            rows += (long)result.Rows;
+        }
+
+        return rows;
+    }
+
+    private async Task<long> LoadAsync(RowLoad load)
+    {
+        var dropped = await DroppedAsync(load.From.Skip(1));
+        try
+        {
+            return await load.RunAsync(sessions, load.Source.Schema, freeze: false, report, cancellation);
+        }
+        catch (PostgresException e) when (e is { SqlState: PostgresErrorCodes.CheckViolation, ConstraintName: null } && dropped.Count > 0)
+        {
+            throw new TablesNeededException($"partition {dropped[0]} has been dropped", dropped);
+        }
+    }
+
+    private async Task<List<string>> DroppedAsync(IEnumerable<Table> tables)
+    {
+        List<string> dropped = [];
+        foreach (var table in tables)
+        {
+            if (await new Relation(table.Oid, table.Schema, table.Name, "table", table.Display).SuccessorAsync(_live, cancellation) is null)
+            {
+                dropped.Add(table.Display);
+            }
+        }
+
+        return dropped;
+    }
+
+    private async Task CheckDeferrableAsync(uint[] tables)
+    {
+        foreach (var (name, query) in (await TargetTable.ReadAsync(_live, tables, cancellation)).Values.SelectMany(ConstraintChecks.Whole))
+        {
+            if (await CountAsync(query) is > 0 and var rows)
+            {
+                throw new HistoryException(
+                    $"Nothing was replaced, because {Plural.Of(rows, "row")} would violate constraint {name}; use --as NAME.");
+            }
+        }
+    }
+
+    private Task<long> CountAsync(string query) => _live.ScalarAsync<long>(query, cancellation, 0);
+}
