@@ -27,5 +27,5 @@ internal static class Mark
 
     /// <summary>What follows SELECT or PERFORM to write marks.</summary>
     public static string Call(IEnumerable<ulong> marks) =>
-        $"pg_logical_emit_message(true, '{Prefix}', m) FROM unnest('{{{string.Join(',', marks)}}}'::text[]) m";
+        $"pg_catalog.pg_logical_emit_message(true, '{Prefix}', m) FROM pg_catalog.unnest('{{{string.Join(',', marks)}}}'::text[]) m";
 }

@@ -23,6 +23,8 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
     private Task<ulong?>? _beforeDrop;
     private Database? _present;
 
+    public ulong SourceLsn => past.SourceVolume == context.Log.Copies.Root ? past.Lsn : 0;
+
     /// <summary>A time such as "1 hour ago" would mean another point by then, and the plugin has its own names for snapshots.</summary>
     public string Command(IEnumerable<string> tables, bool replace)
     {

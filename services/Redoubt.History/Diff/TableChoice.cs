@@ -40,6 +40,7 @@ internal sealed record TableChoice(IReadOnlyList<uint> Roots, List<TablePair> Pa
     {
         var tables = await TableCatalog.ReadAsync(session, cancellation);
         var family = roots.SelectMany(root => TableCatalog.Family(tables, root)).ToHashSet();
+        await ExtensionStorage.RefuseElsewhereAsync(session, family, cancellation);
         var owned = await session.RowsAsync(
             OwnedSequences, row => (Sequence: row.GetFieldValue<uint>(0), Table: row.GetFieldValue<uint>(1)), cancellation);
         family.UnionWith([.. owned.Where(link => family.Contains(link.Table)).Select(link => link.Sequence)]);

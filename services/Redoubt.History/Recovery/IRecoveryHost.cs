@@ -6,6 +6,9 @@ namespace Redoubt.History.Recovery;
 /// <summary>What a recovery needs of the cluster, beside the two databases.</summary>
 internal interface IRecoveryHost
 {
+    /// <summary>Of the past state, for <see cref="Mark.From"/>.</summary>
+    ulong SourceLsn { get; }
+
     /// <summary>The command that recovers these tables from the same point and database.</summary>
     string Command(IEnumerable<string> tables, bool replace);
 

@@ -107,6 +107,12 @@ internal sealed class Reversal : IAsyncDisposable
             await FindRecoveredAsync(conflicts, cancellation);
             await AttemptAsync(conflicts, versions, cancellation);
             ConflictCount = conflicts.Count;
+            if (ConflictCount > 0 && !IsBlocked)
+            {
+                // An extension may move rows between its tables, and half of such a move would lose them or leave them twice.
+                await ExtensionStorage.RefuseElsewhereAsync(Session, Plan.Tables.Select(table => table.Target.Table.Oid), cancellation);
+            }
+
             await FinishAsync(cancellation);
         }
     }

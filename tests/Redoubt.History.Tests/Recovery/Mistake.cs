@@ -15,6 +15,8 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
 
     public Database Live => live;
 
+    public ulong SourceLsn => 0;
+
     /// <summary>Runs where the command takes its snapshot.</summary>
     public Func<Task> AtSnapshot { get; set; } = () => Task.CompletedTask;
 

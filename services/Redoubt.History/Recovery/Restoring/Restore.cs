@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.Migration.Servers;
 
@@ -42,6 +43,8 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         await LargeObjects.CopyAsync(sessions, unlinked, report, cancellation);
         if (plan.Replaced.Count > plan.Unchanged.Count)
         {
+            await _live.ExecuteAsync($"SELECT {Mark.Call([Mark.From(host.SourceLsn)])}", cancellation);
+
             // Under the lock, and after a flush for asynchronous commits, the saved state has every row that is being deleted.
             await _live.ExecuteAsync("SELECT pg_logical_emit_message(false, 'redoubt.recover', '', true)", cancellation);
             report.WayBack = await host.KeepPresentAsync(cancellation);

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
 using Redoubt.History.Servers;
@@ -179,6 +180,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
     private async Task SuspendAsync(uint[] tables)
     {
         await Suspension.RefuseNewerAsync(sessions.Past, _live, tables, cancellation);
+        await _live.ExecuteAsync($"SELECT {Mark.Call(tables.Select(Mark.Replaced))}", cancellation);
         var suspension = await Suspension.ReadAsync(_live, tables, tables, cancellation);
         report.Notes.AddRange(suspension.Notes);
         _resume.AddRange(suspension.End);
