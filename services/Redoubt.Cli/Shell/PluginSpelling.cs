@@ -68,12 +68,13 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
                 return Named(["logs"], name, rest);
             case var _ when TakesClusterName(command) && FlagValues(parsed).FirstOrDefault(IsCluster) is { } word:
                 throw Wrong($"{word} may be a cluster or the value of a flag; name the cluster with --name, and give the flag no value.");
+            case ["undo", var name, .. var rest] when ClusterName().IsMatch(name)
+                && (parsed.GetResult("XID")?.Tokens.Count > 1 || parsed.Tokens.Any(token => token.Value == "--since")):
+                return Named(["undo"], name, rest);
             case var _ when parsed.Errors.Count == 0:
                 return line;
-            case ["undo", var name, .. var rest] when ClusterName().IsMatch(name):
-                return Named(["undo"], name, rest);
-            case ["recover", var name and not "table", "table", .. var rest] when ClusterName().IsMatch(name):
-                return Named(["recover", "table"], name, rest);
+            case ["recover", var name, var kind, .. var rest] when !IsAction(name) && IsAction(kind) && ClusterName().IsMatch(name):
+                return Named(["recover", kind], name, rest);
 
             // The cluster must exist, or a mistyped subcommand would pass for one.
             case ["snapshot", var name, .. var rest] when !IsAction(name) && IsCluster(name):
