@@ -9,11 +9,14 @@ namespace Redoubt.History.Commands;
 /// <summary>Tells a user who asks for too early a point where the history begins, and what works instead.</summary>
 internal static class Beginning
 {
-    public static async Task<string> ExplainAsync(ChangeLog log, HistoryRequest request, CancellationToken cancellation)
+    private const string Named = "the earliest point for a branch is ";
+
+    /// <summary>A <paramref name="refusal"/> of storage may name the point: a new cluster's WAL begins before its first state.</summary>
+    public static async Task<string> ExplainAsync(ChangeLog log, HistoryRequest request, string? refusal, CancellationToken cancellation)
     {
         var reach = await log.ReachAsync(cancellation);
         DateTimeOffset? time = reach.HasLostUntil ? TransactionTime.ToMoment(reach.LostUntil) : null;
-        string lsn = new Lsn(reach.Oldest).ToString();
+        string lsn = refusal?.Split(Named) is [_, var rest] ? rest.Split(',', ';')[0] : new Lsn(reach.Oldest).ToString();
         string begins = $"The history begins at LSN {lsn}"
             + (time is null ? "" : string.Create(CultureInfo.InvariantCulture, $" ({time:u})"));
         string within = request.Verb == HistoryVerb.Diff

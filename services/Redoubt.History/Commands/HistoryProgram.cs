@@ -64,7 +64,8 @@ internal static class HistoryProgram
         }
         catch (HistoryException e) when (e.IsTooOld)
         {
-            throw new HistoryException($"{e.Message} {await Beginning.ExplainAsync(context.Log, context.Request, cancellation)}", e);
+            string advice = await Beginning.ExplainAsync(context.Log, context.Request, e.InnerException?.Message, cancellation);
+            throw new HistoryException($"{e.Message} {advice}", e);
         }
     }
 

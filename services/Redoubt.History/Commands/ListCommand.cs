@@ -31,7 +31,7 @@ internal static class ListCommand
             if (count == 0)
             {
                 await terminal.Notes.WriteLineAsync(
-                    $"The history has no such transaction. {await Beginning.ExplainAsync(log, request, cancellation)}");
+                    $"The history has no such transaction. {await Beginning.ExplainAsync(log, request, null, cancellation)}");
             }
             else if (count is not null && reach.HasLostUntil && TransactionTime.ToMoment(reach.LostUntil) is var begin
                 && request.Since <= begin)
