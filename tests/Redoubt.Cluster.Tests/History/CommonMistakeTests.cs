@@ -71,6 +71,7 @@ public sealed class CommonMistakeTests(HistoryCluster cluster)
     [Fact]
     public async Task A_point_that_is_too_old_is_refused_with_one_that_works()
     {
+        await cluster.CreateDatabaseAsync("CREATE TABLE t ()");
         string refusal = await cluster.RefusedAsync(1, "diff", "--from", "2 days ago");
         Assert.Contains("Without an archive", refusal, StringComparison.Ordinal);
         await cluster.OnAsync("diff", "--from", Regex.Match(refusal, "diff --from ([0-9A-F/]+)").Groups[1].Value, "--database", "postgres");
