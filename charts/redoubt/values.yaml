@@ -21,6 +21,10 @@ imagePullSecrets: []
 # Number of operator pods, from 1 to 5. One is the leader and the others stand by.
 replicas: 2
 
+podDisruptionBudget:
+  # With two or more replicas, keep one operator running while nodes are drained. Turn it off to drain the only node.
+  enabled: true
+
 # Manage only clusters in this namespace. Empty means all namespaces.
 watchNamespace: ""
 

@@ -14,10 +14,9 @@ spec:
     metadata:
       labels:
         {{- include "redoubt.labels" . | nindent 8 }}
-      {{- with .Values.podAnnotations }}
       annotations:
-        {{- include "redoubt.strings" . | nindent 8 }}
-      {{- end }}
+        {{- $defaults := dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp" }}
+        {{- include "redoubt.strings" (mergeOverwrite $defaults (.Values.podAnnotations | default dict)) | nindent 8 }}
     spec:
       serviceAccountName: {{ include "redoubt.serviceAccount" . }}
       {{- with .Values.imagePullSecrets }}

@@ -14,6 +14,16 @@ internal static class StandInPlan
     public static bool MustLeave(PlanDraft draft, V1Pod primary) => draft.Drains.IsLeaving(primary) && CanBeRelieved(draft, primary)
         && draft.ReportOf(primary)?.Compute?.State != ProcessStates.Sleeping;
 
+    /// <summary>Whether the primary is leaving a drained node now, or will as soon as a replica that has a node has started.</summary>
+    public static bool IsSwitchingOver(PlanDraft draft)
+    {
+        bool getsSuccessor = draft.Drains.OpenNodes(zone: null).Any() && !draft.IsRefused(Names.Replica)
+            && !draft.Replicas.Any(pod => pod.IsLiving() && (pod.Trouble() is not null || BudgetPlan.IsHopeless(draft, pod)));
+        return draft.ComputePods.Any(pod => pod.IsTerminating()
+            ? draft.Drains.IsLeaving(pod) && draft.Waits(pod.DeletionTimestamp()!.Value - draft.Snapshot.Now)
+            : getsSuccessor && MustLeave(draft, pod));
+    }
+
     /// <summary>Sees to a replica on a node that stays.</summary>
     /// <returns>Whether it can take over now.</returns>
     public static bool Evacuates(PlanDraft draft, V1Pod primary)

@@ -120,6 +120,9 @@ internal sealed class MovePlan
         {
             _ when IsUnderWay || _draft.CopyGoes => "another copy has its new volume",
             _ when changesVolume => "the restore or upgrade has ended",
+
+            // Each new configuration ends the WAL streams, which would lengthen the pause of a switchover.
+            _ when StandInPlan.IsSwitchingOver(_draft) => "the primary has left its node",
             { IsEvacuation: false } when IsDraining => "no node with a copy is cordoned or tainted",
             _ when others.Count(copy => copy.IsComplete(_draft.Groups) && CopyMove.Votes(copy)) < needed => "the other copies are complete",
             _ when _copies[move.Copy.Index].Steps(CopyReplacement.Stage.Wanted) is not [CopyReplacement.Step.Record, ..] =>

@@ -31,9 +31,8 @@ internal sealed class PgBenchLoad : IAsyncDisposable
         return new PgBenchLoad(address);
     }
 
-    /// <summary>Stops it, and asserts that the database has every acknowledged commit.</summary>
-    /// <returns>The longest time between two commits.</returns>
-    public async Task<TimeSpan> VerifyAsync(Database database)
+    /// <summary>Stops it, asserts that the database has every acknowledged commit, and prints the longest pauses.</summary>
+    public async Task VerifyAsync(Database database)
     {
         _isStopping = true;
         await _running;
@@ -44,9 +43,9 @@ internal sealed class PgBenchLoad : IAsyncDisposable
         long stored = (long)(await database.SqlAsync("select count(*) from pgbench_history"))!;
         Assert.InRange(stored, commits.Count, commits.Count + _failures.Count);
         Assert.Equal(0L, await database.SqlAsync("select sum(abalance) - (select sum(delta) from pgbench_history) from pgbench_accounts"));
-        var pause = commits.Zip(commits.Skip(1), (earlier, later) => later - earlier).Max();
-        Console.WriteLine($"{commits.Count} commits, {_failures.Count} failed runs, longest pause {pause.TotalSeconds:0.0} s");
-        return pause;
+        var pauses = commits.Zip(commits.Skip(1), (earlier, later) => (Length: later - earlier, From: DateTime.UnixEpoch + earlier))
+            .OrderDescending().Take(5).Select(pause => $"{pause.Length.TotalSeconds:0.0} s from {pause.From:HH:mm:ss.f}");
+        Console.WriteLine($"{commits.Count} commits, {_failures.Count} failed runs, longest pauses {string.Join(", ", pauses)}");
 
         static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
     }

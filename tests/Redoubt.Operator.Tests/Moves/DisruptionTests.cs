@@ -68,6 +68,19 @@ public sealed class DisruptionTests
     }
 
     [Fact]
+    public void Copies_leave_a_node_after_the_primary()
+    {
+        var cloud = new CloudWorld { HasLocalDisks = true };
+        var old = cloud.Primary;
+        cloud.Nodes.Add(new NodeCase("w4", "a").Build());
+        cloud.Close("karpenter.sh/disrupted", "w1");
+
+        cloud.World.RunUntil(() => cloud.Claims.Count > 3);
+
+        Assert.DoesNotContain(old, cloud.World.All<V1Pod>());
+    }
+
+    [Fact]
     public void A_drain_does_not_wait_for_ever_for_a_stand_in()
     {
         var cloud = new CloudWorld();
