@@ -20,8 +20,7 @@ internal static class ArchiveDrainPlan
         // The pods may be gone before the next plan, so a stall is carried from status to status.
         bool wasStalled = draft.OldStatus.Conditions?.Any(c => c is { Type: ConditionTypes.Degraded, Reason: KeptClaims.NotArchived }
             or { Type: ConditionTypes.Archiving, Reason: ArchivePlan.Behind or ArchivePlan.Mismatch }) == true;
-        var kept = KeptClaims.Volumes(draft)
-            .Select(v => new PlanDraft(draft.Snapshot with { Cluster = VolumeView.Earlier(draft.Snapshot, v.Id, v.Generation) }));
+        var kept = draft.KeptVolumes;
         bool waits = false;
         foreach (var volume in draft.HasHadDatabase ? kept.Append(draft) : kept)
         {

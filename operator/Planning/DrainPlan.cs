@@ -18,10 +18,10 @@ internal static class DrainPlan
 
         // The budget counts the pods of an earlier volume too, from which pages are still copied.
         int others = draft.OtherStoragePods.Count(p => p.Role() == Names.Storage && !p.IsTerminating());
-        if (HasLastHolder(draft) || draft.Moves.HoldsEvictions)
+        if (HasLastHolder(draft) || draft.Moves.HoldsEvictions || HoldsForKept(draft))
         {
             // During a switch both pods of a copy count for a moment.
-            return draft.Shape.Copies + others + (draft.Moves.IsUnderWay ? 1 : 0);
+            return draft.Shape.Copies + others + draft.KeptVolumes.Append(draft).Count(volume => volume.Moves.IsUnderWay);
         }
 
         // A pod is ready before its copy votes, and a copy that moves loses its vote for a while.
@@ -29,6 +29,9 @@ internal static class DrainPlan
         bool emptiesOneNode = AwaitedNode(draft) is { } node && Leaving(draft).All(c => c.Pod!.Spec.NodeName == node);
         return Math.Max(draft.Shape.WriteQuorum + voteless, emptiesOneNode ? 0 : draft.Shape.Copies - 1) + others;
     }
+
+    /// <summary>Whether a kept volume's pods hold a drained node, until its local disks have moved.</summary>
+    public static bool HoldsForKept(PlanDraft draft) => draft.KeptVolumes.Any(kept => kept.Moves.HoldsEvictions);
 
     /// <summary>
     /// Two drains that each evict one of six copies would wait for each other for good. So the budget lets only the first copy go, and

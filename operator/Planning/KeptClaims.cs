@@ -76,6 +76,10 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
         .Select(claim => (claim.Metadata.Label(Names.VolumeLabel)!, Generation: (int?)Names.StorageGeneration(draft.Name, claim.Name())))
         .Where(kept => kept.Generation > 0 && kept.Generation < draft.StorageGeneration).Distinct().OrderBy(kept => kept.Generation);
 
+    /// <summary>Whether an annotation says something of the whole volume, and so goes with a copy that moves.</summary>
+    public static bool IsOfVolume(string annotation) =>
+        annotation is Archived or Scrubbed or DiscardWal or Adoption.VolumeLedger.SnapshotsAnnotation;
+
     public void RecordArchived() => Annotate(Archived, _ => ArchivedMark, "no archive waits for its WAL");
 
     public void RecordScrub() =>

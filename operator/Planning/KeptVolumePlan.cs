@@ -28,7 +28,8 @@ internal sealed class KeptVolumePlan
     /// <param name="isSource">Something reads it.</param>
     public KeptVolumePlan(PlanDraft draft, DatabaseCluster cluster, bool isSource)
     {
-        (_draft, _volume, _isSource) = (draft, new PlanDraft(draft.Snapshot with { Cluster = cluster }), isSource);
+        (_draft, _isSource) = (draft, isSource);
+        _volume = new PlanDraft(draft.Snapshot with { Cluster = cluster }) { IsKept = true };
         _claims = new KeptClaims(draft, _volume);
         _snapshots =
         [
@@ -71,7 +72,8 @@ internal sealed class KeptVolumePlan
             Runs = _claims.Pods.Count > 0,
 
             // Unlike a source, a volume that only has to be listed makes way for the present one.
-            IsInUse = _isSource || _draft.Snapshot.UnlistedVolumes.Any(unlisted => unlisted.Id == _volume.VolumeId),
+            IsInUse = _isSource || _draft.Snapshot.UnlistedVolumes.Any(unlisted => unlisted.Id == _volume.VolumeId)
+                || (HasSnapshots && _volume.Moves.NeedsPods),
             HasSnapshots = HasSnapshots,
             IsArchived = IsArchived,
             HasArchivedAll = backlog is null,
@@ -115,7 +117,7 @@ internal sealed class KeptVolumePlan
     private string? Obstacle()
     {
         var switchedAt = _draft.Claims.Min(claim => claim.Metadata.CreationTimestamp) ?? _draft.Snapshot.Now;
-        if (_claims.Pods.Count > 0 && _draft.Waits(switchedAt + HandoverTime - _draft.Snapshot.Now))
+        if (_volume.Moves.IsEvacuating || (_claims.Pods.Count > 0 && _draft.Waits(switchedAt + HandoverTime - _draft.Snapshot.Now)))
         {
             return null;
         }
@@ -143,7 +145,7 @@ internal sealed class KeptVolumePlan
         }
 
         StoragePlan.Keep(_volume);
-        _volume.Moves.Settle();
+        Move();
 
         // An empty claim would take the name of one that may come back, and without a write quorum nothing could fill it.
         bool mayRebuild = _claims.All.Count >= _volume.Shape.WriteQuorum
@@ -163,6 +165,28 @@ internal sealed class KeptVolumePlan
 
         _draft.Problems.AddRange(_volume.Problems.Select(problem => problem with { Blocks = problem.Blocks && _isSource }));
         _draft.CheckAgain(PollInterval);
+    }
+
+    /// <summary>Plans its moves. An evacuation reads from the drained nodes, where the scheduler starts no pod.</summary>
+    private void Move()
+    {
+        int known = _volume.Activities.Count;
+        _volume.Moves.Plan();
+        _draft.Activities.AddRange(_volume.Activities.Skip(known).Select(activity => $"{activity} ({Title})"));
+        foreach (var copy in _volume.Moves.IsEvacuating ? _volume.Copies : [])
+        {
+            if (_volume.Moves.LocalNode(copy) is not { } node || !_volume.Drains.IsLeaving(node))
+            {
+                continue;
+            }
+
+            var created = _volume.Steps.OfType<PlanStep.Create>().Select(step => step.Object).OfType<V1Pod>();
+            created.FirstOrDefault(pod => pod.Name() == copy.Name)?.Spec.NodeName = node.Name();
+            if (copy.Pod is { Spec.NodeName: null } pending)
+            {
+                _volume.DeletePod(pending, $"it has to start on node {node.Name()}, which is being drained");
+            }
+        }
     }
 
     private void Report(ArchiveBacklog? backlog, string? obstacle)

@@ -20,7 +20,10 @@ internal static class PlacementPlan
         {
             draft.Problems.Add(new Problem(
                 "Placement",
-                $"{crowded.Count()} of {draft.Shape.Copies} copies are on node {crowded.Key}, and its loss stops commits: add nodes, then delete pods of that node one at a time"));
+                $"{crowded.Count()} of {draft.Shape.Copies} copies are on node {crowded.Key}, and its loss stops commits: "
+                + (crowded.Any(c => draft.Moves.LocalNode(c) is not null)
+                    ? "their disks are local, so they move when another zone has a node, or when this one is drained"
+                    : "add nodes, then delete pods of that node one at a time")));
             return;
         }
 

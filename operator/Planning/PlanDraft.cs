@@ -115,6 +115,16 @@ public sealed class PlanDraft
 
     internal MovePlan Moves => field ??= new(this);
 
+    /// <summary>This is the view of a volume that the cluster has left.</summary>
+    internal bool IsKept { get; init; }
+
+    /// <summary>Such a view of each kept volume, for questions. Their steps are not carried out.</summary>
+    internal IReadOnlyList<PlanDraft> KeptVolumes => field ??= IsKept ? [] :
+    [
+        .. KeptClaims.Volumes(this)
+            .Select(v => new PlanDraft(Snapshot with { Cluster = VolumeView.Earlier(Snapshot, v.Id, v.Generation) }) { IsKept = true }),
+    ];
+
     internal NodeDrains Drains => field ??= new(Snapshot);
 
     /// <summary>Set by <see cref="StandInPlan"/>: replicas beyond those of the spec, of which one is to become the primary.</summary>

@@ -499,7 +499,10 @@ internal static class StatusPlan
         public void SetRollbacks()
         {
             var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.StorageRolledBack);
-            string said = string.Join("; ", draft.Copies.Where(c => c.Answers).SelectMany(c => c.Report!.Storage!.Segments)
+
+            // A disk that has handed its seat to a successor reports that it was replaced.
+            var staying = draft.Copies.Where(c => c.Answers && draft.Disks[c.Index].Successor is null);
+            string said = string.Join("; ", staying.SelectMany(c => c.Report!.Storage!.Segments)
                 .Select(s => s.Rollback).OfType<string>().Distinct());
             if ((said.Length > 0 ? said : draft.Copies.All(c => c.Answers) ? null : old?.Message) is { } message)
             {

@@ -15,7 +15,7 @@ internal static class UpkeepPlan
         SecretsPlan.Plan(draft);
         ParametersPlan.Plan(draft);
         draft.Apply(ServiceBuilder.Storage(cluster));
-        draft.Apply(PolicyBuilder.StorageDisruptions(cluster, DrainPlan.MinAvailable(draft)));
+        draft.Apply(PolicyBuilder.StorageDisruptions(cluster, DrainPlan.MinAvailable(draft), DrainPlan.HoldsForKept(draft)));
         draft.Apply(PolicyBuilder.StorageNetwork(cluster, options.Namespace));
         draft.Apply(PolicyBuilder.ComputeNetwork(cluster, options.Namespace));
         if (draft.Spec.Monitoring.PodMonitor)

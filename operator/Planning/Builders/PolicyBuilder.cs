@@ -9,15 +9,15 @@ public static class PolicyBuilder
 {
     /// <summary>
     /// How many copies must stay. A number: anything else is counted through the scale of the pods' owner, which a cluster does not have.
-    /// A copy that is not ready may always be evicted, as that takes nothing away.
+    /// A copy that is not ready may be evicted, as that takes nothing away, unless it has just been started in order to move.
     /// </summary>
-    public static V1PodDisruptionBudget StorageDisruptions(DatabaseCluster cluster, int minAvailable) => new()
+    public static V1PodDisruptionBudget StorageDisruptions(DatabaseCluster cluster, int minAvailable, bool keepsUnready) => new()
     {
         Metadata = Owners.Owned(cluster, Names.StorageService(cluster.Metadata.Name), Names.Storage),
         Spec = new V1PodDisruptionBudgetSpec
         {
             MinAvailable = minAvailable,
-            UnhealthyPodEvictionPolicy = "AlwaysAllow",
+            UnhealthyPodEvictionPolicy = keepsUnready ? "IfHealthyBudget" : "AlwaysAllow",
             Selector = new V1LabelSelector { MatchLabels = Names.Selector(cluster.Metadata.Name, Names.Storage) },
         },
     };

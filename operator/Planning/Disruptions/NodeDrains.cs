@@ -19,6 +19,10 @@ internal sealed class NodeDrains(ClusterSnapshot seen)
 
     public static bool IsKarpenters(V1Node node) => node.Metadata.Label("karpenter.sh/nodepool") is not null;
 
+    /// <summary>An autoscaler deletes the node at once if no pod holds it. Cluster Autoscaler marks such nodes minutes ahead.</summary>
+    public static bool IsExpendable(V1Node node) => IsKarpenters(node) || IsRetiring(node)
+        || node.Spec?.Taints?.Any(taint => taint.Key == "DeletionCandidateOfClusterAutoscaler") == true;
+
     public V1Node? Find(string? name) => name is null ? null : _nodes.GetValueOrDefault(name);
 
     public bool IsLeaving(V1Node? node) => node is not null && !HasOneNode && Zones.IsClosed(seen.Cluster.Spec, node);

@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Health;
 
@@ -31,10 +32,23 @@ internal static class TolerancePlan
             return (old.Survives, [.. (old.Conditions ?? []).Where(condition => condition.Type == ConditionTypes.FaultTolerant)]);
         }
 
-        var (survives, limit) = draft.Inventory.Tolerance([.. draft.Copies.Select(copy => copy.Pod?.Spec?.NodeName)]);
+        var present = draft.Inventory.Tolerance(
+            [.. draft.Copies.Select(copy => copy.Pod?.Spec?.NodeName)], isCutOff: index => draft.Copies[index].Lagging.Count > 0);
+        var (survives, limit) = FaultTolerance.Least([present, .. draft.KeptVolumes.Select(kept => OfKept(draft, kept))]);
         bool isAsPromised = survives == Losses.Zone || (survives == Losses.Node && !PromisesZone(draft.Spec));
         string message = $"The cluster survives {Losses.Describe(survives)}{(limit is null ? "" : $"; {limit}")}";
         var conditions = new ConditionBuilder(old.Conditions, draft.Cluster.Generation(), draft.Snapshot.Now);
         return (survives, [conditions.Build(ConditionTypes.FaultTolerant, isAsPromised, $"Survives{survives}", message)]);
+    }
+
+    /// <summary>Its pods are usually stopped, so its claims count unless a check has found it incomplete.</summary>
+    private static FaultTolerance OfKept(PlanDraft draft, PlanDraft kept)
+    {
+        bool isInDoubt = draft.KeptIncomplete.Any(row => row.Id == kept.VolumeId && row.Holders < kept.Shape.Copies);
+        var places = kept.Copies.Zip(new KeptClaims(draft, kept).Copies, (copy, reported) => new FaultTolerance.Place(
+            copy.Name, kept.Moves.LocalNode(copy)?.Name() ?? copy.Name, copy.Zone,
+            Counts: copy.Claim?.Status?.Phase == "Bound" && (!isInDoubt || reported.IsIntact)));
+        var tolerance = FaultTolerance.Of([.. places], hasNodes: true, kept.Shape.WriteQuorum, []);
+        return tolerance with { Limit = tolerance.Limit is { } limit ? $"in the kept volume {kept.VolumeId}, {limit}" : null };
     }
 }

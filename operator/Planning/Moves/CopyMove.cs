@@ -71,7 +71,7 @@ internal sealed class CopyMove
         // The volume's ledger lives on its claims, and must outlast the move of them all.
         foreach (var (key, value) in _holder.Claim!.Metadata.Annotations?.AsEnumerable() ?? [])
         {
-            if (key.Contains(".redoubt.dev/", StringComparison.Ordinal))
+            if (key.Contains(".redoubt.dev/", StringComparison.Ordinal) || KeptClaims.IsOfVolume(key))
             {
                 claim.Metadata.Annotations[key] = value;
             }

@@ -15,7 +15,7 @@ internal sealed class MoveChoice(PlanDraft draft)
     /// <summary>Most urgent first. A drain that has begun with one node ends before the next one begins.</summary>
     public List<Move> Due()
     {
-        if (draft.Shape.Copies == 1 || !draft.HasHadDatabase)
+        if (draft.Shape.Copies == 1 || !(draft.HasHadDatabase || draft.IsKept))
         {
             return [];
         }
@@ -77,6 +77,7 @@ internal sealed class MoveChoice(PlanDraft draft)
 
     private Move? Change(CopyState copy) => copy.Claim! switch
     {
+        _ when draft.IsKept => null,
         var claim when CopyClaims.HasOtherClass(draft, claim) =>
             new Move(copy, ZoneFor(copy), $"the spec asks for StorageClass {draft.Spec.Storage.StorageClassName}"),
         var claim when CopyClaims.Shrinks(draft, claim) => new Move(copy, ZoneFor(copy), $"the spec asks for {draft.Spec.Storage.Size}"),

@@ -35,10 +35,20 @@ internal sealed class MovePlan
     /// <summary>Whether the node of some copy is being drained.</summary>
     public bool IsDraining => _draft.Copies.Any(copy => _draft.Drains.IsLeaving(copy.Pod));
 
+    /// <summary>Whether some copy's local disk has to leave its node.</summary>
+    public bool IsEvacuating => Due.Exists(move => move.IsEvacuation);
+
+    /// <summary>Whether a kept volume must run: to move, or because only a pod keeps an autoscaler from deleting a local disk.</summary>
+    public bool NeedsPods => Due.Count > 0 || _draft.Disks.Any(copy => copy.Successor is not null || copy.Leaving.Count > 0)
+        || _draft.Copies.Any(copy => LocalNode(copy) is { } node && NodeDrains.IsExpendable(node));
+
     private List<Move> Due => field ??= _choice.Due();
 
     /// <summary><see cref="IsUnderWay"/>, of the other copies.</summary>
     public bool IsUnderWayBeside(CopyState copy) => _copies.Where((_, index) => index != copy.Index).Any(other => other.IsUnderWay);
+
+    /// <inheritdoc cref="MoveChoice.LocalNode"/>
+    public V1Node? LocalNode(CopyState copy) => _choice.LocalNode(copy);
 
     public void Plan()
     {
@@ -50,19 +60,6 @@ internal sealed class MovePlan
         else if (Due is [var next, ..] && MayStart(next))
         {
             _copies[next.Copy.Index].Start(next);
-        }
-    }
-
-    /// <summary>For a volume that the cluster has left: ends the move that it had, and begins none.</summary>
-    public void Settle()
-    {
-        foreach (var copy in _copies)
-        {
-            copy.Tidy();
-            if (copy.Successor is not null && !copy.TrySwitch())
-            {
-                copy.GiveUp("the cluster has another volume now");
-            }
         }
     }
 
@@ -123,6 +120,7 @@ internal sealed class MovePlan
 
             // Each new configuration ends the WAL streams, which would lengthen the pause of a switchover.
             _ when StandInPlan.IsSwitchingOver(_draft) => "the primary has left its node",
+            { IsEvacuation: true } when IsHeldForKept(LocalNode(move.Copy)!) => "the kept volumes have left its node",
             { IsEvacuation: false } when IsDraining => "no node with a copy is cordoned or tainted",
             _ when others.Count(copy => copy.IsComplete(_draft.Groups) && CopyMove.Votes(copy)) < needed => "the other copies are complete",
             _ when _copies[move.Copy.Index].Steps(CopyReplacement.Stage.Wanted) is not [CopyReplacement.Step.Record, ..] =>
@@ -136,6 +134,10 @@ internal sealed class MovePlan
 
         return awaited is null;
     }
+
+    /// <summary><c>kubectl drain</c> waits only for the pods that it has found at its start, and a kept volume had none.</summary>
+    private bool IsHeldForKept(V1Node node) => !NodeDrains.IsRetiring(node)
+        && _draft.KeptVolumes.Any(kept => kept.Moves.Due.Exists(move => move.IsEvacuation && kept.Moves.LocalNode(move.Copy) == node));
 
     private Problem? Obstacle(Move move)
     {

@@ -8,6 +8,9 @@ namespace Redoubt.Archive.Stores;
 /// <param name="Prefix">Before all names; empty, or ends in <c>/</c>.</param>
 public sealed partial record AzureLocation(string Account, string Container, string Prefix)
 {
+    /// <summary>Anything longer before a <c>=</c> may be a key in Base64.</summary>
+    private const int LongestName = 24;
+
     /// <summary>The account's blob service, without a final <c>/</c>.</summary>
     public string Endpoint { get; init; } = $"https://{Account}.blob.core.windows.net";
 
@@ -36,13 +39,15 @@ public sealed partial record AzureLocation(string Account, string Container, str
             location = pair[0] switch
             {
                 "endpoint" when Uri.TryCreate(value, UriKind.Absolute, out var uri)
-                    && uri is { Scheme: "http" or "https", Query: "", Fragment: "" } => location with { Endpoint = value.TrimEnd('/') },
+                    && uri is { Scheme: "http" or "https", Query: "", Fragment: "", UserInfo: "" } =>
+                    location with { Endpoint = value.TrimEnd('/') },
                 "endpoint" => throw new FormatException(
-                    "the endpoint is not a URL without a query; write one such as https://account.blob.core.usgovcloudapi.net"),
+                    "the endpoint is not a URL without a query or a login; write one such as https://account.blob.core.usgovcloudapi.net"),
                 "credentials" when value.StartsWith('/') => location with { Credentials = value },
                 "ca" when value.StartsWith('/') => location with { Authorities = value },
-                _ => throw new FormatException(
-                    $"the parameter '{pair[0]}' is not valid for Azure; after the ? write endpoint=URL, credentials=/FOLDER or ca=/FILE"),
+                var name => throw new FormatException(
+                    (name.Length <= LongestName && value.Length > 1 ? $"the parameter '{name}'" : "a parameter")
+                    + " is not valid for Azure; after the ? write endpoint=URL, credentials=/FOLDER or ca=/FILE"),
             };
         }
 

@@ -142,7 +142,7 @@ internal sealed class StatusReader : IDisposable
             WriteQuorum = spec.WriteQuorum,
             ReadQuorum = spec.ReadQuorum,
             Groups = spec.Groups,
-            Survives = inventory.Tolerance(nodes: null).Survives,
+            Survives = inventory.Tolerance(nodes: null, index => cutOff.Any(segment => segment.Name == $"storage-{index}")).Survives,
             PageLayout = pages?.Describe(spec.Layout),
             Incomplete = inventory.Incomplete.Count == 0 ? null : [.. inventory.Incomplete.Select(holding => holding.ToStatus())],
             Endpoints = new ClusterStatus.Addresses(LocalDatabase.Uri($"{port}"), []),

@@ -7,14 +7,18 @@ namespace Redoubt.Orchestration.Storage;
 /// <param name="Limit">What the next larger loss would do, as a clause; null: it survives that of a zone.</param>
 internal sealed record FaultTolerance(string Survives, string? Limit)
 {
+    private static readonly string[] Ascending = [Losses.Nothing, Losses.Copy, Losses.Node, Losses.Zone];
+
+    /// <summary>The first of those that survive the least.</summary>
+    public static FaultTolerance Least(IEnumerable<FaultTolerance> all) => all.MinBy(one => Array.IndexOf(Ascending, one.Survives))!;
+
     /// <param name="copies">All, by index.</param>
-    /// <param name="nodes">Their nodes; null on one machine, whose zones are groups of processes.</param>
+    /// <param name="hasNodes">False on one machine, whose zones are groups of processes.</param>
     /// <param name="writeQuorum">Of the volume.</param>
     /// <param name="holdings">Everything that holds data.</param>
-    public static FaultTolerance Of(
-        IReadOnlyList<InventoryCopy> copies, IReadOnlyList<string?>? nodes, int writeQuorum, IReadOnlyList<Holding> holdings)
+    public static FaultTolerance Of(IReadOnlyList<Place> copies, bool hasNodes, int writeQuorum, IReadOnlyList<Holding> holdings)
     {
-        int[] intact = [.. Enumerable.Range(0, copies.Count).Where(index => copies[index].IsIntact)];
+        int[] intact = [.. Enumerable.Range(0, copies.Count).Where(index => copies[index].Counts)];
         if (intact.Length < writeQuorum)
         {
             return new(Losses.Nothing, "it has no write quorum");
@@ -25,13 +29,13 @@ internal sealed record FaultTolerance(string Survives, string? Limit)
             return new(Losses.Nothing, ofCopy);
         }
 
-        if (nodes is not null && Harm("node", index => nodes[index]) is { } ofNode)
+        if (hasNodes && Harm("node", index => copies[index].Node) is { } ofNode)
         {
             return new(Losses.Copy, ofNode);
         }
 
         return Harm("zone", index => copies[index].Zone) is { } ofZone
-            ? new(nodes is null ? Losses.Copy : Losses.Node, ofZone)
+            ? new(hasNodes ? Losses.Node : Losses.Copy, ofZone)
             : new(Losses.Zone, null);
 
         string? Harm(string kind, Func<int, string?> domainOf)
@@ -52,9 +56,19 @@ internal sealed record FaultTolerance(string Survives, string? Limit)
                 {
                     return $"{kind} {lost.Key} has the last holder of {holding.Title}";
                 }
+
+                var others = intact.Except(lost).Select(index => copies[index].Name).ToList();
+                if (holdings.FirstOrDefault(h => h is { Kind: HoldingKinds.Branch, IsLost: false }
+                    && others.Except(h.Lacking).Count() < writeQuorum) is { } branch)
+                {
+                    return $"the loss of {kind} {lost.Key} leaves {branch.Title} no write quorum";
+                }
             }
 
             return null;
         }
     }
+
+    /// <summary>Where a copy is, and whether it is intact and takes commits. Null is an unknown node or zone.</summary>
+    public sealed record Place(string Name, string? Node, string? Zone, bool Counts);
 }

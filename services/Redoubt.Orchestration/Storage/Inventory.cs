@@ -77,8 +77,11 @@ internal sealed class Inventory
         _ => $"{Incomplete[0].Message}; {Incomplete.Count - 1} more are incomplete or lost",
     };
 
-    /// <inheritdoc cref="FaultTolerance.Of"/>
-    public FaultTolerance Tolerance(IReadOnlyList<string?>? nodes) => FaultTolerance.Of(_copies, nodes, _writeQuorum, [Root, .. Others]);
+    /// <param name="nodes">Those of the copies; null on one machine.</param>
+    /// <param name="isCutOff">Whether the primary's WAL does not reach the copy with an index.</param>
+    public FaultTolerance Tolerance(IReadOnlyList<string?>? nodes, Predicate<int> isCutOff) => FaultTolerance.Of(
+        [.. _copies.Select((copy, i) => new FaultTolerance.Place(copy.Name, nodes?[i], copy.Zone, copy.IsIntact && !isCutOff(i)))],
+        hasNodes: nodes is not null, _writeQuorum, [Root, .. Others]);
 
     /// <summary>A snapshot by its id, or a branch by its volume id; null: too few copies know it.</summary>
     public Holding? Find(string id) => Others.FirstOrDefault(holding => holding.Id.Length > 0 && holding.Id == id);

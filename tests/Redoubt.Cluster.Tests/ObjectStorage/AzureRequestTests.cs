@@ -30,6 +30,8 @@ public sealed class AzureRequestTests : IDisposable
     [InlineData("azure://acme/backups?sig=hunter2", "'sig' is not valid")]
     [InlineData("azure://acme/backups?credentials=hunter2", "credentials=/FOLDER")]
     [InlineData("azure://acme/backups?endpoint=https://127.0.0.1/?sig=hunter2", "without a query")]
+    [InlineData("azure://acme/backups?endpoint=https://u:hunter2@127.0.0.1/acme", "or a login")]
+    [InlineData("azure://acme/backups?hunter2==", "a parameter is not valid")]
     public void Any_other_URL_is_refused_without_its_secrets(string url, string advice)
     {
         string message = Assert.Throws<FormatException>(() => AzureLocation.Parse(url)).Message;

@@ -64,7 +64,7 @@ internal sealed class CloudWorld
         .OfType<V1PodDisruptionBudget>().Single(b => b.Name().EndsWith(suffix, StringComparison.Ordinal)).Spec.MinAvailable.ToInt();
 
     private IEnumerable<string> Places(V1Pod pod) => Nodes
-        .Where(node => node.Spec is { Unschedulable: null, Taints: null })
+        .Where(node => pod.Spec.NodeName is { } given ? node.Name() == given : node.Spec is { Unschedulable: null, Taints: null })
         .Where(node => pod.GetLabel(Names.ZoneLabel) is not { } zone || zone == node.GetLabel(ZoneKey))
         .Where(node => !HasLocalDisks || _homes.GetValueOrDefault(pod.Name(), node.Name()) == node.Name())
         .Where(node => pod.Spec.Containers[0].Resources?.Requests?.ContainsKey("cpu") != true || node.Status.Allocatable is null)
