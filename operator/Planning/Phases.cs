@@ -72,6 +72,7 @@ public static class Phases
         ["VolumeNotMade"] = "volume",
         ["VolumeResizeFailed"] = "size",
         [Moves.MovePlan.TooSmall] = "size",
+        ["MoveStalled"] = "network",
         ["VolumeResizesUsedUp"] = "size",
         [KeptClaims.NotArchived] = "archive",
         ["WebhookRefused"] = "webhook",

@@ -32,8 +32,7 @@ internal sealed class CopyMove
     public CopyState? Successor { get; private set; }
 
     /// <summary>The successor has had its time, and does not run or has no space.</summary>
-    public bool IsStalled => Successor is { Claim: { } claim } disk && (LacksSpace(disk) || (!disk.IsReady
-        && !_draft.Waits((claim.CreationTimestamp() ?? _draft.Snapshot.Now) + StartTimeout - _draft.Snapshot.Now)));
+    public bool IsStalled => Successor is { Claim: not null } disk && (LacksSpace(disk) || (!disk.IsReady && HasHadItsTime(disk)));
 
     public bool IsUnderWay => Successor is null
         ? _leaving.Exists(disk => disk.Pod is { } pod ? _draft.NodeTrouble(pod) is null : disk.Claim!.DeletionTimestamp() is null)
@@ -99,6 +98,11 @@ internal sealed class CopyMove
         {
             _draft.Problems.Add(new Problem(reason, message));
         }
+        else if (disk is { IsReady: true, Report.IsReachable: false } && HasHadItsTime(disk))
+        {
+            _draft.Problems.Add(new Problem(
+                "MoveStalled", $"{disk.Name} does not answer the operator, so it cannot take over: check the network and its policies"));
+        }
         else if (LacksSpace(disk))
         {
             _draft.Problems.Add(new Problem(MovePlan.TooSmall, $"{disk.Name} has too little free space: raise spec.storage.size"));
@@ -153,6 +157,9 @@ internal sealed class CopyMove
     }
 
     private static bool LacksSpace(CopyState disk) => disk.Report?.Storage?.Disk?.State is DiskStates.Tight or DiskStates.Full;
+
+    private bool HasHadItsTime(CopyState disk) =>
+        !_draft.Waits((disk.Claim?.CreationTimestamp() ?? _draft.Snapshot.Now) + StartTimeout - _draft.Snapshot.Now);
 
     /// <summary>A branch or a snapshot that no copy has any more may still be on the old disk.</summary>
     private bool IsSpare(V1PersistentVolumeClaim claim) => claim.Metadata.Label(Names.VolumeLabel) == _draft.VolumeId

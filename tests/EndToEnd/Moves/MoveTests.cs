@@ -75,6 +75,26 @@ public sealed class MoveTests(InstalledFixture installed)
         await database.DeleteNamespaceAsync();
     }
 
+    [Fact]
+    [Soak]
+    public async Task A_kept_volume_leaves_two_drained_nodes_before_they_are_empty()
+    {
+        var database = await CreateAsync("kept", "copies: 3, size: 1Gi");
+        await database.PluginAsync("snapshot", "shop", "empty");
+        await database.SqlAsync("create table kept as select generate_series(1, 1000) as id");
+        await database.PluginAsync("snapshot", "shop", "filled");
+        await database.PluginAsync("restore", "shop", "--in-place", "--snapshot", "empty");
+        await database.UntilAsync("the kept volume to stop", async () => (await database.PodsAsync("storage")).Count == 3);
+
+        await DrainAsync(database, "node-1", "node-2");
+
+        var onLast = (await ClaimsAsync(database)).Where(claim => claim.GetAnnotation("volume.kubernetes.io/selected-node") == "node-3");
+        Assert.Equal(6, onLast.Count(claim => claim.GetLabel("redoubt.dev/role") == "storage"));
+        await database.PluginAsync("restore", "shop", "--in-place", "--snapshot", "filled");
+        Assert.Equal(1000L, await database.SqlAsync("select count(*) from kept"));
+        await database.DeleteNamespaceAsync();
+    }
+
     private async Task<Database> CreateAsync(string purpose, string storage)
     {
         var database = new Database(Cluster, $"{installed.Namespace}-{purpose}", "shop");
@@ -115,7 +135,7 @@ public sealed class MoveTests(InstalledFixture installed)
                 await eviction.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             }
 
-            return left.Count == 0 && (string?)(await database.ReadAsync())["status"]!["segmentsReady"] == "6/6";
+            return left.Count == 0 && (string?)(await database.ReadAsync())["status"]!["segmentsReady"] is "3/3" or "6/6";
         }
     }
 

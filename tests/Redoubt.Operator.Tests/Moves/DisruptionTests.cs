@@ -36,6 +36,19 @@ public sealed class DisruptionTests
     }
 
     [Fact]
+    public void A_copy_that_the_primary_does_not_reach_does_not_count()
+    {
+        var cloud = new CloudWorld();
+        var seen = cloud.World.Observe();
+        var reports = seen.Reports.ToDictionary();
+        var primary = reports[cloud.Primary.Name()];
+        reports[cloud.Primary.Name()] = primary with { Compute = primary.Compute! with { Segments = [new() { Name = "storage-0" }] } };
+
+        Assert.Equal(Losses.Zone, cloud.World.Status.Survives);
+        Assert.Equal(Losses.Nothing, ClusterPlanner.Plan(seen with { Reports = reports }).Status!.Survives);
+    }
+
+    [Fact]
     public void Of_two_drains_that_find_no_other_node_the_first_one_ends()
     {
         var cloud = new CloudWorld(6);
