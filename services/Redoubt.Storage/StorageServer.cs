@@ -70,7 +70,7 @@ public sealed class StorageServer : IAsyncDisposable
         ConfigureLogging(builder.Logging, options);
         var metrics = new StorageMetrics();
         var drills = new DrillState();
-        builder.Services.AddSingleton(options).AddSingleton(drills).AddSingleton(metrics);
+        builder.Services.AddSingleton(options).AddSingleton(options.Root).AddSingleton(drills).AddSingleton(metrics);
 
         // Streams of log have no end of their own, and what is durable is acknowledged: nothing is worth waiting for.
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = StopTimeout);
@@ -162,16 +162,16 @@ public sealed class StorageServer : IAsyncDisposable
 
         try
         {
-            if (options.RestoreFile is { } restore && (source = RestoreSource.Open(restore, options, drills)) is not null && Seeding.IsNeeded(options))
+            if (options.RestoreFile is { } restore && (source = RestoreSource.Open(restore, options.Root, drills)) is not null && Seeding.IsNeeded(options.Root))
             {
                 var progress = new SeedingProgress(options.Shape.Groups);
-                seeding = await SeedingServer.StartAsync(options, progress, metrics, cancellation).ConfigureAwait(false);
+                seeding = await SeedingServer.StartAsync(options.Root, progress, metrics, cancellation).ConfigureAwait(false);
                 using var cache = new RocksCache(8 << 20);
-                await Seeding.PrepareAsync(options, source, cache, progress, logger, seeding.Stopping).ConfigureAwait(false);
+                await Seeding.PrepareAsync(options.Root, source, cache, progress, logger, seeding.Stopping).ConfigureAwait(false);
             }
 
-            host = new SegmentHost(options, source, metrics, drills, logger);
-            streams = new StreamServer(options, drills, served, () => host!, logger);
+            host = new SegmentHost(options.Root, source, metrics, drills, logger);
+            streams = new StreamServer(options.Root, drills, served, () => host!, logger);
             var refusals = app.Services.GetRequiredService<Refusals>();
             app.Use(next => new GrpcDoor(next, refusals).InvokeAsync);
             app.MapGrpcService<SegmentGrpcService>();
@@ -179,7 +179,7 @@ public sealed class StorageServer : IAsyncDisposable
             app.MapGrpcService<BranchGrpcService>();
             app.MapGrpcService<HistoryGrpcService>();
             app.MapGrpcService<LoadGrpcService>();
-            StatusEndpoints.Map(app, host, metrics, options, logger);
+            StatusEndpoints.Map(app, host, metrics, options.Root, logger);
             await (seeding?.HandOverAsync(app, cancellation) ?? app.StartAsync(cancellation)).ConfigureAwait(false);
         }
         catch

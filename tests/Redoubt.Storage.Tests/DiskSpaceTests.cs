@@ -38,5 +38,5 @@ public sealed class DiskSpaceTests
     [Fact]
     public void A_disk_that_does_not_say_its_size_has_room() => Assert.Equal(DiskState.Ample, Of(() => null).Room.State);
 
-    private static DiskSpace Of(Func<(long, long)?> measure) => new(TestOptions.Of(), measure);
+    private static DiskSpace Of(Func<(long, long)?> measure) => new(TestOptions.Of().Root, measure);
 }

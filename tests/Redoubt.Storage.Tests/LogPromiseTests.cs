@@ -9,7 +9,7 @@ public sealed class LogPromiseTests
     public void A_later_rebuild_does_not_keep_the_log_that_an_earlier_one_was_promised()
     {
         var time = new SkippedTime();
-        var options = TestOptions.Of(Path.GetTempPath(), 3) with { Time = time };
+        var options = (TestOptions.Of(Path.GetTempPath(), 3) with { Time = time }).Root;
         var retention = new LogRetention(options, new DiskSpace(options, () => null), () => ulong.MaxValue);
         retention.Promise(100);
         time.Skip(TimeSpan.FromSeconds(90));

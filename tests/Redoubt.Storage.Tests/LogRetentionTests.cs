@@ -92,7 +92,7 @@ public sealed class LogRetentionTests
         Assert.Equal((FileBytes, 1), (retention.Limits()(1), retention.Spares));
     }
 
-    private static StorageOptions Options(int files) => TestOptions.Of() with { LogRetentionBytes = (long)files * FileBytes, LogFileBytes = FileBytes };
+    private static VolumeOptions Options(int files) => (TestOptions.Of() with { LogRetentionBytes = (long)files * FileBytes, LogFileBytes = FileBytes }).Root;
 
     private static async Task<TestWriter> OpenAsync(TestVolume volume)
     {

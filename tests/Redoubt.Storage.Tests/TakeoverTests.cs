@@ -14,7 +14,8 @@ public sealed class TakeoverTests
     {
         using var test = new TestLedger();
         var budget = WorkBudgetTests.Busy(new WorkBudget(test.Context.Options, new StoppedTime(), WorkBudgetTests.Space(freeMib: 300)));
-        var context = test.Context with { Options = test.Context.Options with { Index = 1 }, Budget = budget };
+        var options = test.Context.Options;
+        var context = test.Context with { Options = options with { Tenant = options.Tenant with { Index = 1 } }, Budget = budget };
         using var applier = new Applier(context, test.Ledger, test.Slot, () => { });
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100));

@@ -63,7 +63,7 @@ public sealed class UpgradeTests : IAsyncLifetime
         }
 
         Assert.True(steps > 4 * changed.Length);
-        var opened = SegmentFile.Open(RealDisk.Instance, Folder, TestOptions.Of() with { Volume = _volume }, 0, new Random(1));
+        var opened = SegmentFile.Open(RealDisk.Instance, Folder, (TestOptions.Of() with { Volume = _volume }).Root, 0, new Random(1));
         Assert.True(opened.IsOn(RealDisk.Instance, Folder), "the scrub would report corruption");
     }
 

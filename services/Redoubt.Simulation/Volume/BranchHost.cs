@@ -48,7 +48,7 @@ internal sealed class BranchHost
     }
 
     /// <summary>Opens one group of a branch whose folder is seeded.</summary>
-    public delegate GroupCopy MakeCopy(StorageOptions branch, int group, BranchSeat seat, ParentSegment parent);
+    public delegate GroupCopy MakeCopy(VolumeOptions branch, int group, BranchSeat seat, ParentSegment parent);
 
     public RootBranches Root { get; }
 
@@ -221,7 +221,7 @@ internal sealed class BranchHost
     }
 
     /// <summary>Seeds a group of a branch that begins above its pin, unless that is under way. A later call opens the branch.</summary>
-    private async Task SeedAsync(BranchEntry entry, StorageOptions options, int group, string folder, ParentSegment parent)
+    private async Task SeedAsync(BranchEntry entry, VolumeOptions options, int group, string folder, ParentSegment parent)
     {
         if (_seeding.Exists(s => (s.Entry.Volume, s.Group) == (entry.Volume, group)))
         {

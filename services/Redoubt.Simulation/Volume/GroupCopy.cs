@@ -38,7 +38,7 @@ internal sealed class GroupCopy
     private readonly ILogger _logger;
     private LogPlace _scrubAt;
 
-    public GroupCopy(StorageOptions options, int group, SimulatedDisk disk, SimulatedTime time, NodeClock clock, Random random, IEnumerable<Peer> peers, Peer self,
+    public GroupCopy(VolumeOptions options, int group, SimulatedDisk disk, SimulatedTime time, NodeClock clock, Random random, IEnumerable<Peer> peers, Peer self,
         Func<Peer, int, CancellationToken, Task<byte[]>> copyOf, VolumeArchive? archive, ArchiveOptions? archiving, ILogger logger,
         bool isTight, BranchSeat? seat = null, ParentSegment? parent = null)
     {

@@ -128,7 +128,7 @@ internal sealed class StorageNode(
         // As SegmentHost: all groups share the addresses of the other processes.
         Peer[] peers = [.. Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf)];
         GroupCopy[] groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupCopy(
-            options, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(options.Volume),
+            options.Root, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(options.Volume),
             archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace), processes.AreTight))];
         Branches = !processes.HaveBranches ? null : new BranchHost(this, groups, peers, PeerOf(index), time, processes, (branch, g, seat, parent) =>
             new GroupCopy(branch, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(branch.Volume), null, null,

@@ -45,7 +45,7 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
                 {
                     Objects = measured.Estimate.Objects + ((Volatile.Read(ref _stored) - measured.Stored) * context.Options.Shape.Groups),
                     LogBytes = (long)(Math.Max(now.At, now.Base) - now.Base),
-                    LocalCopies = Math.Max(1, context.Options.Segments.Count(peer => peer.IsLoopback)),
+                    LocalCopies = Math.Max(1, context.Options.Tenant.Segments.Count(peer => peer.IsLoopback)),
                 }
                 : null;
         }

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Disks;
 /// </summary>
 /// <param name="options">The branch's.</param>
 /// <param name="root">The file system, as the root sees it.</param>
-internal sealed class BranchSpace(StorageOptions options, DiskSpace root) : DiskSpace(options, static () => null)
+internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskSpace(options, static () => null)
 {
     /// <summary>What the page stores of all branches together gather in memory.</summary>
     public const long AllWriteBufferBytes = 32 << 20;

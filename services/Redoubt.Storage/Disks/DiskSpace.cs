@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Disks;
 /// The room on the file system of the data directory. A reserve is kept for what makes room again: the log records of a DROP, and the page store's new
 /// files while old ones are merged into them. Up to half of it is held in the <see cref="Disks.Ballast"/>, which counts as free. Thread-safe.
 /// </summary>
-public class DiskSpace
+internal class DiskSpace
 {
     private const int MeasureEveryMs = 100;
     private const int WorkingLogFiles = 4;
@@ -32,18 +32,18 @@ public class DiskSpace
     private long _measuredAt = long.MinValue / 2;
 
     /// <param name="options">Of the process.</param>
-    public DiskSpace(StorageOptions options) : this(options, () => Measure(options.DataDir))
+    public DiskSpace(VolumeOptions options) : this(options, () => Measure(options.DataDir))
     {
     }
 
     /// <param name="options">Of the process.</param>
     /// <param name="measure">Bytes of the file system, and free ones; null: it does not say.</param>
-    internal DiskSpace(StorageOptions options, Func<(long Total, long Free)?> measure)
+    internal DiskSpace(VolumeOptions options, Func<(long Total, long Free)?> measure)
     {
         _measure = measure;
         _logFile = options.LogFileBytes;
         _storeBytes = new long[options.Shape.Groups];
-        _working = (2L * StorageOptions.WriteBufferBytes) + ((long)WorkingLogFiles * options.LogFileBytes * options.Shape.Groups);
+        _working = (2L * NodeOptions.WriteBufferBytes) + ((long)WorkingLogFiles * options.LogFileBytes * options.Shape.Groups);
     }
 
     /// <summary>Null: the reserve is a threshold only.</summary>
@@ -143,7 +143,7 @@ public class DiskSpace
 
     private long BallastSize(long total)
     {
-        long needed = _logFile + (2L * StorageOptions.WriteBufferBytes) + (_storeBytes.Sum() / BallastStep * BallastStep);
+        long needed = _logFile + (2L * NodeOptions.WriteBufferBytes) + (_storeBytes.Sum() / BallastStep * BallastStep);
         return Math.Min(Math.Min(needed, LargestBallast), Reserve(total) / 2);
     }
 

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Disks;
 /// other: all that is found within a span counts once. Thread-safe.</summary>
 /// <param name="options">How often is too often.</param>
 /// <param name="time">What spans go by.</param>
-internal sealed class DiskTrust(StorageOptions options, TimeProvider time)
+internal sealed class DiskTrust(VolumeOptions options, TimeProvider time)
 {
     private static readonly TimeSpan Memory = TimeSpan.FromDays(1);
     private readonly Lock _gate = new();
@@ -36,7 +36,7 @@ internal sealed class DiskTrust(StorageOptions options, TimeProvider time)
         lock (_gate)
         {
             var now = time.GetUtcNow();
-            if (now - _last >= options.QuarantineSpan)
+            if (now - _last >= options.Node.QuarantineSpan)
             {
                 _last = now;
                 _spans.Enqueue(now);

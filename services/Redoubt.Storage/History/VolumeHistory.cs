@@ -37,7 +37,7 @@ internal sealed class VolumeHistory
     public void Summarize(int nice, CancellationToken cancellation)
     {
         NativeIo.SetThreadNice(nice);
-        while (_context.Budget.Sleep(SummarizeEvery, _context.Options.IdleUpkeepEvery, cancellation))
+        while (_context.Budget.Sleep(SummarizeEvery, _context.Options.Node.IdleUpkeepEvery, cancellation))
         {
             if (!_context.Budget.IsResting && _context.Space.Room.State < DiskState.Tight)
             {

@@ -11,7 +11,7 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>The door of the gRPC service, behind <see cref="GrpcDoor"/>: partitions of drills, <see cref="CallRules"/>, the call's volume, and exceptions as <see cref="Refusal"/>s.</summary>
-internal sealed class GuardInterceptor(StorageOptions options, DrillState drills, SegmentHost host, ILogger<GuardInterceptor> logger) : Interceptor
+internal sealed class GuardInterceptor(VolumeOptions options, DrillState drills, SegmentHost host, ILogger<GuardInterceptor> logger) : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
@@ -35,7 +35,7 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
         var http = context.GetHttpContext();
         var caller = http.Features.Get<GrpcAdmission>()?.Caller;
         string? volume = CallRules.VolumeOf(request);
-        if ((caller is null && options.Tls is not null ? "the caller has shown no certificate" : CallRules.Forbids(caller, context.Method, volume)) is { } why)
+        if ((caller is null && options.Tenant.Tls is not null ? "the caller has shown no certificate" : CallRules.Forbids(caller, context.Method, volume)) is { } why)
         {
             throw Refusal.Forbidden.ToException(why);
         }

@@ -15,7 +15,7 @@ internal static class HostedIssuer
 
     /// <summary>Issues until cancelled. The volume is created only while the file does not exist.</summary>
     public static async Task RunAsync(
-        StorageOptions options, string file, IEnumerable<Peer> copies, WorkBudget budget, ILogger logger, CancellationToken cancellation)
+        VolumeOptions options, string file, IEnumerable<Peer> copies, WorkBudget budget, ILogger logger, CancellationToken cancellation)
     {
         var failures = new Repeated();
         var issuer = new ConfigurationIssuer(options.Volume, options.Shape, new ConfigurationFile(file, options.Volume))

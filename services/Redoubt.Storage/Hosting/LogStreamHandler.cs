@@ -22,7 +22,7 @@ internal static class LogStreamHandler
     private const int LongestWaitForApply = 1_000;
 
     /// <summary>Serves the stream until it ends.</summary>
-    public static void Run(StreamChannel channel, Segment segment, StreamHello hello, DrillState drills, StorageOptions options)
+    public static void Run(StreamChannel channel, Segment segment, StreamHello hello, DrillState drills, VolumeOptions options)
     {
         var reader = new LogStreamReader(channel);
 
@@ -93,7 +93,7 @@ internal static class LogStreamHandler
         }
     }
 
-    private static bool HasMemberMoved(VolumeConfiguration before, VolumeConfiguration now, StorageOptions options) =>
+    private static bool HasMemberMoved(VolumeConfiguration before, VolumeConfiguration now, VolumeOptions options) =>
         !ReferenceEquals(before, now)
-        && now.Members.Except(before.Members).Any(m => m.Address != Membership.AddressOf(options.Segments[(int)m.Copy]));
+        && now.Members.Except(before.Members).Any(m => m.Address != Membership.AddressOf(options.Tenant.Segments[(int)m.Copy]));
 }

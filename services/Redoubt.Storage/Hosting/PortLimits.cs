@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Hosting;
 internal sealed record PortLimits(int Connections, int Unauthenticated, TimeSpan HelloTimeout, TimeProvider Time)
 {
     /// <summary>What the options want, or less when the process may open few files: log and page store need theirs.</summary>
-    public static PortLimits Of(StorageOptions options, int descriptors) => new(
+    public static PortLimits Of(NodeOptions options, int descriptors) => new(
         Math.Min(options.MaxConnections, descriptors / 2), Math.Min(options.MaxUnauthenticated, descriptors / 8), options.HelloTimeout,
         options.HelloTime);
 }

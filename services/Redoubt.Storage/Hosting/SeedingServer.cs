@@ -28,7 +28,7 @@ internal sealed class SeedingServer : IAsyncDisposable
 
     /// <exception cref="IOException">The port is in use.</exception>
     public static async Task<SeedingServer> StartAsync(
-        StorageOptions options, SeedingProgress progress, StorageMetrics metrics, CancellationToken cancellation)
+        VolumeOptions options, SeedingProgress progress, StorageMetrics metrics, CancellationToken cancellation)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore();
@@ -36,9 +36,9 @@ internal sealed class SeedingServer : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Limits.RequestHeadersTimeout = options.HelloTimeout;
+            kestrel.Limits.RequestHeadersTimeout = options.Node.HelloTimeout;
             var places = new ConnectionPlaces(MaxConnections);
-            kestrel.Listen(options.HttpListen, listen => listen.Use(next => async connection =>
+            kestrel.Listen(options.Node.HttpListen, listen => listen.Use(next => async connection =>
             {
                 using var place = places.Enter(connection.Abort, out _);
                 await next(connection).ConfigureAwait(false);

@@ -24,7 +24,7 @@ internal sealed class SegmentHost : IDisposable
 {
     private static readonly TimeSpan RehearseWhileIdle = TimeSpan.FromHours(1);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
-    private readonly StorageOptions _options;
+    private readonly VolumeOptions _options;
     private readonly ILogger _logger;
     private readonly StorageMetrics _metrics;
     private readonly FileStream _lockFile;
@@ -40,7 +40,7 @@ internal sealed class SegmentHost : IDisposable
     private DiskState _saidState;
 
     /// <exception cref="LogFormatException">The data directory is in use, foreign, damaged or of a newer format.</exception>
-    public SegmentHost(StorageOptions options, RestoreSource? source, StorageMetrics metrics, DrillState drills, ILogger logger)
+    public SegmentHost(VolumeOptions options, RestoreSource? source, StorageMetrics metrics, DrillState drills, ILogger logger)
     {
         _options = options;
         _logger = logger;
@@ -53,24 +53,24 @@ internal sealed class SegmentHost : IDisposable
         Disk = new DiskSpace(options) { Ballast = _ballast };
         Budget = new WorkBudget(options, options.Time, Disk);
         _peers = new PeerSet(options, drills, Budget);
-        _self = new Peer(options.Index, options.Segments[options.Index], options.Tls, drills, Budget);
-        var (archive, store) = (options.Archive ?? options.RepairArchive)?.Open(options.Volume, drills) ?? default;
+        _self = new Peer(options.Index, options.Tenant.Segments[options.Index], options.Tenant.Tls, drills, Budget);
+        var (archive, store) = (options.Tenant.Archive ?? options.Tenant.RepairArchive)?.Open(options.Volume, drills) ?? default;
         _archive = store;
         RocksThreads.Start(VolumeWorkers.BackgroundNice);
 
         // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.
-        _cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = Math.Clamp(Descriptors.Limit / 8 / options.Shape.Groups, 128, 4096) };
-        _memory = options.ReturnsMemory
+        _cache = new RocksCache(options.Node.BlockCacheBytes) { OpenFiles = Math.Clamp(Descriptors.Limit / 8 / options.Shape.Groups, 128, 4096) };
+        _memory = options.Node.ReturnsMemory
             ? new MemoryReturn(options.Time, static () => Environment.CpuUsage.TotalTime, static () => Environment.WorkingSet)
             : null;
         _workers = new VolumeWorkers(options, Budget, logger, forBranches: false) { BeforeUpkeep = ReportDisk, AfterUpkeep = EndRound };
         var parts = new VolumeParts
         {
             Options = options,
-            Window = options.HistoryWindow > TimeSpan.Zero ? new Window.HistoryWindow(options, Disk, new(options, Disk)) : null,
+            Window = options.Tenant.HistoryWindow > TimeSpan.Zero ? new Window.HistoryWindow(options, Disk, new(options, Disk)) : null,
             Cache = _cache,
-            Hot = new HotPages(options.BlockCacheBytes / 2, _cache.Yield),
-            WriteBufferBytes = StorageOptions.WriteBufferBytes,
+            Hot = new HotPages(options.Node.BlockCacheBytes / 2, _cache.Yield),
+            WriteBufferBytes = NodeOptions.WriteBufferBytes,
             Metrics = metrics,
             Peers = _peers,
             Snapshots = new SnapshotMaker(options.Volume, options.Shape, Copies, options.Time),
@@ -81,7 +81,7 @@ internal sealed class SegmentHost : IDisposable
             Budget = Budget,
             Logger = logger,
             Source = source,
-            Archive = options.Archive is null ? null : archive,
+            Archive = options.Tenant.Archive is null ? null : archive,
             FindBackup = () => archive,
         };
         try
@@ -152,7 +152,7 @@ internal sealed class SegmentHost : IDisposable
 
     public string Name => _options.Name;
 
-    public string Zone => _options.Zone;
+    public string Zone => _options.Node.Zone;
 
     public int Index => _options.Index;
 
@@ -161,7 +161,7 @@ internal sealed class SegmentHost : IDisposable
     {
         Root.Start();
         _tasks.Add(Branches.RunAsync(_stopping.Token));
-        if (_options.IssuerFile is { } file)
+        if (_options.Tenant.IssuerFile is { } file)
         {
             _tasks.Add(Task.Run(() => HostedIssuer.RunAsync(_options, file, _peers.All.Append(_self), Budget, _logger, _stopping.Token)));
         }
@@ -228,7 +228,7 @@ internal sealed class SegmentHost : IDisposable
     /// <summary>Once, when the processes that start together have started, and one after the other.</summary>
     private async Task RehearseSnapshotAsync()
     {
-        var pause = _options.RehearseAfter * (1 + (_options.Index / (double)_options.Shape.Copies));
+        var pause = _options.Node.RehearseAfter * (1 + (_options.Index / (double)_options.Shape.Copies));
         for (bool isDone = false; !isDone;)
         {
             await Budget.PauseAsync(pause, RehearseWhileIdle, _stopping.Token).ConfigureAwait(false);

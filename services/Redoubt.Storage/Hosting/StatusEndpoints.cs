@@ -14,7 +14,7 @@ namespace Redoubt.Storage.Hosting;
 /// <summary>What people and the operator see over HTTP: docs/reference/configuration.md. And drills, when they are allowed.</summary>
 internal static class StatusEndpoints
 {
-    public static void Map(WebApplication app, SegmentHost host, StorageMetrics metrics, StorageOptions options, ILogger logger)
+    public static void Map(WebApplication app, SegmentHost host, StorageMetrics metrics, VolumeOptions options, ILogger logger)
     {
         app.MapGet("/healthz", () => Results.Text("ok\n"));
         app.MapGet("/readyz", () =>
@@ -26,21 +26,21 @@ internal static class StatusEndpoints
         });
         app.MapGet("/status", () => Results.Json(StatusOf(host), StatusJson.Storage));
         MapMetrics(app, metrics);
-        if (options.Drills)
+        if (options.Node.Drills)
         {
             MapDrills(app, host, logger);
         }
     }
 
     /// <summary>What a process answers that is still making its segments from an archive or a snapshot: it is alive, and not ready.</summary>
-    public static void MapSeeding(WebApplication app, SeedingProgress progress, StorageMetrics metrics, StorageOptions options)
+    public static void MapSeeding(WebApplication app, SeedingProgress progress, StorageMetrics metrics, VolumeOptions options)
     {
         app.MapGet("/healthz", () => Results.Text("ok\n"));
         app.MapGet("/readyz", () => Results.Text($"{progress.Report.Describe()}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
         app.MapGet("/status", () => Results.Json(
             new StorageReport
             {
-                Name = options.Name, Zone = options.Zone, Index = options.Index, State = ProcessStates.Restoring, Seeding = progress.Report,
+                Name = options.Name, Zone = options.Node.Zone, Index = options.Index, State = ProcessStates.Restoring, Seeding = progress.Report,
                 Disk = ReportOf(new DiskSpace(options)),
             },
             StatusJson.Storage));

@@ -10,7 +10,7 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>Raw streams on the gRPC port (docs/decisions/0008): writers' logs, computes' page reads, log for replicas, and page stores for peers. One blocking thread each.</summary>
-internal sealed class StreamServer(StorageOptions options, DrillState drills, ServedConnections served, Func<SegmentHost> host, ILogger logger)
+internal sealed class StreamServer(VolumeOptions options, DrillState drills, ServedConnections served, Func<SegmentHost> host, ILogger logger)
 {
     private readonly ConcurrentDictionary<StreamChannel, bool> _channels = [];
     private readonly CountdownEvent _running = new(1);
@@ -74,7 +74,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
         {
             TcpLiveness.Apply(channel.Socket);
             var caller = channel.Peer;
-            if ((caller is null && options.Tls is not null ? "it has shown no certificate" : CallRules.Forbids(caller, hello)) is { } why)
+            if ((caller is null && options.Tenant.Tls is not null ? "it has shown no certificate" : CallRules.Forbids(caller, hello)) is { } why)
             {
                 logger.StreamRefused(why);
                 return;
@@ -93,7 +93,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
             var segment = lease.Volume.Find(new SegmentId { Volume = hello.Volume, Group = (uint)hello.Group });
             if (hello.Magic == LogStream.Magic)
             {
-                channel.Socket.ReceiveTimeout = (int)options.LogSilence.TotalMilliseconds;
+                channel.Socket.ReceiveTimeout = (int)options.Node.LogSilence.TotalMilliseconds;
                 LogStreamHandler.Run(channel, segment, hello, drills, options);
             }
             else if (hello.Magic == TailStream.Magic)
@@ -132,7 +132,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
     private VolumeLease Use(StreamHello hello)
     {
         // A branch may take long to open, and goes on opening without this stream.
-        using var patience = new CancellationTokenSource(options.HelloTimeout);
+        using var patience = new CancellationTokenSource(options.Node.HelloTimeout);
         return host().UseAsync(hello.Volume, CallRules.UseOf(hello), patience.Token).AsTask().GetAwaiter().GetResult();
     }
 

@@ -10,7 +10,7 @@ namespace Redoubt.Storage.Load;
 /// </summary>
 /// <param name="options">The root's.</param>
 /// <param name="catalog">Its branches.</param>
-internal sealed class LoadStore(StorageOptions options, IBranchCatalog catalog)
+internal sealed class LoadStore(VolumeOptions options, IBranchCatalog catalog)
 {
     private readonly string _parent = Path.Combine(options.DataDir, "load");
     private readonly ConcurrentDictionary<string, LoadFolder> _folders = [];

@@ -39,8 +39,8 @@ internal sealed class WorkBudget
     private long? _endedRestOfRoot;
 
     /// <summary>The budget of a process's root.</summary>
-    public WorkBudget(StorageOptions options, TimeProvider time, DiskSpace space)
-        : this(time, space, new IdlePauses(time, options.IdleAfter), options.Shape.Groups, root: null)
+    public WorkBudget(VolumeOptions options, TimeProvider time, DiskSpace space)
+        : this(time, space, new IdlePauses(time, options.Node.IdleAfter), options.Shape.Groups, root: null)
     {
     }
 

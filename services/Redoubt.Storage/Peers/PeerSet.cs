@@ -16,11 +16,11 @@ internal sealed class PeerSet : IDisposable
     private readonly ConcurrentDictionary<(int Copy, int Group), ulong> _known = [];
     private readonly ConcurrentDictionary<int, SegmentState> _reports = [];
 
-    public PeerSet(StorageOptions options, DrillState drills, WorkBudget? budget = null)
+    public PeerSet(VolumeOptions options, DrillState drills, WorkBudget? budget = null)
     {
         _volume = options.Volume;
-        _peers = [.. options.Segments.Select((uri, index) => (uri, index)).Where(s => s.index != options.Index)
-            .Select(s => new Peer(s.index, s.uri, options.Tls, drills, budget))];
+        _peers = [.. options.Tenant.Segments.Select((uri, index) => (uri, index)).Where(s => s.index != options.Index)
+            .Select(s => new Peer(s.index, s.uri, options.Tenant.Tls, drills, budget))];
     }
 
     public PeerSet(string volume, IEnumerable<Peer> peers)

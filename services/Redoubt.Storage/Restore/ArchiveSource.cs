@@ -31,7 +31,7 @@ internal sealed class ArchiveSource : RestoreSource
     public override string Name { get; }
 
     /// <inheritdoc/>
-    public override long Rate(StorageOptions options) => options.RestoreBytesPerSecond;
+    public override long Rate(VolumeOptions options) => options.Node.RestoreBytesPerSecond;
 
     /// <inheritdoc/>
     public override async Task<T> AskAsync<T>(int group, Func<IVolumePages, Task<T>> ask, CancellationToken cancellation)

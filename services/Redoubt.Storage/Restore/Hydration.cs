@@ -194,7 +194,7 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
                     CopyFreeSpace(pages, held, cancellation);
                 }
 
-                if (chunk.IsLast || file?.Bytes >= context.Options.HydrationFileBytes)
+                if (chunk.IsLast || file?.Bytes >= context.Options.Node.HydrationFileBytes)
                 {
                     // One file becomes durable while the next is written.
                     taking.GetAwaiter().GetResult();

@@ -18,14 +18,14 @@ internal abstract class RestoreSource : IDisposable
     /// <param name="drills">What is wrong with an archive.</param>
     /// <returns>Null when all is copied.</returns>
     /// <exception cref="ConfigurationException">The file is missing or damaged.</exception>
-    public static RestoreSource? Open(string path, StorageOptions options, DrillState drills)
+    public static RestoreSource? Open(string path, VolumeOptions options, DrillState drills)
     {
         var file = RestoreFile.Read(path);
         return file.Done ? null : file.Archive is { } point ? new ArchiveSource(file.Volume, point, drills) : new SnapshotSource(path, file, options.Index, options.Shape.Groups);
     }
 
     /// <summary>Rate at which all pages are copied from it (bytes per second); 0: as fast as it goes.</summary>
-    public abstract long Rate(StorageOptions options);
+    public abstract long Rate(VolumeOptions options);
 
     /// <summary>Completes when it can be asked.</summary>
     public virtual Task WhenKnownAsync(CancellationToken cancellation) => Task.CompletedTask;

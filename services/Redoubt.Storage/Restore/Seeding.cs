@@ -26,13 +26,13 @@ internal static class Seeding
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Whether any segment is still to be made.</summary>
-    public static bool IsNeeded(StorageOptions options) =>
+    public static bool IsNeeded(VolumeOptions options) =>
         Enumerable.Range(0, options.Shape.Groups).Any(group => !IsSeeded(FolderOf(options, group)));
 
     /// <summary>Makes what is missing; waits for the source as long as it must.</summary>
     /// <exception cref="ConfigurationException">The snapshot is of a volume of another kind.</exception>
     public static async Task PrepareAsync(
-        StorageOptions options, RestoreSource source, RocksCache cache, SeedingProgress progress, ILogger logger, CancellationToken cancellation)
+        VolumeOptions options, RestoreSource source, RocksCache cache, SeedingProgress progress, ILogger logger, CancellationToken cancellation)
     {
         await source.WhenKnownAsync(cancellation).ConfigureAwait(false);
         using var peers = new PeerSet(options, new DrillState());
@@ -111,7 +111,7 @@ internal static class Seeding
     }
 
     /// <summary>The file of a segment whose log begins where a pin is.</summary>
-    public static SegmentFile FileAt(SnapshotPin end, StorageOptions options, int group) => new SegmentFile
+    public static SegmentFile FileAt(SnapshotPin end, VolumeOptions options, int group) => new SegmentFile
     {
         Volume = options.Volume,
         Group = group,
@@ -123,7 +123,7 @@ internal static class Seeding
         StoreGeneration = FirstGeneration,
     }.Fix((int)options.PgVersion, options.Shape);
 
-    private static string FolderOf(StorageOptions options, int group) => Path.Combine(options.DataDir, $"group-{group}");
+    private static string FolderOf(VolumeOptions options, int group) => Path.Combine(options.DataDir, $"group-{group}");
 
     private static bool IsSeeded(string folder) => RealDisk.Instance.FileExists(Path.Combine(folder, SegmentFile.FileName));
 
@@ -135,7 +135,7 @@ internal static class Seeding
     }
 
     private static async Task<bool> SeedAsync(
-        StorageOptions options, int group, string source, RocksCache cache, IVolumePages pages, SeedingProgress progress, CancellationToken cancellation)
+        VolumeOptions options, int group, string source, RocksCache cache, IVolumePages pages, SeedingProgress progress, CancellationToken cancellation)
     {
         string folder = FolderOf(options, group), path = StoreFolders.Of(folder, FirstGeneration), resume = Path.Combine(folder, ResumeFile);
         await using var chunks = pages.BaseAsync(cancellation).GetAsyncEnumerator(cancellation);
@@ -154,7 +154,7 @@ internal static class Seeding
         }
 
         SnapshotPin end;
-        using (var store = PageStore.Open(path, cache, StorageOptions.WriteBufferBytes, isSeed: true))
+        using (var store = PageStore.Open(path, cache, NodeOptions.WriteBufferBytes, isSeed: true))
         {
             using var batch = new WriteBatch();
             if (!resumes)
@@ -224,7 +224,7 @@ internal static class Seeding
         store.Write(batch);
     }
 
-    private static void RequireFit(StorageOptions options, BaseChunk source)
+    private static void RequireFit(VolumeOptions options, BaseChunk source)
     {
         if (source.PgVersion != (uint)options.PgVersion || source.Groups != (uint)options.Shape.Groups)
         {

@@ -15,14 +15,14 @@ internal static class SeedingLog
     /// <summary>Goes on behind the LSN that the store has applied.</summary>
     /// <returns>Where the segment begins then.</returns>
     public static async Task<SnapshotPin> ApplyAsync(
-        StorageOptions options, int group, PageStore store, Source log, SnapshotPin begin, SeedingProgress progress, CancellationToken cancellation)
+        VolumeOptions options, int group, PageStore store, Source log, SnapshotPin begin, SeedingProgress progress, CancellationToken cancellation)
     {
         if (log.End <= begin.At)
         {
             return begin;
         }
 
-        using var batch = new ApplyBatch(store, new GroupRouter(options.Shape.Groups), group, options.PgVersion, new PageHeat(options.CoalesceAfter))
+        using var batch = new ApplyBatch(store, new GroupRouter(options.Shape.Groups), group, options.PgVersion, new PageHeat(options.Node.CoalesceAfter))
         {
             AwaitPages = log.AwaitPages,
         };

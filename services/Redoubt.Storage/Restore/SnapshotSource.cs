@@ -53,7 +53,7 @@ internal sealed class SnapshotSource : RestoreSource
     }
 
     /// <summary>Its copies have clients of their own.</summary>
-    public override long Rate(StorageOptions options) => options.RebuildBytesPerSecond;
+    public override long Rate(VolumeOptions options) => options.Node.RebuildBytesPerSecond;
 
     /// <summary>Asks one copy after the other until one answers.</summary>
     /// <exception cref="RpcException">None does; a refusal of the kind <see cref="Refusal.NoSnapshot"/> when one says that the snapshot is gone.</exception>

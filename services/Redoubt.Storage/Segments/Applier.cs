@@ -258,7 +258,7 @@ internal sealed class Applier : IDisposable
             return [];
         }
 
-        if (_context.Space.Room is not { State: >= DiskState.Tight, Free: < 2L * StorageOptions.WriteBufferBytes })
+        if (_context.Space.Room is not { State: >= DiskState.Tight, Free: < 2L * NodeOptions.WriteBufferBytes })
         {
             return _ledger.RunsToApply(ApplyBatchBytes, out limit);
         }

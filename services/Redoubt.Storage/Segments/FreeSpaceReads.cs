@@ -52,13 +52,13 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
 
         long now = Environment.TickCount64;
         long due = now - _freeSpaceAt, cost = HeapStripe.Blocks * 1_000L * context.Budget.Slowdown;
-        if (due * context.Options.FreeSpacePagesPerSecond < cost || now < _freeSpacePassAt)
+        if (due * context.Options.Node.FreeSpacePagesPerSecond < cost || now < _freeSpacePassAt)
         {
             return false;
         }
 
         // Time saved up beyond a second is lost.
-        _freeSpaceAt = now - Math.Min(due - (cost / context.Options.FreeSpacePagesPerSecond), 1_000);
+        _freeSpaceAt = now - Math.Min(due - (cost / context.Options.Node.FreeSpacePagesPerSecond), 1_000);
         try
         {
             if (RefreshSome(HeapStripe.Blocks))
@@ -66,7 +66,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
                 return true;
             }
 
-            _freeSpacePassAt = now + (long)context.Options.FreeSpaceEvery.TotalMilliseconds;
+            _freeSpacePassAt = now + (long)context.Options.Node.FreeSpaceEvery.TotalMilliseconds;
         }
         catch (Exception e) when (e is StoreCorruptException or RocksDbException or ObjectDisposedException or SegmentNotReadyException)
         {
@@ -104,7 +104,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
         try
         {
             bool any = request.Level == 0
-                ? store.FreeSpace.ReadBlocks(context.Options.PgVersion, rel, request.First, categories, known, damaged, context.Options.FreeSpacePatience, cancellation)
+                ? store.FreeSpace.ReadBlocks(context.Options.PgVersion, rel, request.First, categories, known, damaged, context.Options.Node.FreeSpacePatience, cancellation)
                 : store.FreeSpace.ReadSlots(rel, FreeSpaceMap.HeapBlocksPerSlot((int)request.Level), request.First, categories);
             return any
                 ? new GetFreeSpaceReply { Categories = UnsafeByteOperations.UnsafeWrap(categories), Known = UnsafeByteOperations.UnsafeWrap(known) }

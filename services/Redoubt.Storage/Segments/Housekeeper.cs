@@ -53,7 +53,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             {
                 ulong at = store.ReadApplied();
                 using var view = new PageView(store);
-                if (reader.Read(view, key, at, page) && reader.ChainLength > context.Options.CoalesceAfter / 2)
+                if (reader.Read(view, key, at, page) && reader.ChainLength > context.Options.Node.CoalesceAfter / 2)
                 {
                     store.PutImage(key, reader.VersionLsn, page);
                     context.Metrics.Coalesced(1);

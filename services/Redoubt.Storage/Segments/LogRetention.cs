@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Segments;
 /// <param name="options">The process's.</param>
 /// <param name="disk">Where it is kept: when room gets tight, no more is kept than is being written.</param>
 /// <param name="peersHave">End of the log that every other copy is known to have; 0 while one of them was never heard.</param>
-internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<ulong> peersHave)
+internal sealed class LogRetention(VolumeOptions options, DiskSpace disk, Func<ulong> peersHave)
 {
     /// <summary>Files that are kept in any case: a copy that restarts, or lost a batch, finds its log.</summary>
     private const int UsualFiles = 4;
@@ -67,7 +67,7 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
         };
 
     /// <summary>So much log is there that how far other copies are decides what goes.</summary>
-    public static bool IsLong(StorageOptions options, long bytes) => bytes > (UsualFiles + 2L) * options.LogFileBytes;
+    public static bool IsLong(VolumeOptions options, long bytes) => bytes > (UsualFiles + 2L) * options.LogFileBytes;
 
     /// <summary>Judges the oldest log that is kept.</summary>
     /// <param name="slots">Log after this LSN is needed by replication slots.</param>

@@ -52,7 +52,7 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
         using var lease = reads.Acquire(at.CompleteAt);
         var reader = _readers.TryTake(out var pooled)
             ? pooled
-            : new PackedReader(context.Options.PgVersion, context.Heat, context.Options.CoalesceAfter);
+            : new PackedReader(context.Options.PgVersion, context.Heat, context.Options.Node.CoalesceAfter);
         try
         {
             int length = reader.Read(new HotPages.View(lease.Store, at.ReadPoint, applied: at.CompleteAt), hot, keys, reply);

@@ -218,7 +218,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
                 try
                 {
                     found[i] = reader.Read(view, keys[i], at.ReadPoint, pages.Slice(i * PageRedo.PageSize, PageRedo.PageSize)) ? (byte)1 : (byte)0;
-                    if (reader.ChainLength > context.Options.CoalesceAfter)
+                    if (reader.ChainLength > context.Options.Node.CoalesceAfter)
                     {
                         context.Heat.Mark(keys[i]);
                     }

@@ -35,7 +35,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             try
             {
                 bool soon = ledger.Need() != PeerNeed.None;
-                var pause = soon ? TimeSpan.FromMilliseconds(100 + random.Next(100)) : context.Options.GossipEvery * (0.75 + (random.NextDouble() / 2));
+                var pause = soon ? TimeSpan.FromMilliseconds(100 + random.Next(100)) : context.Options.Node.GossipEvery * (0.75 + (random.NextDouble() / 2));
                 pause = first && soon ? TimeSpan.Zero : pause;
                 await context.Budget.WaitAsync(ledger.PeersWanted, pause, soon ? pause : pause * IdleSlowdown, cancellation).ConfigureAwait(false);
                 first = false;
@@ -330,7 +330,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     private async Task RebuildAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
         var holders = HoldersOf(states);
-        bool hasArchive = context.IsBackedUp?.Invoke() ?? (holders.HaveArchive || context.Options.RepairArchive is not null);
+        bool hasArchive = context.IsBackedUp?.Invoke() ?? (holders.HaveArchive || context.Options.Tenant.RepairArchive is not null);
         if (RebuildSource.Choose(states, ledger.State(), holders, ledger.Assigned, hasArchive,
                 copy => _failedSources[copy], rebuilding.BegunFrom()) is not var (source, plan)
             || !ledger.RebuildFolder.Wait(0, cancellation))

@@ -28,13 +28,13 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     public long Rounds => Math.Min(_logRounds, _rowRounds);
 
     /// <summary>True while it must not slow down: some WAL has not been read since the start, or the disk has corrupted data.</summary>
-    public bool IsUrgent => context.Options.ScrubBytesPerSecond > 0
-        && (!_readAllOnce || context.Metrics.CorruptionFound > 0 || (context.Options.ScrubsAtStart && Rounds == 0));
+    public bool IsUrgent => context.Options.Node.ScrubBytesPerSecond > 0
+        && (!_readAllOnce || context.Metrics.CorruptionFound > 0 || (context.Options.Node.ScrubsAtStart && Rounds == 0));
 
     /// <summary>In each round of upkeep: reads some log and some rows.</summary>
     public void RunSafely()
     {
-        long rate = context.Options.ScrubBytesPerSecond;
+        long rate = context.Options.Node.ScrubBytesPerSecond;
         if (rate == 0)
         {
             return;
@@ -56,7 +56,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
 
     /// <summary>Bytes to read of so many in all. A disk that has lied once is read at full pace, whatever else there is to do.</summary>
     private long PerRound(long rate, long all) => context.Budget.IsIdle
-        ? Math.Max(IdleMinBytes, (long)(Math.Min(rate, all / IdlePassSeconds) * context.Options.IdleUpkeepEvery.TotalSeconds))
+        ? Math.Max(IdleMinBytes, (long)(Math.Min(rate, all / IdlePassSeconds) * context.Options.Node.IdleUpkeepEvery.TotalSeconds))
         : Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds) / (context.Metrics.CorruptionFound > 0 ? 1 : context.Budget.Slowdown));
 
     private void ReadLog(long rate)

@@ -8,7 +8,7 @@ using Redoubt.Storage.Restore;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>What all parts of a segment are told.</summary>
-/// <param name="Options">The process's.</param>
+/// <param name="Options">The volume's.</param>
 /// <param name="Group">Which group's copy.</param>
 /// <param name="Folder">The segment's own.</param>
 /// <param name="Router">Which pages are the group's.</param>
@@ -18,7 +18,7 @@ namespace Redoubt.Storage.Segments;
 /// <param name="Drills">Faults.</param>
 /// <param name="Logger">Log.</param>
 internal sealed record SegmentContext(
-    StorageOptions Options, int Group, string Folder, GroupRouter Router, PageHeat Heat, StorageMetrics.SegmentCounters Metrics, DiskSpace Space,
+    VolumeOptions Options, int Group, string Folder, GroupRouter Router, PageHeat Heat, StorageMetrics.SegmentCounters Metrics, DiskSpace Space,
     DrillState Drills, ILogger Logger)
 {
     private readonly Repeated _failures = new();

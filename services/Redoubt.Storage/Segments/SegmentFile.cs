@@ -178,7 +178,7 @@ internal sealed record SegmentFile
     /// <summary>The file of a segment's folder; where the folder is empty, it is made.</summary>
     /// <exception cref="LogFormatException">It is another volume's, or what it promised is lost.</exception>
     /// <exception cref="ConfigurationException">The configured shape is not the volume's.</exception>
-    public static SegmentFile Open(IDisk disk, string folder, StorageOptions options, int group, Random random)
+    public static SegmentFile Open(IDisk disk, string folder, VolumeOptions options, int group, Random random)
     {
         var file = Read(disk, folder) ?? Make(disk, folder, options.Volume, group);
 

@@ -60,7 +60,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             WakeFollowers();
             kick();
         };
-        _hasPeers = context.Options.Segments.Count > 1;
+        _hasPeers = context.Options.Tenant.Segments.Count > 1;
         _heardOfOthers = !_hasPeers || context.Seat is not null;
         _pins = new ReadPins(context.Time);
         PeersWanted = new WakeUp(context.Time);
@@ -145,7 +145,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     public void OpenLog()
     {
         var marks = new List<LogMark>();
-        var found = Log.Open(_context.Options.ScrubBytesPerSecond > 0 ? _context.Options.StartReadBytes : long.MaxValue, RecoverFrame, marks);
+        var found = Log.Open(_context.Options.Node.ScrubBytesPerSecond > 0 ? _context.Options.Node.StartReadBytes : long.MaxValue, RecoverFrame, marks);
         foreach (var damage in found)
         {
             ReportDamage(damage);

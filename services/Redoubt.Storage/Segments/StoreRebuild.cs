@@ -136,7 +136,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         File.WriteAllText(SourceFile, source.Index.ToString(CultureInfo.InvariantCulture));
         var address = new Uri(source.Address);
         var hello = new StreamHello(StoreStream.Magic, context.Options.Volume, context.Group, ledger.Epoch);
-        using var dial = new StreamDial(Dns.GetHostAddresses(address.IdnHost).Select(a => new IPEndPoint(a, address.Port)), hello, StoreStream.PatienceMs, context.Options.Tls);
+        using var dial = new StreamDial(Dns.GetHostAddresses(address.IdnHost).Select(a => new IPEndPoint(a, address.Port)), hello, StoreStream.PatienceMs, context.Options.Tenant.Tls);
         using var channel = dial.Finish(ConnectMs);
         using var ending = cancellation.Register(channel.Break);
         channel.Socket.ReceiveTimeout = StoreStream.PatienceMs;
@@ -165,7 +165,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             incoming.Add(chunk.File, data);
             bytes += data.Length;
             context.Metrics.Gossiped(data.Length);
-            if (context.Options.RebuildBytesPerSecond is > 0 and long rate)
+            if (context.Options.Node.RebuildBytesPerSecond is > 0 and long rate)
             {
                 var now = clock.Elapsed;
                 due = (due > now - Burst ? due : now - Burst) + TimeSpan.FromSeconds((double)data.Length / rate);

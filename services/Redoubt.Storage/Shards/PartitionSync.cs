@@ -33,7 +33,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         while (!cancellation.IsCancellationRequested)
         {
             await SafelyAsync(() => RoundAsync(cancellation), cancellation).ConfigureAwait(false);
-            var pause = context.Options.GossipEvery / Haste;
+            var pause = context.Options.Node.GossipEvery / Haste;
             await (IsNeeded
                 ? context.Budget.WaitAsync(ledger.PartitionsWanted, pause, WhileIdle, cancellation)
                 : ledger.PartitionsWanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation))
@@ -151,7 +151,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
             if (!cancellation.IsCancellationRequested)
             {
                 context.BackgroundFailed(ledger.PartitionProblem = $"cannot change to {ledger.Assigned} yet: {e.Message}");
-                await Pause.ForAsync(context.Options.GossipEvery, context.Time, cancellation)
+                await Pause.ForAsync(context.Options.Node.GossipEvery, context.Time, cancellation)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

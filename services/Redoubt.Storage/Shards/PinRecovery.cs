@@ -21,7 +21,7 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
 
     public bool IsWanted => ledger.PinIndex.Lacking.Count > 0 && peers.All.Count > 0;
 
-    public bool IsDue => _triedAt is not { } at || context.Time.GetElapsedTime(at) >= context.Options.GossipEvery;
+    public bool IsDue => _triedAt is not { } at || context.Time.GetElapsedTime(at) >= context.Options.Node.GossipEvery;
 
     /// <summary>True when a store with these pins has a pin that the ledger's lacks, and lacks none that the ledger's has.</summary>
     public static bool Improves(PinIndex mine, Predicate<SnapshotPin> holds) =>

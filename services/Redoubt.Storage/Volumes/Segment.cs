@@ -72,7 +72,7 @@ internal sealed partial class Segment : IDisposable
         var (options, disk, peers, archive, logger) = (volume.Options, volume.Space, volume.Peers, volume.Archive, volume.Logger);
         string folder = Path.Combine(options.DataDir, $"group-{group}");
         Directory.CreateDirectory(folder);
-        _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
+        _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.Node.CoalesceAfter),
             volume.Metrics.Of(group), disk, volume.Drills, logger)
         {
             Trust = volume.Trust,
@@ -125,7 +125,7 @@ internal sealed partial class Segment : IDisposable
             _pinSync = new PinSync(_context, _ledger, peers);
             _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
             _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
-            _archive = archive is null ? null : NewArchive(volume, archive, options.Archive!);
+            _archive = archive is null ? null : NewArchive(volume, archive, options.Tenant.Archive!);
             _ledger.OpenLog();
             _diskCheck = new DiskCheck(_context, _ledger, peers);
         }
@@ -162,7 +162,7 @@ internal sealed partial class Segment : IDisposable
     public long ScrubRounds => _scrubber.Rounds;
 
     /// <summary>Whether one has ended; null: scrubbing is off.</summary>
-    public bool? IsScrubbed => _context.Options.ScrubBytesPerSecond > 0 ? ScrubRounds > 0 : null;
+    public bool? IsScrubbed => _context.Options.Node.ScrubBytesPerSecond > 0 ? ScrubRounds > 0 : null;
 
     /// <summary>The page store that counts.</summary>
     public StoreSlot Store => _slot;
@@ -463,7 +463,7 @@ internal sealed partial class Segment : IDisposable
     {
         state.PageStoreBytes = (ulong)_slot.Bytes;
         state.Idle = IsIdle;
-        state.Zone = _context.Options.Zone;
+        state.Zone = _context.Options.Node.Zone;
         state.Archives = _archive?.Works ?? false;
         if (_context.Hydration.Current is { Progress: var (done, total), Problem: var problem })
         {

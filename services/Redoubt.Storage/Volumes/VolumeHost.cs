@@ -47,7 +47,7 @@ internal sealed class VolumeHost : IDisposable
     /// <summary>The volume id.</summary>
     public string Id => Options.Volume;
 
-    public StorageOptions Options => Parts.Options;
+    public VolumeOptions Options => Parts.Options;
 
     public WorkBudget Budget => Parts.Budget;
 

@@ -14,8 +14,7 @@ namespace Redoubt.Storage.Volumes;
 /// <summary>What the segments of one volume share.</summary>
 internal sealed record VolumeParts
 {
-    /// <summary>The process's; a branch's name its own volume, folder and size of log files.</summary>
-    public required StorageOptions Options { get; init; }
+    public required VolumeOptions Options { get; init; }
 
     /// <summary>The block cache of all page stores of the process.</summary>
     public required RocksCache Cache { get; init; }

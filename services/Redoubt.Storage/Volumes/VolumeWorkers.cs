@@ -12,7 +12,7 @@ namespace Redoubt.Storage.Volumes;
 /// <param name="budget">The root's.</param>
 /// <param name="logger">Log.</param>
 /// <param name="forBranches">They give way to the root's.</param>
-internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, ILogger logger, bool forBranches) : IDisposable
+internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, ILogger logger, bool forBranches) : IDisposable
 {
     public const int BackgroundNice = 10;
     private const int BranchNice = 5;
@@ -36,7 +36,7 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
     public Action<VolumeHost>? AfterUpkeep { get; set; }
 
     /// <summary>How long the applying threads wait when nobody wakes them.</summary>
-    private TimeSpan RetryEvery => budget.IsIdle ? options.IdleUpkeepEvery : UpkeepEvery;
+    private TimeSpan RetryEvery => budget.IsIdle ? options.Node.IdleUpkeepEvery : UpkeepEvery;
 
     private TimeSpan UpkeepPause => Array.Exists(_volumes, static v => v.Budget.IsUrgent) ? UpkeepWhenUrgent : UpkeepEvery;
 
@@ -210,7 +210,7 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
             if (_work.WaitOne(RetryEvery) && !_stopping.IsCancellationRequested && MayGather())
             {
                 // A little log at a time costs as much as a lot: let it gather, unless a read waits.
-                _awaited.WaitOne(options.GatherFor);
+                _awaited.WaitOne(options.Node.GatherFor);
             }
 
             while (!_stopping.IsCancellationRequested && InTurn(ApplyInBackground))
@@ -236,7 +236,7 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
     private void Upkeep()
     {
         long usualAt = 0, rounds = 0;
-        while (budget.Sleep(UpkeepPause, options.IdleUpkeepEvery, _stopping.Token))
+        while (budget.Sleep(UpkeepPause, options.Node.IdleUpkeepEvery, _stopping.Token))
         {
             bool isUsual = Environment.TickCount64 - usualAt >= (long)UpkeepEvery.TotalMilliseconds;
             usualAt = isUsual ? Environment.TickCount64 : usualAt;

@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Window;
 /// <param name="options">The volume's.</param>
 /// <param name="disk">The volume's; a <see cref="BranchSpace"/> for a branch.</param>
 /// <param name="budget">The process's.</param>
-internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk, WindowBudget budget)
+internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, WindowBudget budget)
 {
     private const int BranchParts = 4;
     private const int MemoryParts = 8;
@@ -23,7 +23,7 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk, Wind
     private ulong _start;
     private string? _limit;
 
-    public TimeSpan Length => options.HistoryWindow;
+    public TimeSpan Length => options.Tenant.HistoryWindow;
 
     public WindowBudget Budget => budget;
 
@@ -63,7 +63,7 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk, Wind
     private long Lacking => disk is BranchSpace branch ? branch.Used - (branch.Limit / 8 * 5) : budget.Lacking;
 
     /// <summary>All branches together get a quarter of the memory and the descriptors that the root gets.</summary>
-    private int Parts => disk is BranchSpace ? BranchParts * Math.Clamp(budget.Branches, 1, options.MaxOpenBranches) : 1;
+    private int Parts => disk is BranchSpace ? BranchParts * Math.Clamp(budget.Branches, 1, options.Node.MaxOpenBranches) : 1;
 
     private bool IsNearlyFull
     {
@@ -119,7 +119,7 @@ internal sealed class HistoryWindow(StorageOptions options, DiskSpace disk, Wind
     }
 
     /// <summary>For the size limit. A dropped table takes no more space than before, so only a user's limit counts it.</summary>
-    private long BytesFrom(ulong start) => _usage.Sum(usage => usage.Bytes(start, withDrops: options.HistoryMaxBytes > 0));
+    private long BytesFrom(ulong start) => _usage.Sum(usage => usage.Bytes(start, withDrops: options.Tenant.HistoryMaxBytes > 0));
 
     private long AllBytesFrom(ulong start) => _usage.Sum(usage => usage.Bytes(start, withDrops: true));
 

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Window;
 /// <summary>The space for history in one process, which the root and its branches share (docs/decisions/0251). Thread-safe.</summary>
 /// <param name="options">The root's.</param>
 /// <param name="disk">The file system.</param>
-internal sealed class WindowBudget(StorageOptions options, DiskSpace disk)
+internal sealed class WindowBudget(VolumeOptions options, DiskSpace disk)
 {
     private const int VolumeParts = 4;
     private const int BranchParts = 4;
@@ -14,7 +14,7 @@ internal sealed class WindowBudget(StorageOptions options, DiskSpace disk)
     private readonly ConcurrentDictionary<string, long> _branches = [];
 
     /// <summary>The size limit of all windows together.</summary>
-    public long MaxBytes => options switch
+    public long MaxBytes => options.Tenant switch
     {
         { HistoryMaxBytes: > 0 and var chosen } => chosen,
         { HistoryCeilingBytes: > 0 and var ceiling } => Math.Min(ceiling, disk.Room.Total / VolumeParts),

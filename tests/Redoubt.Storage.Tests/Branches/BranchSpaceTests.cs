@@ -77,8 +77,8 @@ public sealed class BranchSpaceTests
         var seen = new HashSet<(DiskState Root, DiskState Branch, bool Writes)>();
         for (long free = totalMib * MiB / 2; free > MiB; free -= free / 50)
         {
-            var root = new DiskSpace(TestOptions.Of(), () => (totalMib * MiB, free));
-            var branch = new BranchSpace(TestOptions.Of(), root);
+            var root = new DiskSpace(TestOptions.Of().Root, () => (totalMib * MiB, free));
+            var branch = new BranchSpace(TestOptions.Of().Root, root);
             seen.Add((root.Room.State, branch.Room.State, branch.HasSpace));
         }
 
@@ -216,8 +216,8 @@ public sealed class BranchSpaceTests
     [Fact]
     public void Far_over_its_limit_a_branch_writes_no_page_until_the_limit_is_raised()
     {
-        var root = new DiskSpace(TestOptions.Of(), () => (1L << 40, 1L << 39));
-        var space = new BranchSpace(TestOptions.Of(), root) { Limit = 8 * MiB };
+        var root = new DiskSpace(TestOptions.Of().Root, () => (1L << 40, 1L << 39));
+        var space = new BranchSpace(TestOptions.Of().Root, root) { Limit = 8 * MiB };
         space.NoteStore(0, 50 * MiB);
         Assert.Equal((DiskState.Full, null), (space.Room.State, space.StoreRefusal));
         space.NoteStore(0, 100 * MiB);

@@ -59,7 +59,7 @@ public sealed class WorkBudgetTests
     [Fact]
     public void Work_that_frees_space_never_rests()
     {
-        var budget = Busy(new WorkBudget(TestOptions.Of(), _time, Space(freeMib: 110)));
+        var budget = Busy(new WorkBudget(TestOptions.Of().Root, _time, Space(freeMib: 110)));
         budget.ExpectWriter();
         Assert.True(budget.MustFreeSpace);
         Assert.False(budget.IsResting);
@@ -95,7 +95,7 @@ public sealed class WorkBudgetTests
         return budget;
     }
 
-    internal static DiskSpace Space(long freeMib) => new(TestOptions.Of(), () => (400L << 20, freeMib << 20));
+    internal static DiskSpace Space(long freeMib) => new(TestOptions.Of().Root, () => (400L << 20, freeMib << 20));
 
-    private WorkBudget Root() => new(TestOptions.Of(), _time, Space(freeMib: 300));
+    private WorkBudget Root() => new(TestOptions.Of().Root, _time, Space(freeMib: 300));
 }

@@ -67,7 +67,7 @@ public sealed class WindowLimitTests
     [Fact]
     public void Branches_share_a_quarter_of_the_limit_and_the_root_has_what_they_leave()
     {
-        var options = TestOptions.Of() with { HistoryMaxBytes = 400 };
+        var options = (TestOptions.Of() with { HistoryMaxBytes = 400 }).Root;
         var budget = new WindowBudget(options, new DiskSpace(options, () => (Volume, Volume)));
         budget.Note("small", 10);
         Assert.Equal((390, 90), (budget.ForRoot, budget.ForBranch("old")));
@@ -84,7 +84,7 @@ public sealed class WindowLimitTests
     [InlineData(10, 17, 1000)]
     public void The_history_of_a_branch_gives_way_to_its_data_and_to_the_disk(long usedGib, long freeGib, int start)
     {
-        var options = TestOptions.Of();
+        var options = TestOptions.Of().Root;
         var disk = new DiskSpace(options, () => (Volume, freeGib * Gib));
         var space = new BranchSpace(options, disk) { Limit = 16L * Gib, OtherBytes = () => usedGib * Gib };
         var window = new HistoryWindow(options, space, new WindowBudget(options, disk)) { MaxFiles = 100 };
@@ -96,7 +96,7 @@ public sealed class WindowLimitTests
     private static (ulong Start, string? Limit) Advance(
         WindowUsage usage, long freeGib = 50, int files = 10, long maxBytes = 0, long ceiling = 0)
     {
-        var options = TestOptions.Of() with { HistoryMaxBytes = maxBytes, HistoryCeilingBytes = ceiling };
+        var options = (TestOptions.Of() with { HistoryMaxBytes = maxBytes, HistoryCeilingBytes = ceiling }).Root;
         var disk = new DiskSpace(options, () => (Volume, freeGib * Gib));
         var window = new HistoryWindow(options, disk, new WindowBudget(options, disk)) { MaxFiles = files };
         window.Note(0, usage);

@@ -157,6 +157,6 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
 
     private PastPoints PastOf(string volume) => new(volume, context.Options.Shape, SnapshotsOf(volume), ArchiveOf(volume), context.Time)
     {
-        HasSummaries = volume == context.Options.Volume && context.Options.HistoryWindow > TimeSpan.Zero,
+        HasSummaries = volume == context.Options.Volume && context.Options.Tenant.HistoryWindow > TimeSpan.Zero,
     };
 }

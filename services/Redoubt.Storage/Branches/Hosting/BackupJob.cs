@@ -29,7 +29,7 @@ internal sealed class BackupJob : IDisposable
     /// <param name="entry">The branch.</param>
     public BackupJob(VolumeHost root, BranchEntry entry)
     {
-        var own = root.Options.Archive!;
+        var own = root.Options.Tenant.Archive!;
         _options = own with
         {
             Url = BranchArchive.UrlOf(own.Url, entry.Name),

@@ -25,7 +25,7 @@ internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, Bra
     private const int TurnsAfterFailure = 10;
     private static readonly TimeSpan WhileClosed = TimeSpan.FromMinutes(1);
 
-    private readonly StorageOptions _options = root.Options;
+    private readonly VolumeOptions _options = root.Options;
     private readonly WakeUp _wanted = new(root.Options.Time);
     private readonly ConcurrentDictionary<string, BackupJob> _jobs = [];
     private readonly Dictionary<string, (Task Task, bool IsVisit)> _runs = [];
@@ -35,7 +35,7 @@ internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, Bra
     public event Action? Changed;
 
     /// <summary>True while a branch's WAL must stay until it is archived.</summary>
-    public bool KeepsWal(string volume) => _options.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true }
+    public bool KeepsWal(string volume) => _options.Tenant.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true }
         && _jobs.GetValueOrDefault(volume)?.AwaitsScripts != true;
 
     /// <summary>Null: the branch has never had a backup, or this copy has not looked yet.</summary>
@@ -48,18 +48,18 @@ internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, Bra
     public bool IsBehind(string volume) => _jobs.GetValueOrDefault(volume)?.IsBehind == true;
 
     /// <summary>True while the archive of a branch may lack some of its WAL.</summary>
-    public bool IsUnfinished(string volume) => _options.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true } entry
+    public bool IsUnfinished(string volume) => _options.Tenant.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true } entry
         && _jobs.GetValueOrDefault(volume)?.IsFinished(entry) != true;
 
     /// <summary>By group; none when the branch is not backed up, or this copy has not looked yet.</summary>
     public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => !entry.Backup.IsOn ? []
-        : _options.Archive is null ? root.Segments.Select(_ => new BranchBackup { Problem = "the cluster has no archive any more" })
+        : _options.Tenant.Archive is null ? root.Segments.Select(_ => new BranchBackup { Problem = "the cluster has no archive any more" })
         : _jobs.GetValueOrDefault(entry.Volume)?.ReportOf(entry) ?? [];
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        if (_options.Archive is not { Every: var every })
+        if (_options.Tenant.Archive is not { Every: var every })
         {
             return;
         }
@@ -125,7 +125,7 @@ internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, Bra
     }
 
     /// <summary>True when a branch that a client wants could not be opened, because all are in use.</summary>
-    private bool IsCrowded => open.All.Count(b => b.Users > 0) >= _options.MaxOpenBranches - 1;
+    private bool IsCrowded => open.All.Count(b => b.Users > 0) >= _options.Node.MaxOpenBranches - 1;
 
     private static bool IsDue(BackupJob job, BranchEntry entry, VolumeHost? volume)
     {

@@ -23,7 +23,7 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
-    private readonly StorageOptions _options = root.Options;
+    private readonly VolumeOptions _options = root.Options;
     private readonly WakeUp _look = new(root.Options.Time);
     private readonly WakeUp _tidy = new(root.Options.Time);
 
@@ -180,7 +180,8 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
             }
         }
 
-        return all.Count == 0 ? Timeout.InfiniteTimeSpan : _options.BranchLinger / 4 < LookEvery ? _options.BranchLinger / 4 : LookEvery;
+        var pause = TimeSpan.FromTicks(Math.Min(_options.Node.BranchLinger.Ticks / 4, LookEvery.Ticks));
+        return all.Count == 0 ? Timeout.InfiniteTimeSpan : pause;
     }
 
     private void CloseIfIdle(OpenBranch branch, VolumeHost volume, CancellationToken cancellation)
@@ -194,7 +195,7 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
 
         bool wasWritten = volume.Segments.Exists(static s => s.HadWriter);
         var quiet = branch.UsedAt is { } at ? _options.Time.GetElapsedTime(at) : TimeSpan.MaxValue;
-        if (quiet < _options.BranchLinger || (!isStuck && volume.Segments.Exists(static s => s.HasWork)))
+        if (quiet < _options.Node.BranchLinger || (!isStuck && volume.Segments.Exists(static s => s.HasWork)))
         {
             return;
         }
@@ -205,7 +206,7 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
             branch.Progress.IsTrimmed = true;
             _ = TrimInBackgroundAsync(branch, cancellation);
         }
-        else if (!wasWritten || quiet >= _options.BranchLinger * LingersAfterWriter)
+        else if (!wasWritten || quiet >= _options.Node.BranchLinger * LingersAfterWriter)
         {
             if (members.Counts(branch.Entry))
             {

@@ -21,7 +21,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 internal sealed class BranchOpener : IDisposable
 {
     private const long WriteBufferBytes = 8 << 20;
-    private const long LogRetentionBytes = 128 << 20;
 
     /// <summary>A log file takes at most one part of so many of the size limit.</summary>
     private const int LogFileParts = 64;
@@ -47,7 +46,7 @@ internal sealed class BranchOpener : IDisposable
         _workers = new VolumeWorkers(options, root.Budget, root.Logger, forBranches: true);
 
         // Connections may have five eighths of the descriptors, and the root's stores two. RocksDB takes no limit below 20.
-        _openFiles = Math.Clamp(Descriptors.Limit / 16 / options.Shape.Groups / options.MaxOpenBranches, 20, 1024);
+        _openFiles = Math.Clamp(Descriptors.Limit / 16 / options.Shape.Groups / options.Node.MaxOpenBranches, 20, 1024);
     }
 
     /// <summary>Says of a volume whether its WAL must stay until it is archived.</summary>
@@ -98,7 +97,7 @@ internal sealed class BranchOpener : IDisposable
             if (segment.Window is not null)
             {
                 // What its last writer said of the horizon is forgotten, and another one may never come.
-                segment.Core.Ledger.ReleaseVersions(after: volume.Options.BranchLinger / 2);
+                segment.Core.Ledger.ReleaseVersions(after: volume.Options.Node.BranchLinger / 2);
             }
         }
 
@@ -106,26 +105,12 @@ internal sealed class BranchOpener : IDisposable
         return volume;
     }
 
-    private static int LargestLogFile(StorageOptions options, long limit) =>
+    private static int LargestLogFile(VolumeOptions options, long limit) =>
         (int)Math.Clamp(limit / LogFileParts / options.Shape.Groups >> 20 << 20, options.LogFileBytes, options.LogFilesGrowTo);
 
     private VolumeParts PartsOf(OpenBranch branch, VolumeHost parent)
     {
-        var options = _root.Options with
-        {
-            Volume = branch.Id,
-            PgVersion = branch.Entry.PgVersion ?? _root.Options.PgVersion,
-            DataDir = _folders.PathOf(branch.Id),
-            LogFileBytes = StorageOptions.MinLogFileBytes,
-            LogFilesGrowTo = Math.Max(_root.Options.LogFileBytes, StorageOptions.MinLogFileBytes),
-            LogRetentionBytes = Math.Min(_root.Options.LogRetentionBytes, LogRetentionBytes),
-            Archive = null,
-            RestoreFile = null,
-            IssuerFile = null,
-
-            // Its compute can store WAL that fails redo, which says nothing of the disk.
-            QuarantineAfter = 0,
-        };
+        var options = _root.Options.ForBranch(branch.Id, _folders.PathOf(branch.Id), branch.Entry.PgVersion);
         var space = new BranchSpace(options, _root.Space) { Limit = branch.Entry.MaxBytes };
         return new VolumeParts
         {

@@ -5,7 +5,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// <summary>Tells a branch whose background work goes on from one that is stuck, and would stay open for ever. For one task.</summary>
 internal sealed class BranchProgress
 {
-    /// <summary>Work that shows no progress gets so many times <see cref="StorageOptions.BranchLinger"/>.</summary>
+    /// <summary>Work that shows no progress gets so many times <see cref="NodeOptions.BranchLinger"/>.</summary>
     private const int Patience = 4;
 
     /// <summary>A walk of the collector shows none, so it gets this long.</summary>
@@ -28,7 +28,7 @@ internal sealed class BranchProgress
             (_seen, _movedAt) = (now, time.GetTimestamp());
         }
 
-        var patience = volume.Segments.Exists(static s => s.IsCollecting) ? LongestWalk : volume.Options.BranchLinger * Patience;
+        var patience = volume.Segments.Exists(static s => s.IsCollecting) ? LongestWalk : volume.Options.Node.BranchLinger * Patience;
         return time.GetElapsedTime(_movedAt) > patience;
     }
 }

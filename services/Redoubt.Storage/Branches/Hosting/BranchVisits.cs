@@ -26,7 +26,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestPause = TimeSpan.FromHours(1);
 
-    private readonly StorageOptions _options = root.Options;
+    private readonly VolumeOptions _options = root.Options;
     private readonly WakeUp _wanted = new(root.Options.Time);
     private readonly Dictionary<string, (Task Task, bool IsScrub)> _jobs = [];
     private readonly Dictionary<string, long> _endedAt = [];
@@ -39,7 +39,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
     public IEnumerable<string> Overdrawn =>
         root.Parts.Window?.Budget.Overdrawn().Where(volume => open.Find(volume) is null && open.FailureOf(volume) is null) ?? [];
 
-    private TimeSpan BetweenAttempts => _options.GossipEvery * RoundsBetweenAttempts;
+    private TimeSpan BetweenAttempts => _options.Node.GossipEvery * RoundsBetweenAttempts;
 
     /// <summary>There may be something to do.</summary>
     public void Wake() => _wanted.Set();
@@ -94,7 +94,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
             return folders.Volumes.Count == 0 ? Timeout.InfiniteTimeSpan : LongestPause;
         }
 
-        var left = _options.BranchVisitEvery - (_options.Time.GetUtcNow() - at);
+        var left = _options.Node.BranchVisitEvery - (_options.Time.GetUtcNow() - at);
         if (left <= TimeSpan.Zero)
         {
             Start(oldest, isScrub: true, cancellation);
@@ -124,7 +124,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
             if (isScrub)
             {
                 // Unless it succeeds: one that cannot open must not keep the process awake.
-                folders.PutOffVisit(entry.Volume, _options.Time.GetUtcNow() - _options.BranchVisitEvery + LongestPause);
+                folders.PutOffVisit(entry.Volume, _options.Time.GetUtcNow() - _options.Node.BranchVisitEvery + LongestPause);
             }
 
             // One that gives up history lingers afterwards, while its horizon follows and its old versions are collected.
@@ -173,7 +173,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
         var progress = new BranchProgress();
         int upkeeps = volume.Upkeeps + rounds;
         long[] scrubs = [.. volume.Segments.Select(s => s.ScrubRounds)];
-        bool scrubsRun = isScrub && _options.ScrubBytesPerSecond > 0;
+        bool scrubsRun = isScrub && _options.Node.ScrubBytesPerSecond > 0;
 
         // A branch with a writer maintains itself, and has work for as long as that stays.
         while (!progress.IsStuck(volume, scrubsRun && !IsScrubbed())

@@ -142,7 +142,7 @@ internal sealed class OpenBranches(VolumeHost root, IBranchCatalog catalog, Bran
                     throw NotOpened(entry, failure.Message);
                 }
 
-                if (_open.Count >= root.Options.MaxOpenBranches)
+                if (_open.Count >= root.Options.Node.MaxOpenBranches)
                 {
                     return MakeRoom(entry);
                 }

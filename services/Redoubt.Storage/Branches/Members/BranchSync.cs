@@ -32,7 +32,7 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
     /// <summary>Goes on until cancelled. Without branches it does nothing.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var usual = context.Options.GossipEvery * Slowdown;
+        var usual = context.Options.Node.GossipEvery * Slowdown;
         var retry = FirstRetry;
         long? polledAt = null;
         while (!cancellation.IsCancellationRequested)

@@ -33,21 +33,21 @@ internal static class BranchSeeding
     /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin, or has no source for the WAL above it.</exception>
     /// <exception cref="StoreCorruptException">A store is damaged; a later attempt may succeed.</exception>
     public static async Task SeedAsync(
-        StorageOptions options, int group, string folder, ParentSegment parent, ulong at, RocksCache cache, BranchLog? log,
+        VolumeOptions options, int group, string folder, ParentSegment parent, ulong at, RocksCache cache, BranchLog? log,
         CancellationToken cancellation)
     {
         if (!IsSeeded(RealDisk.Instance, folder))
         {
             await parent.AwaitReadableAsync(cancellation).ConfigureAwait(false);
             var stores = new Stores(
-                RealDisk.Instance, path => PageStore.Open(path, cache, StorageOptions.WriteBufferBytes), StoreFolders.Remove);
+                RealDisk.Instance, path => PageStore.Open(path, cache, NodeOptions.WriteBufferBytes), StoreFolders.Remove);
             await SeedAsync(options, group, stores, folder, parent, at, log, cancellation).ConfigureAwait(false);
         }
     }
 
     /// <summary>The same for a folder without a segment file, on any disk and without waiting for the parent.</summary>
     public static async Task SeedAsync(
-        StorageOptions options, int group, Stores stores, string folder, ParentSegment parent, ulong at, BranchLog? log,
+        VolumeOptions options, int group, Stores stores, string folder, ParentSegment parent, ulong at, BranchLog? log,
         CancellationToken cancellation)
     {
         var disk = stores.Disk;
@@ -95,7 +95,7 @@ internal static class BranchSeeding
 
     /// <summary>The same for a branch that begins at its pin, on any disk and without waiting.</summary>
     public static void Seed(
-        StorageOptions options, int group, IDisk disk, string folder, ParentSegment parent, Func<string, PageStore> open)
+        VolumeOptions options, int group, IDisk disk, string folder, ParentSegment parent, Func<string, PageStore> open)
     {
         if (IsSeeded(disk, folder))
         {

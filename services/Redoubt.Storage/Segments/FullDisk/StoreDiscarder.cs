@@ -39,7 +39,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
         {
             try
             {
-                await context.Budget.PauseAsync(context.Options.GossipEvery, WhileIdle, cancellation).ConfigureAwait(false);
+                await context.Budget.PauseAsync(context.Options.Node.GossipEvery, WhileIdle, cancellation).ConfigureAwait(false);
                 ulong now = ledger.Applied;
                 rounds = now == applied && now > 0 && LacksSpace() ? rounds + 1 : 0;
                 applied = now;

@@ -59,7 +59,7 @@ public sealed class BranchSeedingTests
         using var late = new PageView(store);
         Assert.Throws<SegmentNotReadyException>(() => new PageReader(PgVersion.Pg17).Read(late, TestBranch.Key(1), at, page));
 
-        Task SeedAsync(BranchLog? log) => BranchSeeding.SeedAsync(volume.Options(0), 0, folder, parent, at, cache, log, default);
+        Task SeedAsync(BranchLog? log) => BranchSeeding.SeedAsync(volume.Options(0).Root, 0, folder, parent, at, cache, log, default);
 
         async IAsyncEnumerable<ReadOnlyMemory<byte>> Log(ulong after, bool fails)
         {

@@ -1,0 +1,126 @@
+using System.Net;
+
+namespace Redoubt.Storage;
+
+/// <summary>The settings of a storage node: its disk, ports, caches and pace. None of them says anything of a volume.</summary>
+public record NodeOptions
+{
+    public required string Name { get; init; }
+
+    public required string DataDir { get; init; }
+
+    public string Zone { get; init; } = "";
+
+    /// <summary>gRPC and raw streams.</summary>
+    public required IPEndPoint Listen { get; init; }
+
+    /// <summary>Metrics and status.</summary>
+    public required IPEndPoint HttpListen { get; init; }
+
+    /// <summary>How long after its start the process rehearses a snapshot.</summary>
+    public TimeSpan RehearseAfter { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The clock of all timers and timestamps.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Log that is kept after it is applied and stored, for peers that are behind (bytes, per segment).</summary>
+    public long LogRetentionBytes { get; init; } = 1L << 30;
+
+    /// <summary>Bytes of one log file.</summary>
+    public int LogFileBytes { get; init; } = 16 << 20;
+
+    /// <summary>The smallest log file that can be configured. The longest frame fits it.</summary>
+    public const int MinLogFileBytes = 1 << 20;
+
+    /// <summary>The write buffers of a root's page stores, all groups together.</summary>
+    public const int WriteBufferBytes = 24 << 20;
+
+    /// <summary>Chains of changes longer than this are turned into images.</summary>
+    public int CoalesceAfter { get; init; } = 512;
+
+    /// <summary>How long WAL gathers before it is applied, unless a read waits. A page's changes in one batch are one row.</summary>
+    public TimeSpan GatherFor { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Block cache of all page stores of the process (bytes). Hot pages take up to half of it.</summary>
+    public long BlockCacheBytes { get; init; } = 48L << 20;
+
+    /// <summary>Rate of the background scrub (bytes per second).</summary>
+    public long ScrubBytesPerSecond { get; init; } = 4L << 20;
+
+    /// <summary>The process does not become idle before the scrub has read everything once.</summary>
+    public bool ScrubsAtStart { get; init; }
+
+    /// <summary>A copy is quarantined after so many incidents of corruption in a day; 0: never.</summary>
+    public int QuarantineAfter { get; init; } = 6;
+
+    /// <summary>All corruption that is found within this time is one incident.</summary>
+    public TimeSpan QuarantineSpan { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>How much of the newest log a start reads; older files have an index (bytes).</summary>
+    public long StartReadBytes { get; init; } = 64L << 20;
+
+    /// <summary>Rate at which the free space of heap pages is computed in the background; 0: only on request.</summary>
+    public int FreeSpacePagesPerSecond { get; init; } = 100;
+
+    /// <summary>The pause between two such rounds. A page that keeps changing is read once a round.</summary>
+    public TimeSpan FreeSpaceEvery { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Limits the redo for one requested leaf of a free space map, which can take many seconds in a busy table.</summary>
+    public TimeSpan FreeSpacePatience { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Rate of a bulk rebuild (bytes per second); 0: as fast as it goes.</summary>
+    public long RebuildBytesPerSecond { get; init; } = 512L << 20;
+
+    /// <summary>Of the files into which a restore copies pages: as large as the store's files of images.</summary>
+    public long HydrationFileBytes { get; init; } = 64 << 20;
+
+    /// <summary>Rate at which pages are copied from an archive (bytes per second); 0: as fast as it goes.</summary>
+    public long RestoreBytesPerSecond { get; init; }
+
+    /// <summary>Pause between two looks at a peer when nothing is known to be missing.</summary>
+    public TimeSpan GossipEvery { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>After so long without a writer, a request or work, background tasks slow down.</summary>
+    public TimeSpan IdleAfter { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>From one round of maintenance to the next while the process is idle.</summary>
+    public TimeSpan IdleUpkeepEvery { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Memory goes back to the system after a load. Only for a server that has its process to itself.</summary>
+    internal bool ReturnsMemory { get; init; }
+
+    /// <summary>So many of a tenant's branches are open at once, their ancestors included.</summary>
+    public int MaxOpenBranches { get; init; } = 64;
+
+    /// <summary>A branch stays open for so long after the last request.</summary>
+    public TimeSpan BranchLinger { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>A closed branch that has a folder is scrubbed and garbage-collected so often.</summary>
+    public TimeSpan BranchVisitEvery { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>Connections that have said who they are: raw streams and gRPC together.</summary>
+    public int MaxConnections { get; init; } = 4096;
+
+    /// <summary>Connections that have not said who they are, of either kind; a new one takes the place of the oldest.</summary>
+    public int MaxUnauthenticated { get; init; } = 256;
+
+    /// <summary>A connection says who it is within this time.</summary>
+    public TimeSpan HelloTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The port's clock for <see cref="HelloTimeout"/>. A jump of <see cref="Time"/> closes no connection.</summary>
+    internal TimeProvider HelloTime { get; init; } = TimeProvider.System;
+
+    /// <summary>A log stream that carries nothing for so long, not even a heartbeat, has lost its writer.</summary>
+    public TimeSpan LogSilence { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>Fault injection over HTTP.</summary>
+    public bool Drills { get; init; }
+
+    public bool JsonLogs { get; init; }
+
+    /// <summary>OTLP collector; null: no traces.</summary>
+    public Uri? OtlpEndpoint { get; init; }
+
+    /// <summary>The disk's reserve and the limits on open files are sized for so many root segments under load.</summary>
+    internal int ActiveSegments { get; init; } = 1;
+}

@@ -1,0 +1,76 @@
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage;
+
+/// <summary>The settings of one volume on this node: a tenant's root, or one of its branches.</summary>
+internal sealed record VolumeOptions
+{
+    private const long BranchLogRetentionBytes = 128 << 20;
+
+    public required NodeOptions Node { get; init; }
+
+    public required TenantOptions Tenant { get; init; }
+
+    /// <summary>The volume's id.</summary>
+    public required string Volume { get; init; }
+
+    /// <summary>The volume's folder.</summary>
+    public required string DataDir { get; init; }
+
+    /// <summary>A branch that has been upgraded has a newer one than its root.</summary>
+    public required PgVersion PgVersion { get; init; }
+
+    /// <inheritdoc cref="NodeOptions.LogFileBytes"/>
+    public required int LogFileBytes { get; init; }
+
+    /// <summary>Under load the log files grow up to so many bytes, and no spares are kept. 0: all have one size.</summary>
+    public int LogFilesGrowTo { get; init; }
+
+    /// <inheritdoc cref="NodeOptions.LogRetentionBytes"/>
+    public required long LogRetentionBytes { get; init; }
+
+    /// <inheritdoc cref="NodeOptions.QuarantineAfter"/>
+    public required int QuarantineAfter { get; init; }
+
+    /// <inheritdoc cref="TenantOptions.RestoreFile"/>
+    public string? RestoreFile { get; init; }
+
+    /// <summary>The node's name, for messages.</summary>
+    public string Name => Node.Name;
+
+    public TimeProvider Time => Node.Time;
+
+    public int Index => Tenant.Index;
+
+    public VolumeShape Shape => Tenant.Shape;
+
+    public static VolumeOptions ForRoot(NodeOptions node, TenantOptions tenant) => new()
+    {
+        Node = node,
+        Tenant = tenant,
+        Volume = tenant.Volume,
+        DataDir = tenant.DataDir,
+        PgVersion = tenant.PgVersion,
+        LogFileBytes = node.LogFileBytes,
+        LogRetentionBytes = node.LogRetentionBytes,
+        QuarantineAfter = node.QuarantineAfter,
+        RestoreFile = tenant.RestoreFile,
+    };
+
+    /// <summary>The settings of a branch of the same tenant. Without a version of its own it has the root's.</summary>
+    public VolumeOptions ForBranch(string volume, string folder, PgVersion? version) => new()
+    {
+        Node = Node,
+        Tenant = Tenant,
+        Volume = volume,
+        DataDir = folder,
+        PgVersion = version ?? Tenant.PgVersion,
+        LogFileBytes = NodeOptions.MinLogFileBytes,
+        LogFilesGrowTo = Math.Max(Node.LogFileBytes, NodeOptions.MinLogFileBytes),
+        LogRetentionBytes = Math.Min(Node.LogRetentionBytes, BranchLogRetentionBytes),
+
+        // Its compute can store WAL that fails redo, which says nothing of the disk.
+        QuarantineAfter = 0,
+    };
+}
