@@ -1,14 +1,12 @@
 using Prometheus;
 using Redoubt.Control.Status;
-using Redoubt.Control.Values;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
-using Redoubt.Storage.Disks;
 using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage;
 
-/// <summary>All Prometheus metrics of a storage process, in a registry of its own.</summary>
+/// <summary>The Prometheus metrics of a tenant, in a registry of its own.</summary>
 public sealed class StorageMetrics
 {
     private static readonly double[] LatencyBuckets =
@@ -39,14 +37,9 @@ public sealed class StorageMetrics
     private readonly Gauge _repairing;
     private readonly Gauge _quarantined;
     private readonly Counter _scrubbed;
-    private readonly Gauge _diskTotal;
-    private readonly Gauge _diskFree;
-    private readonly Gauge _diskState;
     private readonly Counter _cacheHits;
     private readonly Counter _hotPages;
     private readonly Counter _cacheMisses;
-    private readonly Counter _refused;
-    private readonly Gauge _connections;
     private readonly Gauge _pins;
     private readonly Gauge _pinsHeld;
     private readonly Gauge _pinOldest;
@@ -75,8 +68,6 @@ public sealed class StorageMetrics
     {
         Registry = Metrics.NewCustomRegistry();
         var factory = Metrics.WithCustomRegistry(Registry);
-        factory.CreateGauge("redoubt_storage_build_info", "Always 1; the label is Redoubt's version.", "version")
-            .WithLabels(ProductVersion.Current).Set(1);
         string[] group = ["group"];
         _appendBytes = factory.CreateCounter("redoubt_storage_append_bytes_total", "Bytes of WAL written and fsynced.", group);
         _appendFrames = factory.CreateCounter("redoubt_storage_append_frames_total", "WAL frames acknowledged or stored.", group);
@@ -105,9 +96,6 @@ public sealed class StorageMetrics
             "redoubt_storage_shard_current", "1 while this copy is a current holder of the shard. Only with three page copies.", "shard");
         _quarantined = factory.CreateGauge("redoubt_storage_quarantined", "1 while the copy is quarantined because its disk repeatedly corrupts data.", group);
         _scrubbed = factory.CreateCounter("redoubt_storage_scrubbed_bytes_total", "Bytes of WAL and page store rows checked by the scrubber.", "group", "what");
-        _diskTotal = factory.CreateGauge("redoubt_storage_disk_bytes", "Size of the file system that holds the data directory.");
-        _diskFree = factory.CreateGauge("redoubt_storage_disk_free_bytes", "Free space on the file system that holds the data directory.");
-        _diskState = factory.CreateGauge("redoubt_storage_disk_state", "Free space state: 0 ample, 1 low, 2 critically low (tight: tables cannot grow), 3 full (commits wait).");
         _hotPages = factory.CreateCounter("redoubt_storage_hot_pages_served_total", "Pages served from memory, without the page store.", group);
         _cacheHits = factory.CreateCounter("redoubt_storage_cache_hits_total", "Page store blocks found in the block cache.", group);
         _cacheMisses = factory.CreateCounter("redoubt_storage_cache_misses_total", "Page store blocks read from files.", group);
@@ -122,7 +110,6 @@ public sealed class StorageMetrics
             "redoubt_storage_history_limited", "1 while a limit makes the history window shorter than asked.", group);
         _hydratedPages = factory.CreateGauge("redoubt_storage_hydrated_pages", "Pages copied so far from the source of a restore.", group);
         _pagesToHydrate = factory.CreateGauge("redoubt_storage_pages_to_hydrate", "Estimated total of pages to copy from the source of a restore. Exact once all are copied.", group);
-        _refused = factory.CreateCounter("redoubt_storage_connections_refused_total", "Connections closed before they were served.", "reason");
         _archivedLsn = factory.CreateGauge("redoubt_storage_archived_lsn_bytes", "End of the group's archived WAL, as known to this copy.", group);
         _archivedTime = factory.CreateGauge("redoubt_storage_archived_commit_timestamp_seconds", "Commit time of the newest archived transaction (Unix time). Reported by the archive writer.", group);
         _archiveLag = factory.CreateGauge("redoubt_storage_archive_lag_seconds", "Age of the oldest durable WAL that is not archived.", group);
@@ -134,7 +121,6 @@ public sealed class StorageMetrics
         _restorableLsn = factory.CreateGauge("redoubt_storage_archive_window_lsn_bytes", "Bounds (from, to) of the point-in-time recovery window as LSNs, or 0 without one. Reported by the archive writer.", "group", "bound");
         _restorableTime = factory.CreateGauge("redoubt_storage_archive_window_timestamp_seconds", "Bounds (from, to) of the point-in-time recovery window (Unix time), or 0 if unknown.", "group", "bound");
         _archiveLosses = factory.CreateCounter("redoubt_storage_archive_losses_total", "Audits that found objects missing from the archive.", group);
-        _connections = factory.CreateGauge("redoubt_storage_connections", "Open authenticated connections.");
         _branches = factory.CreateGauge("redoubt_storage_branches", "Branches known to this copy, including deleted ones that still have children.");
         _branchesOpen = factory.CreateGauge("redoubt_storage_branches_open", "Branches whose segments are open in this process.");
         _branchesIncomplete = factory.CreateGauge("redoubt_storage_branches_incomplete", "Branches in whose quorums this copy does not count yet, or that it has to repair.");
@@ -149,15 +135,6 @@ public sealed class StorageMetrics
 
     /// <summary>Every look at the metrics is one at the certificate's files too.</summary>
     public void Certificate(TlsIdentity identity) => Registry.AddBeforeCollectCallback(() => _certificateExpires.Set(identity.Current.NotAfter.ToUnixTimeSeconds()));
-
-    /// <summary>A connection was closed before it was served.</summary>
-    public void Refused(string reason) => _refused.WithLabels(reason).Inc();
-
-    /// <summary>How many were, for a reason.</summary>
-    public double RefusedFor(string reason) => _refused.WithLabels(reason).Value;
-
-    /// <summary>Connections that are served now.</summary>
-    public void Connections(int count) => _connections.Set(count);
 
     /// <summary>Every look at the metrics asks how the branches are; null: there are none.</summary>
     internal void Branches(Func<BranchesReport?> report) => Registry.AddBeforeCollectCallback(() =>
@@ -186,14 +163,6 @@ public sealed class StorageMetrics
             }
         }
     });
-
-    /// <summary>Room on the disk.</summary>
-    internal void Disk(DiskRoom room)
-    {
-        _diskTotal.Set(room.Total);
-        _diskFree.Set(room.Free);
-        _diskState.Set((int)room.State);
-    }
 
     private static HistogramConfiguration Buckets() => new() { Buckets = LatencyBuckets };
 

@@ -12,6 +12,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Hosting;
+using Redoubt.Storage.Nodes;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
 
@@ -33,7 +34,7 @@ public sealed class StorageServer : IAsyncDisposable
     private readonly StreamServer _streams;
     private RestoreSource? _source;
 
-    private StorageServer(WebApplication app, SegmentHost host, StreamServer streams, StorageMetrics metrics)
+    private StorageServer(WebApplication app, SegmentHost host, StreamServer streams, NodeMetrics metrics)
     {
         _app = app;
         _host = host;
@@ -49,7 +50,9 @@ public sealed class StorageServer : IAsyncDisposable
 
     internal StorageOptions Options => _app.Services.GetRequiredService<StorageOptions>();
 
-    public StorageMetrics Metrics { get; }
+    internal StorageNode Node { get; private init; } = null!;
+
+    public NodeMetrics Metrics { get; }
 
     /// <summary>Where gRPC listens.</summary>
     public Uri GrpcEndpoint { get; private set; } = null!;
@@ -68,9 +71,9 @@ public sealed class StorageServer : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore();
         ConfigureLogging(builder.Logging, options);
-        var metrics = new StorageMetrics();
-        var drills = new DrillState();
-        builder.Services.AddSingleton(options).AddSingleton(options.Root).AddSingleton(drills).AddSingleton(metrics);
+        var (metrics, ofTenant) = (new NodeMetrics(), new StorageMetrics());
+        StorageNode? node = null;
+        builder.Services.AddSingleton(options).AddSingleton(options.Root).AddSingleton(_ => node!.Drills).AddSingleton(metrics);
 
         // Streams of log have no end of their own, and what is durable is acknowledged: nothing is worth waiting for.
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = StopTimeout);
@@ -157,20 +160,22 @@ public sealed class StorageServer : IAsyncDisposable
         if (options.Tls is { } tls)
         {
             tls.Tell = logger.TlsFilesRefused;
-            metrics.Certificate(tls);
+            ofTenant.Certificate(tls);
         }
 
         try
         {
+            node = new StorageNode(options.Node, metrics, logger);
+            var drills = node.Drills;
             if (options.RestoreFile is { } restore && (source = RestoreSource.Open(restore, options.Root, drills)) is not null && Seeding.IsNeeded(options.Root))
             {
                 var progress = new SeedingProgress(options.Shape.Groups);
-                seeding = await SeedingServer.StartAsync(options.Root, progress, metrics, cancellation).ConfigureAwait(false);
+                seeding = await SeedingServer.StartAsync(options.Root, progress, metrics, ofTenant, cancellation).ConfigureAwait(false);
                 using var cache = new RocksCache(8 << 20);
                 await Seeding.PrepareAsync(options.Root, source, cache, progress, logger, seeding.Stopping).ConfigureAwait(false);
             }
 
-            host = new SegmentHost(options.Root, source, metrics, drills, logger);
+            host = new SegmentHost(node, options.Root, source, ofTenant, logger);
             streams = new StreamServer(options.Root, drills, served, () => host!, logger);
             var refusals = app.Services.GetRequiredService<Refusals>();
             app.Use(next => new GrpcDoor(next, refusals).InvokeAsync);
@@ -179,13 +184,14 @@ public sealed class StorageServer : IAsyncDisposable
             app.MapGrpcService<BranchGrpcService>();
             app.MapGrpcService<HistoryGrpcService>();
             app.MapGrpcService<LoadGrpcService>();
-            StatusEndpoints.Map(app, host, metrics, options.Root, logger);
+            StatusEndpoints.Map(app, host, metrics, ofTenant, options.Root, logger);
             await (seeding?.HandOverAsync(app, cancellation) ?? app.StartAsync(cancellation)).ConfigureAwait(false);
         }
         catch
         {
             host?.Dispose();
             source?.Dispose();
+            node?.Dispose();
             await app.DisposeAsync().ConfigureAwait(false);
             throw;
         }
@@ -199,7 +205,7 @@ public sealed class StorageServer : IAsyncDisposable
 
         app.Lifetime.ApplicationStopping.Register(host.DropStreams);
         host.Start();
-        var server = new StorageServer(app, host, streams, metrics) { _source = source };
+        var server = new StorageServer(app, host, streams, metrics) { _source = source, Node = node };
         var addresses = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.ToArray();
         server.GrpcEndpoint = new Uri(addresses[0]);
         server.HttpEndpoint = new Uri(addresses[1]);
@@ -220,6 +226,7 @@ public sealed class StorageServer : IAsyncDisposable
         _host.Dispose();
         _source?.Dispose();
         _streams.Stop();
+        Node.Dispose();
         await _app.DisposeAsync().ConfigureAwait(false);
     }
 

@@ -42,7 +42,7 @@ public sealed partial class ReleaseTests
         (string, CollectorRegistry)[] servers =
         [
             ("operator", operatorRegistry),
-            ("storage", new StorageMetrics().Registry),
+            ("storage", new NodeMetrics().Registry),
             ("compute", new AgentMetrics(new AgentStatus(), dataDir: "").Registry),
         ];
         foreach (var (name, registry) in servers)

@@ -367,15 +367,15 @@ public sealed class FullDiskTests
     /// </summary>
     private static async Task BetweenUpkeepsAsync(TestVolume volume, Action action)
     {
-        var workers = volume.Server(0).Host.Workers;
+        var workers = volume.Server(0).Node.Scheduler.Roots;
         var usual = workers.BeforeUpkeep;
         var waits = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var done = new TaskCompletionSource();
-        workers.BeforeUpkeep = root =>
+        workers.BeforeUpkeep = () =>
         {
             waits.TrySetResult();
             done.Task.Wait();
-            usual?.Invoke(root);
+            usual?.Invoke();
         };
         try
         {

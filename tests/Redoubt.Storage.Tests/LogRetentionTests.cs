@@ -53,17 +53,17 @@ public sealed class LogRetentionTests
     [Fact]
     public void A_copy_that_was_never_heard_holds_no_more_than_the_budget()
     {
-        var retention = new LogRetention(Options(40), new DiskSpace(Options(40)), () => 0);
+        var retention = new LogRetention(Options(40), new DiskSpace(Options(40).Node), () => 0);
         Assert.Equal(40 * FileBytes, retention.Limits()(1));
-        retention = new LogRetention(Options(40), new DiskSpace(Options(40)), () => 100);
+        retention = new LogRetention(Options(40), new DiskSpace(Options(40).Node), () => 100);
         Assert.Equal((4 * FileBytes, 40 * FileBytes), (retention.Limits()(100), retention.Limits()(101)));
-        Assert.Equal(2 * FileBytes, new LogRetention(Options(2), new DiskSpace(Options(2)), () => 100).Limits()(100));
+        Assert.Equal(2 * FileBytes, new LogRetention(Options(2), new DiskSpace(Options(2).Node), () => 100).Limits()(100));
     }
 
     [Fact]
     public void Replication_slots_hold_log_up_to_their_share_of_the_volume()
     {
-        var disk = new DiskSpace(Options(2));
+        var disk = new DiskSpace(Options(2).Node);
         var limit = new LogRetention(Options(2), disk, () => ulong.MaxValue).Limits(slots: 100);
         Assert.Equal((2 * FileBytes, disk.Room.Total / 8), (limit(100), limit(101)));
     }
@@ -71,7 +71,7 @@ public sealed class LogRetentionTests
     [Fact]
     public void A_copy_that_takes_pages_finds_the_log_after_them()
     {
-        var retention = new LogRetention(Options(40), new DiskSpace(Options(40)), () => ulong.MaxValue);
+        var retention = new LogRetention(Options(40), new DiskSpace(Options(40).Node), () => ulong.MaxValue);
         Assert.Equal(4 * FileBytes, retention.Limits()(90));
         retention.Promise(80);
         retention.Promise(85);
@@ -82,7 +82,7 @@ public sealed class LogRetentionTests
     public void The_budget_follows_the_volume()
     {
         long volume = new DriveInfo(Path.GetTempPath()).TotalSize;
-        Assert.Equal(volume / 8, new LogRetention(Options(1) with { LogRetentionBytes = long.MaxValue }, new DiskSpace(Options(1)), () => 0).Budget);
+        Assert.Equal(volume / 8, new LogRetention(Options(1) with { LogRetentionBytes = long.MaxValue }, new DiskSpace(Options(1).Node), () => 0).Budget);
     }
 
     [Fact]

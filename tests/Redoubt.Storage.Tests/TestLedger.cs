@@ -149,7 +149,7 @@ internal sealed class TestLedger : IDisposable
     private SegmentLedger Open()
     {
         var options = (TestOptions.Of(_folder, _copies) with { LogFileBytes = StorageOptions.MinLogFileBytes, ScrubBytesPerSecond = 0 }).Root;
-        _context = new SegmentContext(options, 0, _folder, new GroupRouter(1), new PageHeat(512), new StorageMetrics().Of(0), new DiskSpace(options), new DrillState(), NullLogger.Instance) { Disk = _disk };
+        _context = new SegmentContext(options, 0, _folder, new GroupRouter(1), new PageHeat(512), new StorageMetrics().Of(0), new DiskSpace(options.Node), new DrillState(), NullLogger.Instance) { Disk = _disk };
         var ledger = new SegmentLedger(_context, () => { });
         ledger.OpenLog();
         return ledger;

@@ -57,17 +57,15 @@ internal sealed class BaseArchiver(
 
     private BaseSchedule Schedule => field ??= new BaseSchedule(options.BaseBytes, ReadBytes);
 
-    /// <summary>Goes on until cancelled; on a thread of its own.</summary>
-    /// <param name="nice">Of the appliers, and of base backups that are neither the first nor cheap.</param>
-    /// <param name="cancellation">Ends it.</param>
-    public void Run(int nice, CancellationToken cancellation)
+    /// <summary>The pause before the next turn.</summary>
+    public (TimeSpan Usual, TimeSpan WhileIdle) Pause =>
+        _failures == 0 ? (options.Every, WhileIdle) : (options.Every * 5, options.Every * 5);
+
+    /// <summary>Does what is due. It blocks. Base backups that are neither the first nor cheap get the nice value.</summary>
+    public void TakeTurn(int nice, CancellationToken cancellation)
     {
-        var pause = options.Every;
-        while (context.Budget.Sleep(pause, _failures == 0 ? WhileIdle : pause, cancellation))
-        {
-            pause = TurnSafely(cancellation) ? options.Every : options.Every * 5;
-            _costlyNice = Newest > 0 ? nice : _costlyNice;
-        }
+        TurnSafely(cancellation);
+        _costlyNice = Newest > 0 ? nice : _costlyNice;
     }
 
     /// <summary>Does what is to be done now.</summary>

@@ -27,6 +27,8 @@ internal sealed class SegmentArchive
     /// <summary>What it writes.</summary>
     public VolumeArchive Volume { get; }
 
+    public BaseArchiver Bases => _bases;
+
     /// <summary>How it is.</summary>
     public ArchiveState State => _log.State is { Health: not null } state ? state with { Base = _bases.Newest } : _log.State;
 
@@ -53,7 +55,4 @@ internal sealed class SegmentArchive
         var archiving = _log.RunAsync(cancellation);
         return Task.WhenAll(_notes?.RunAsync(archiving, cancellation) ?? archiving, _backlog.RunAsync(cancellation));
     }
-
-    /// <inheritdoc cref="BaseArchiver.Run"/>
-    public void RunBases(int nice, CancellationToken cancellation) => _bases.Run(nice, cancellation);
 }

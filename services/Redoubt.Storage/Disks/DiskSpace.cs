@@ -27,23 +27,28 @@ internal class DiskSpace
     private readonly long _working;
     private readonly long _logFile;
     private readonly Lock _gate = new();
-    private readonly long[] _storeBytes;
+    private readonly Dictionary<(string Volume, int Group), long> _stores = [];
+    private long _storeBytes;
     private DiskRoom _room;
     private long _measuredAt = long.MinValue / 2;
 
-    /// <param name="options">Of the process.</param>
-    public DiskSpace(VolumeOptions options) : this(options, () => Measure(options.DataDir))
+    /// <summary>The file system of a node.</summary>
+    public DiskSpace(NodeOptions options) : this(options.LogFileBytes, options.ActiveSegments, () => Measure(options.DataDir))
     {
     }
 
-    /// <param name="options">Of the process.</param>
+    /// <param name="options">Of the only volume in this space.</param>
     /// <param name="measure">Bytes of the file system, and free ones; null: it does not say.</param>
-    internal DiskSpace(VolumeOptions options, Func<(long Total, long Free)?> measure)
+    public DiskSpace(VolumeOptions options, Func<(long Total, long Free)?> measure)
+        : this(options.LogFileBytes, options.Shape.Groups, measure)
+    {
+    }
+
+    private DiskSpace(long logFileBytes, int segments, Func<(long Total, long Free)?> measure)
     {
         _measure = measure;
-        _logFile = options.LogFileBytes;
-        _storeBytes = new long[options.Shape.Groups];
-        _working = (2L * NodeOptions.WriteBufferBytes) + ((long)WorkingLogFiles * options.LogFileBytes * options.Shape.Groups);
+        _logFile = logFileBytes;
+        _working = (2L * NodeOptions.WriteBufferBytes) + (WorkingLogFiles * logFileBytes * segments);
     }
 
     /// <summary>Null: the reserve is a threshold only.</summary>
@@ -108,10 +113,22 @@ internal class DiskSpace
     internal void RefillBallast() => Ballast?.Refill(BallastSize(Room.Total));
 
     /// <summary>Notes the bytes of a group's page store, by which the ballast is sized.</summary>
-    internal void NoteStore(int group, long bytes) => Volatile.Write(ref _storeBytes[group], bytes);
+    internal void NoteStore(string volume, int group, long bytes)
+    {
+        lock (_stores)
+        {
+            _stores.Remove((volume, group), out long before);
+            if (bytes > 0)
+            {
+                _stores[(volume, group)] = bytes;
+            }
+
+            Interlocked.Add(ref _storeBytes, bytes - before);
+        }
+    }
 
     /// <summary>Bytes of all page stores, as they were noted.</summary>
-    private protected long StoreBytes => _storeBytes.Sum();
+    private protected long StoreBytes => Volatile.Read(ref _storeBytes);
 
     /// <summary>Why no page may be written now, although the file system would take it; null: it may.</summary>
     internal virtual string? StoreRefusal => null;
@@ -143,7 +160,7 @@ internal class DiskSpace
 
     private long BallastSize(long total)
     {
-        long needed = _logFile + (2L * NodeOptions.WriteBufferBytes) + (_storeBytes.Sum() / BallastStep * BallastStep);
+        long needed = _logFile + (2L * NodeOptions.WriteBufferBytes) + (StoreBytes / BallastStep * BallastStep);
         return Math.Min(Math.Min(needed, LargestBallast), Reserve(total) / 2);
     }
 

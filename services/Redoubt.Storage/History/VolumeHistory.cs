@@ -1,4 +1,3 @@
-using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
@@ -12,7 +11,7 @@ namespace Redoubt.Storage.History;
 /// <summary>What this copy tells of a volume's past (docs/internals/history-log.md).</summary>
 internal sealed class VolumeHistory
 {
-    private static readonly TimeSpan SummarizeEvery = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan SummarizeEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1), CatchUpPoll = TimeSpan.FromMilliseconds(5);
     private readonly IReadOnlyList<GroupParts> _groups;
     private readonly SegmentContext _context;
@@ -33,16 +32,12 @@ internal sealed class VolumeHistory
 
     private ulong Oldest => Math.Max(_wal.Start, _groups.Max(g => g.Ledger.Positions().Horizon));
 
-    /// <summary>Makes summaries on this thread until cancelled. Who cancels must wake the budget afterwards.</summary>
-    public void Summarize(int nice, CancellationToken cancellation)
+    /// <summary>Summarizes the WAL that has been applied since the last call. It blocks.</summary>
+    public void Summarize(CancellationToken cancellation)
     {
-        NativeIo.SetThreadNice(nice);
-        while (_context.Budget.Sleep(SummarizeEvery, _context.Options.Node.IdleUpkeepEvery, cancellation))
+        if (!_context.Budget.IsResting && _context.Space.Room.State < DiskState.Tight)
         {
-            if (!_context.Budget.IsResting && _context.Space.Room.State < DiskState.Tight)
-            {
-                Safely(() => _summaries.Extend(_wal.Applied, cancellation));
-            }
+            Safely(() => _summaries.Extend(_wal.Applied, cancellation));
         }
     }
 

@@ -1,7 +1,7 @@
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>Counts connections that are closed before they are served, and says so now and then: whoever knocks cannot fill the log.</summary>
-internal sealed class Refusals(StorageMetrics metrics, ILogger logger)
+internal sealed class Refusals(NodeMetrics metrics, ILogger logger)
 {
     /// <summary>It did not say who it is in time.</summary>
     public const string Silent = "silent";

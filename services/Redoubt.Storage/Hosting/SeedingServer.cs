@@ -28,7 +28,7 @@ internal sealed class SeedingServer : IAsyncDisposable
 
     /// <exception cref="IOException">The port is in use.</exception>
     public static async Task<SeedingServer> StartAsync(
-        VolumeOptions options, SeedingProgress progress, StorageMetrics metrics, CancellationToken cancellation)
+        VolumeOptions options, SeedingProgress progress, NodeMetrics metrics, StorageMetrics ofTenant, CancellationToken cancellation)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore();
@@ -47,7 +47,7 @@ internal sealed class SeedingServer : IAsyncDisposable
         var server = new SeedingServer(builder.Build(), cancellation);
         try
         {
-            StatusEndpoints.MapSeeding(server._app, progress, metrics, options);
+            StatusEndpoints.MapSeeding(server._app, progress, metrics, ofTenant, options);
             await server._app.StartAsync(cancellation).ConfigureAwait(false);
             return server;
         }

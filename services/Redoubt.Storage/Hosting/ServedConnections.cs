@@ -1,7 +1,7 @@
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>Counts the connections of peers that have said who they are, raw streams and gRPC together.</summary>
-internal sealed class ServedConnections(int most, StorageMetrics metrics)
+internal sealed class ServedConnections(int most, NodeMetrics metrics)
 {
     private int _count;
 

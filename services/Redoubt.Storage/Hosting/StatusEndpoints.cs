@@ -14,7 +14,7 @@ namespace Redoubt.Storage.Hosting;
 /// <summary>What people and the operator see over HTTP: docs/reference/configuration.md. And drills, when they are allowed.</summary>
 internal static class StatusEndpoints
 {
-    public static void Map(WebApplication app, SegmentHost host, StorageMetrics metrics, VolumeOptions options, ILogger logger)
+    public static void Map(WebApplication app, SegmentHost host, NodeMetrics metrics, StorageMetrics ofTenant, VolumeOptions options, ILogger logger)
     {
         app.MapGet("/healthz", () => Results.Text("ok\n"));
         app.MapGet("/readyz", () =>
@@ -25,7 +25,7 @@ internal static class StatusEndpoints
                 : Results.Text($"group {failed.Segment.Group}: {failed.Message}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
         });
         app.MapGet("/status", () => Results.Json(StatusOf(host), StatusJson.Storage));
-        MapMetrics(app, metrics);
+        MapMetrics(app, metrics, ofTenant);
         if (options.Node.Drills)
         {
             MapDrills(app, host, logger);
@@ -33,7 +33,7 @@ internal static class StatusEndpoints
     }
 
     /// <summary>What a process answers that is still making its segments from an archive or a snapshot: it is alive, and not ready.</summary>
-    public static void MapSeeding(WebApplication app, SeedingProgress progress, StorageMetrics metrics, VolumeOptions options)
+    public static void MapSeeding(WebApplication app, SeedingProgress progress, NodeMetrics metrics, StorageMetrics ofTenant, VolumeOptions options)
     {
         app.MapGet("/healthz", () => Results.Text("ok\n"));
         app.MapGet("/readyz", () => Results.Text($"{progress.Report.Describe()}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
@@ -41,16 +41,17 @@ internal static class StatusEndpoints
             new StorageReport
             {
                 Name = options.Name, Zone = options.Node.Zone, Index = options.Index, State = ProcessStates.Restoring, Seeding = progress.Report,
-                Disk = ReportOf(new DiskSpace(options)),
+                Disk = ReportOf(new DiskSpace(options.Node)),
             },
             StatusJson.Storage));
-        MapMetrics(app, metrics);
+        MapMetrics(app, metrics, ofTenant);
     }
 
-    private static void MapMetrics(WebApplication app, StorageMetrics metrics) => app.MapGet("/metrics", async context =>
+    private static void MapMetrics(WebApplication app, NodeMetrics metrics, StorageMetrics ofTenant) => app.MapGet("/metrics", async context =>
     {
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
         await metrics.Registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
+        await ofTenant.Registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
     });
 
     private static void MapDrills(WebApplication app, SegmentHost host, ILogger logger)

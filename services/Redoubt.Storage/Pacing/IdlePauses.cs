@@ -1,13 +1,14 @@
 namespace Redoubt.Storage.Pacing;
 
 /// <summary>
-/// The pauses of a process's periodic tasks, which are much longer while it is idle (docs/decisions/0140). Only <see cref="WorkBudget"/>
-/// uses it. Thread-safe; it may be called under any other lock.
+/// The pauses of a tenant's or a node's periodic tasks, which are much longer while it is idle (docs/decisions/0140).
+/// Thread-safe; it may be called under any other lock.
 /// </summary>
 /// <remarks>When idleness ends, each waiter takes one usual pause more, so that a waking database does not compete with them all.</remarks>
 /// <param name="time">What it goes by.</param>
 /// <param name="after">How long nothing must have happened.</param>
-internal sealed class IdlePauses(TimeProvider time, TimeSpan after)
+/// <param name="node">The pauses of a tenant's node, whose idleness ends with the tenant's.</param>
+internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? node = null)
 {
     private readonly object _gate = new();
     private readonly List<(WakeUp Wanted, TimeSpan Usual)> _waiters = [];
@@ -29,9 +30,11 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after)
                 Monitor.PulseAll(_gate);
             }
         }
+
+        node?.End();
     }
 
-    /// <summary>There is no work now: the process is idle if nothing has happened for long enough.</summary>
+    /// <summary>There is no work now: idleness begins if nothing has happened for long enough.</summary>
     public void BeginIfDue()
     {
         lock (_gate)

@@ -9,7 +9,7 @@ namespace Redoubt.Storage.Pacing;
 /// <remarks>
 /// The first rule that applies decides. A volume that is short of space works at full pace. One whose writer is starting rests
 /// (decision 0112). One that takes much WAL works slowly (Aurora, SIGMOD 2017, 3.3), because a nice value does not act on the disk. An idle
-/// process pauses long (decision 0140). A branch also rests and slows down for its root, and the root never does for a branch.
+/// tenant pauses long (decision 0140). A branch also rests and slows down for its root, and the root never does for a branch.
 /// </remarks>
 internal sealed class WorkBudget
 {
@@ -38,9 +38,9 @@ internal sealed class WorkBudget
     private bool _hasRestEnded;
     private long? _endedRestOfRoot;
 
-    /// <summary>The budget of a process's root.</summary>
-    public WorkBudget(VolumeOptions options, TimeProvider time, DiskSpace space)
-        : this(time, space, new IdlePauses(time, options.Node.IdleAfter), options.Shape.Groups, root: null)
+    /// <summary>The budget of a tenant's root.</summary>
+    public WorkBudget(VolumeOptions options, TimeProvider time, DiskSpace space, IdlePauses? node = null)
+        : this(time, space, new IdlePauses(time, options.Node.IdleAfter, node), options.Shape.Groups, root: null)
     {
     }
 
@@ -50,7 +50,7 @@ internal sealed class WorkBudget
         _loads = new (ulong, long, int)?[groups];
     }
 
-    /// <summary>True when no volume of the process has had a writer, a request or work for a while.</summary>
+    /// <summary>True when no volume of the tenant has had a writer, a request or work for a while.</summary>
     public bool IsIdle => _pauses.IsIdle;
 
     /// <summary>True while work that frees space goes at full pace.</summary>
@@ -93,7 +93,7 @@ internal sealed class WorkBudget
     /// <summary>Something has happened, or there is work: the usual pace holds from now on.</summary>
     public void Wake() => _pauses.End();
 
-    /// <summary>There is no work now: the process is idle if nothing has happened for long enough.</summary>
+    /// <summary>There is no work now: the tenant is idle if nothing has happened for long enough.</summary>
     public void BeginIdleIfDue() => _pauses.BeginIfDue();
 
     /// <inheritdoc cref="IdlePauses.PauseAsync"/>
@@ -103,10 +103,6 @@ internal sealed class WorkBudget
     /// <inheritdoc cref="IdlePauses.WaitAsync"/>
     public Task WaitAsync(WakeUp wanted, TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
         _pauses.WaitAsync(wanted, usual, whileIdle, cancellation);
-
-    /// <summary>Pauses a thread, by the machine's clock. Who cancels must call <see cref="Wake"/> afterwards.</summary>
-    /// <returns>False: it was cancelled.</returns>
-    public bool Sleep(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) => _pauses.Sleep(usual, whileIdle, cancellation);
 
     /// <summary>A group's WAL ends there at this time of a steady clock, in ms.</summary>
     public void NoteLog(int group, ulong scl, long nowMs)

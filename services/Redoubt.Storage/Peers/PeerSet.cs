@@ -91,9 +91,6 @@ internal sealed class PeerSet : IDisposable
     public IEnumerable<Peer> AssignedAll(VolumeConfiguration? configuration, Partitions partitions) =>
         _peers.Where(p => configuration.AssignedTo(p.Index).Covers(partitions));
 
-    /// <inheritdoc cref="Peer.CloseIfUnused"/>
-    public void CloseUnused() => _peers.ForEach(p => p.CloseIfUnused());
-
     public void Dispose()
     {
         if (OwnsPeers)

@@ -111,12 +111,9 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
         ObjectDisposedException.ThrowIf(!_isDone, this);
     }
 
-    /// <summary>Copies everything; until it is done, or cancelled. On a thread of its own, behind those that clients wait for.</summary>
-    /// <param name="nice">Of the thread.</param>
-    /// <param name="cancellation">Ends it.</param>
-    public void Run(int nice, CancellationToken cancellation)
+    /// <summary>Copies everything. It blocks until that is done or cancelled.</summary>
+    public void Run(CancellationToken cancellation)
     {
-        NativeIo.SetThreadNice(nice);
         using var stop = cancellation.UnsafeRegister(static o => ((ManualResetEventSlim)o!).Set(), _over);
         if (source.IsUpgrade && ledger.Epoch == 0)
         {

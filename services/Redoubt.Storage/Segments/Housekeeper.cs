@@ -99,7 +99,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         context.Budget.NoteLog(context.Group, scl, Environment.TickCount64);
         context.Metrics.Positions(epoch, scl, applied, vdl, ledger.Log.Bytes);
         long storeBytes = slot.Bytes;
-        context.Space.NoteStore(context.Group, storeBytes);
+        context.Space.NoteStore(context.Options.Volume, context.Group, storeBytes);
         context.Metrics.Store(storeBytes, ledger.State().State == SegmentStates.Repairing);
         context.Metrics.Pins(ledger.Pins);
 
@@ -264,7 +264,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         if (ledger.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(SlotsNeed)) is var (last, begins))
         {
             // Its pages count against a branch's limit before the log stops counting.
-            context.Space.NoteStore(context.Group, store.Bytes);
+            context.Space.NoteStore(context.Options.Volume, context.Group, store.Bytes);
             ledger.Log.RemoveUpTo(last, retention.Spares);
             context.Logger.LogTrimmed(context.Group, new Lsn(begins), ledger.Log.Bytes);
         }

@@ -29,7 +29,7 @@ internal sealed partial class Segment
     public string? HydrationProblem => _context.Hydration.Current?.Problem;
 
     /// <inheritdoc cref="Hydration.Run"/>
-    public void RunHydration(int nice, CancellationToken cancellation) => _context.Hydration.Own?.Run(nice, cancellation);
+    public void RunHydration(CancellationToken cancellation) => _context.Hydration.Own?.Run(cancellation);
 
     /// <inheritdoc cref="GatheredPages.BaseAsync"/>
     public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation) => _pinned.BaseAsync(request, cancellation);

@@ -8,7 +8,7 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Volumes;
 
-/// <summary>This process's copy of one open volume, the root or a branch: its segments, their tasks, and its computes' files.</summary>
+/// <summary>This node's copy of one open volume, the root or a branch: its segments, their tasks, and its computes' files.</summary>
 internal sealed class VolumeHost : IDisposable
 {
     private readonly VolumeWorkers _workers;
@@ -17,19 +17,18 @@ internal sealed class VolumeHost : IDisposable
 
     /// <summary>Opens the segments. Nothing runs before <see cref="Start"/>.</summary>
     /// <param name="parts">What they share.</param>
-    /// <param name="workers">The threads that will serve them.</param>
     /// <param name="opened">Is called after each segment.</param>
     /// <exception cref="LogFiles.LogFormatException">A folder is foreign, damaged or of a newer format.</exception>
-    public VolumeHost(VolumeParts parts, VolumeWorkers workers, Action? opened = null)
+    public VolumeHost(VolumeParts parts, Action? opened = null)
     {
-        (Parts, _workers) = (parts, workers);
+        (Parts, _workers) = (parts, parts.Parents is null ? parts.Scheduler.Roots : parts.Scheduler.Branches);
         Spills = new SpillFiles(Options.DataDir, parts.Space);
         WorkingSets = new WorkingSetFiles(Options.DataDir);
         try
         {
             for (int group = 0; group < Options.Shape.Groups; group++)
             {
-                Segments.Add(new Segment(parts, group, () => workers.Kick(Segments), workers.Hurry));
+                Segments.Add(new Segment(parts, group, () => _workers.Kick(Segments), Hurry));
                 opened?.Invoke();
             }
         }
@@ -41,6 +40,9 @@ internal sealed class VolumeHost : IDisposable
 
         History = new VolumeHistory([.. Segments.Select(s => s.ForHistory)], parts.Snapshots);
     }
+
+    /// <summary>Raised after each round of maintenance, on its thread.</summary>
+    public event Action? Maintained;
 
     public VolumeParts Parts { get; }
 
@@ -71,10 +73,12 @@ internal sealed class VolumeHost : IDisposable
     public Holds Workers { get; } = new();
 
     /// <summary>Rounds of maintenance since it was opened. Only their thread writes it.</summary>
-    public int Upkeeps { get; set; }
+    public int Upkeeps { get; private set; }
 
     /// <summary>Of a branch: it is scrubbed in every round, and not only in its turn.</summary>
     public bool IsVisited { get; set; }
+
+    private Scheduler Scheduler => Parts.Scheduler;
 
     /// <summary>Starts background work.</summary>
     public void Start()
@@ -83,7 +87,9 @@ internal sealed class VolumeHost : IDisposable
         var stopping = _stopping.Token;
         if (History.SummarizesAhead)
         {
-            _tasks.Add(OnThread(() => History.Summarize(VolumeWorkers.BackgroundNice, stopping)));
+            _tasks.Add(Scheduler.RepeatAsync(
+                Scheduler.Background, Budget, () => (VolumeHistory.SummarizeEvery, Options.Node.IdleUpkeepEvery),
+                () => History.Summarize(stopping), stopping));
         }
 
         foreach (var segment in Segments)
@@ -92,7 +98,7 @@ internal sealed class VolumeHost : IDisposable
             _tasks.Add(Task.Run(() => segment.RunPinSyncAsync(stopping)));
             if (Parts.Source is not null)
             {
-                _tasks.Add(OnThread(() => segment.RunHydration(VolumeWorkers.BackgroundNice, stopping)));
+                _tasks.Add(Scheduler.Background.RunAsync(() => segment.RunHydration(stopping)));
             }
 
             if (segment.Archive is { } archive)
@@ -102,12 +108,32 @@ internal sealed class VolumeHost : IDisposable
         }
     }
 
-    /// <summary>Writes a segment's WAL and base backups until cancelled. Who cancels must wake <see cref="Budget"/> afterwards.</summary>
+    /// <summary>Writes a segment's WAL and base backups until cancelled.</summary>
     public Task RunAsync(SegmentArchive archive, CancellationToken cancellation) => Task.WhenAll(
         Task.Run(
             () => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, Segments.ConvertAll(s => s.Core), cancellation),
             CancellationToken.None),
-        OnThread(() => archive.RunBases(VolumeWorkers.BackgroundNice, cancellation)));
+        Scheduler.RepeatAsync(
+            Scheduler.Backups, Budget, () => archive.Bases.Pause, () => archive.Bases.TakeTurn(Scheduler.BackgroundNice, cancellation),
+            cancellation));
+
+    /// <summary>One round of maintenance, on its thread.</summary>
+    public void Maintain(bool scrubs)
+    {
+        foreach (var segment in Segments)
+        {
+            segment.Log.PretendFull = Parts.Drills.Full;
+            segment.UpkeepSafely();
+            if (scrubs && !Budget.IsResting)
+            {
+                segment.ScrubSafely();
+            }
+        }
+
+        History.TrimSafely();
+        Upkeeps++;
+        Maintained?.Invoke();
+    }
 
     /// <summary>The segment that a request names.</summary>
     /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>
@@ -142,6 +168,9 @@ internal sealed class VolumeHost : IDisposable
         Parts.Disk.Close();
     }
 
-    private static Task OnThread(Action work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private void Hurry()
+    {
+        Budget.Wake();
+        _workers.Hurry();
+    }
 }

@@ -40,6 +40,8 @@ internal sealed record VolumeParts
     /// <summary>Its log files and segment files are written through it.</summary>
     public required RealDisk Disk { get; init; }
 
+    public required Scheduler Scheduler { get; init; }
+
     public required DrillState Drills { get; init; }
 
     public required DiskTrust Trust { get; init; }

@@ -5,16 +5,15 @@ using Redoubt.Storage.Pacing;
 namespace Redoubt.Storage.Volumes;
 
 /// <summary>
-/// Three threads that serve some volumes in turn: one applies WAL, one applies what reads wait for, and one maintains and scrubs. The root
-/// has its own, and all branches share another set with a lower priority. They start with the first volume.
+/// Three threads that serve volumes in turn: one applies WAL, one applies what reads wait for, and one maintains and scrubs. They start
+/// with the first volume.
 /// </summary>
-/// <param name="options">The process's.</param>
-/// <param name="budget">The root's.</param>
-/// <param name="logger">Log.</param>
-/// <param name="forBranches">They give way to the root's.</param>
-internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, ILogger logger, bool forBranches) : IDisposable
+/// <param name="options">The node's settings.</param>
+/// <param name="pauses">The node's idleness.</param>
+/// <param name="logger">Gets the failures that are no volume's.</param>
+/// <param name="forBranches">The threads give way to those of the roots.</param>
+internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILogger logger, bool forBranches) : IDisposable
 {
-    public const int BackgroundNice = 10;
     private const int BranchNice = 5;
     private const ulong GatherBytes = 4 << 20;
     private const int ManyHotPages = 1000;
@@ -26,32 +25,37 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
     private readonly AutoResetEvent _work = new(false);
     private readonly AutoResetEvent _awaited = new(false);
     private readonly AutoResetEvent _hurried = new(false);
-    private volatile VolumeHost[] _volumes = [];
+    private volatile Entry[] _entries = [];
     private Thread[] _threads = [];
 
-    /// <summary>Runs before each round of a volume's maintenance.</summary>
-    public Action<VolumeHost>? BeforeUpkeep { get; set; }
+    private enum Job { Apply, ApplyAwaited, Upkeep }
+
+    /// <summary>Runs before each round of maintenance.</summary>
+    public Action? BeforeUpkeep { get; set; }
 
     /// <summary>Runs after it.</summary>
-    public Action<VolumeHost>? AfterUpkeep { get; set; }
+    public Action? AfterUpkeep { get; set; }
+
+    /// <summary>The volumes that are served now. One may close at any time, except inside <see cref="ForEach"/>.</summary>
+    public IEnumerable<VolumeHost> Volumes => _entries.Select(static entry => entry.Volume);
 
     /// <summary>How long the applying threads wait when nobody wakes them.</summary>
-    private TimeSpan RetryEvery => budget.IsIdle ? options.Node.IdleUpkeepEvery : UpkeepEvery;
+    private TimeSpan RetryEvery => pauses.IsIdle ? options.IdleUpkeepEvery : UpkeepEvery;
 
-    private TimeSpan UpkeepPause => Array.Exists(_volumes, static v => v.Budget.IsUrgent) ? UpkeepWhenUrgent : UpkeepEvery;
+    private TimeSpan UpkeepPause => Volumes.Any(static v => v.Budget.IsUrgent) ? UpkeepWhenUrgent : UpkeepEvery;
 
     public void Add(VolumeHost volume)
     {
         lock (_gate)
         {
-            _volumes = [.. _volumes, volume];
+            _entries = [.. _entries, new Entry(volume)];
             if (_threads.Length == 0)
             {
                 _threads =
                 [
-                    Start("apply", BackgroundNice, Apply),
+                    Start("apply", Scheduler.BackgroundNice, Apply),
                     Start("apply-awaited", nice: 0, ApplyAwaited),
-                    Start("upkeep", BackgroundNice, Upkeep),
+                    Start("upkeep", Scheduler.BackgroundNice, Upkeep),
                 ];
             }
         }
@@ -64,7 +68,7 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
     {
         lock (_gate)
         {
-            _volumes = Array.FindAll(_volumes, v => v != volume);
+            _entries = Array.FindAll(_entries, entry => entry.Volume != volume);
         }
     }
 
@@ -87,11 +91,18 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
     /// <summary>A read waits for it.</summary>
     public void Hurry()
     {
-        budget.Wake();
+        pauses.End();
         _awaited.Set();
         _hurried.Set();
         _work.Set();
     }
+
+    /// <summary>Does something with each volume, on the thread of maintenance.</summary>
+    public void ForEach(Action<VolumeHost> action) => InTurn(Job.Upkeep, (entry, _) =>
+    {
+        action(entry.Volume);
+        return false;
+    });
 
     /// <summary>Ends the threads.</summary>
     public void Dispose()
@@ -101,9 +112,9 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
         Array.ForEach(_threads, t => t.Join());
     }
 
-    private static bool ApplyInBackground(VolumeHost volume, bool othersHaveMore)
+    private static bool ApplyInBackground(Entry entry, bool othersHaveMore)
     {
-        var segments = volume.Segments;
+        var (volume, segments) = (entry.Volume, entry.Volume.Segments);
         bool more = false;
         foreach (var segment in segments)
         {
@@ -124,13 +135,18 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
             }
         }
 
+        if (more)
+        {
+            volume.Budget.Wake();
+        }
+
         return more;
     }
 
-    private static bool ApplyForReads(VolumeHost volume, bool othersHaveMore)
+    private static bool ApplyForReads(Entry entry, bool othersHaveMore)
     {
         bool more = false;
-        foreach (var segment in volume.Segments)
+        foreach (var segment in entry.Volume.Segments)
         {
             more |= segment.IsApplyAwaited && segment.ApplySome();
         }
@@ -168,40 +184,40 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
         while (!_stopping.Token.WaitHandle.WaitOne(UpkeepEvery));
     }
 
-    /// <summary>Gives each volume a turn, also after one has failed.</summary>
+    /// <summary>Gives each volume a turn. One that fails is left out of this job for a second, and the others go on.</summary>
+    /// <param name="job">The calling thread's.</param>
     /// <param name="turn">Is told whether an earlier volume has more to do, and says whether this one has.</param>
-    private bool InTurn(Func<VolumeHost, bool, bool> turn)
+    private bool InTurn(Job job, Func<Entry, bool, bool> turn)
     {
         bool more = false;
-        Exception? failure = null;
-        foreach (var volume in _volumes)
+        foreach (var entry in _entries)
         {
-            if (!volume.Workers.TryEnter())
+            if (Environment.TickCount64 < entry.RetryAt[(int)job] || !entry.Volume.Workers.TryEnter())
             {
                 continue;
             }
 
             try
             {
-                more |= turn(volume, more);
+                more |= turn(entry, more);
             }
-            catch (Exception e) when (forBranches)
+            catch (Exception e)
             {
-                failure = e;
+                entry.RetryAt[(int)job] = Environment.TickCount64 + (long)UpkeepEvery.TotalMilliseconds;
+                entry.Volume.Parts.Logger.ThreadFailed(Thread.CurrentThread.Name!, e);
             }
             finally
             {
-                volume.Workers.Exit();
+                entry.Volume.Workers.Exit();
             }
         }
 
-        // While others have work, the thread does not pause for the one that failed.
-        return failure is null || more ? more : throw new AggregateException(failure);
+        return more;
     }
 
     /// <remarks>Not inlined: the frame of a loop that never returns would keep closed volumes in memory.</remarks>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private bool MayGather() => _volumes.All(static v => v.Segments.TrueForAll(static s => s.ApplyLag < GatherBytes && !s.IsApplyAwaited));
+    private bool MayGather() => Volumes.All(static v => v.Segments.TrueForAll(static s => s.ApplyLag < GatherBytes && !s.IsApplyAwaited));
 
     private void Apply()
     {
@@ -210,12 +226,11 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
             if (_work.WaitOne(RetryEvery) && !_stopping.IsCancellationRequested && MayGather())
             {
                 // A little log at a time costs as much as a lot: let it gather, unless a read waits.
-                _awaited.WaitOne(options.Node.GatherFor);
+                _awaited.WaitOne(options.GatherFor);
             }
 
-            while (!_stopping.IsCancellationRequested && InTurn(ApplyInBackground))
+            while (!_stopping.IsCancellationRequested && InTurn(Job.Apply, ApplyInBackground))
             {
-                budget.Wake();
             }
         }
     }
@@ -226,7 +241,7 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
         while (!_stopping.IsCancellationRequested)
         {
             _hurried.WaitOne(RetryEvery);
-            while (!_stopping.IsCancellationRequested && InTurn(ApplyForReads))
+            while (!_stopping.IsCancellationRequested && InTurn(Job.ApplyAwaited, ApplyForReads))
             {
             }
         }
@@ -235,43 +250,57 @@ internal sealed class VolumeWorkers(VolumeOptions options, WorkBudget budget, IL
     /// <summary>Behind everything else, as <see cref="Apply"/> is: a writer never waits for it.</summary>
     private void Upkeep()
     {
-        long usualAt = 0, rounds = 0;
-        while (budget.Sleep(UpkeepPause, options.Node.IdleUpkeepEvery, _stopping.Token))
+        long usualAt = 0;
+        while (pauses.Sleep(UpkeepPause, options.IdleUpkeepEvery, _stopping.Token))
         {
             bool isUsual = Environment.TickCount64 - usualAt >= (long)UpkeepEvery.TotalMilliseconds;
             usualAt = isUsual ? Environment.TickCount64 : usualAt;
-            MaintainAll(isUsual, isUsual ? rounds++ : rounds);
+            MaintainAll(isUsual);
         }
     }
 
-    private void MaintainAll(bool isUsual, long round)
+    private void MaintainAll(bool isUsual)
     {
-        // All of them share the scrub rate of one volume.
-        var scrubbed = _volumes is { Length: > 0 } all ? all[round % all.Length] : null;
-        InTurn((volume, _) => Maintain(volume, isUsual, scrubs: isUsual && (volume == scrubbed || volume.IsVisited)));
-    }
-
-    private bool Maintain(VolumeHost volume, bool isUsual, bool scrubs)
-    {
-        if (volume.Budget.IsResting || (forBranches && !isUsual && !volume.Budget.IsUrgent))
+        // All volumes share the scrub rate of one.
+        if (_entries.Where(entry => IsDue(entry, isUsual)).MinBy(static entry => entry.ScrubbedAt) is not { } scrubbed)
         {
-            return false;
+            return;
         }
 
-        BeforeUpkeep?.Invoke(volume);
-        foreach (var segment in volume.Segments)
+        scrubbed.ScrubbedAt = isUsual ? Environment.TickCount64 : scrubbed.ScrubbedAt;
+        BeforeUpkeep?.Invoke();
+        InTurn(Job.Upkeep, (entry, _) =>
         {
-            segment.Log.PretendFull = volume.Parts.Drills.Full;
-            segment.UpkeepSafely();
-            if (scrubs && !volume.Budget.IsResting)
+            if (IsDue(entry, isUsual))
             {
-                segment.ScrubSafely();
+                entry.MaintainedAt = Environment.TickCount64;
+                entry.Volume.Maintain(scrubs: isUsual && (entry == scrubbed || entry.Volume.IsVisited));
             }
-        }
 
-        volume.History.TrimSafely();
-        volume.Upkeeps++;
-        AfterUpkeep?.Invoke(volume);
-        return false;
+            return false;
+        });
+        AfterUpkeep?.Invoke();
+    }
+
+    private bool IsDue(Entry entry, bool isUsual) => entry.Volume.Budget switch
+    {
+        { IsResting: true } => false,
+
+        // A busy neighbour does not raise the pace of an idle tenant.
+        { IsIdle: true } when !pauses.IsIdle => Environment.TickCount64 - entry.MaintainedAt >= options.IdleUpkeepEvery.TotalMilliseconds,
+        var budget => isUsual || !forBranches || budget.IsUrgent,
+    };
+
+    /// <summary>A volume with the times of its turns, in ms of <see cref="Environment.TickCount64"/>.</summary>
+    private sealed class Entry(VolumeHost volume)
+    {
+        public VolumeHost Volume => volume;
+
+        /// <summary>By <see cref="Job"/>.</summary>
+        public long[] RetryAt { get; } = new long[(int)Job.Upkeep + 1];
+
+        public long MaintainedAt { get; set; }
+
+        public long ScrubbedAt { get; set; }
     }
 }

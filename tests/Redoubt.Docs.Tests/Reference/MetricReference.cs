@@ -26,7 +26,7 @@ internal static class MetricReference
 
         Section("Compute", compute[false]);
         Section("PostgreSQL", compute[true]);
-        Section("Storage", Collectors(new StorageMetrics().Registry));
+        Section("Storage", Collectors(new NodeMetrics().Registry).Concat(Collectors(new StorageMetrics().Registry)));
         Section("Gateway", Collectors(new GatewayMetrics().Registry));
         Section("Change stream", Collectors(new StreamMetrics().Registry));
         Section("Operator", Collectors(operatorRegistry));

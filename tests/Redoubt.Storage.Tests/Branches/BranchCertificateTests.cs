@@ -115,7 +115,7 @@ public sealed class BranchCertificateTests
     [Fact]
     public void Branches_leave_the_root_a_quarter_of_the_connections()
     {
-        var served = new ServedConnections(16, new StorageMetrics());
+        var served = new ServedConnections(16, new NodeMetrics());
         Assert.Equal(12, Enumerable.Range(0, 20).Count(_ => served.TryAdd(forBranch: true)));
         Assert.Equal(4, Enumerable.Range(0, 20).Count(_ => served.TryAdd()));
     }

@@ -218,9 +218,9 @@ public sealed class BranchSpaceTests
     {
         var root = new DiskSpace(TestOptions.Of().Root, () => (1L << 40, 1L << 39));
         var space = new BranchSpace(TestOptions.Of().Root, root) { Limit = 8 * MiB };
-        space.NoteStore(0, 50 * MiB);
+        space.NoteStore("branch", 0, 50 * MiB);
         Assert.Equal((DiskState.Full, null), (space.Room.State, space.StoreRefusal));
-        space.NoteStore(0, 100 * MiB);
+        space.NoteStore("branch", 0, 100 * MiB);
         Assert.Contains("limit of 8 MiB", space.StoreRefusal, StringComparison.Ordinal);
         Assert.False(space.AdmitsWhenFull(isFromWriter: true));
         space.Limit = 1024 * MiB;

@@ -3,12 +3,12 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Disks;
-using Redoubt.Storage.Peers;
+using Redoubt.Storage.Nodes;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
-/// <summary>The branches of a process's root: catalog, membership, folders and the open ones, put together (docs/decisions/0145).</summary>
+/// <summary>The branches of a tenant's root: catalog, membership, folders and the open ones, put together (docs/decisions/0145).</summary>
 internal sealed class BranchHost : IDisposable
 {
     private readonly BranchFolders _folders;
@@ -17,14 +17,12 @@ internal sealed class BranchHost : IDisposable
     private readonly BranchVisits _visits;
     private readonly BranchBackups _backups;
 
-    /// <param name="root">Open.</param>
-    /// <param name="copies">All copies by index.</param>
-    public BranchHost(VolumeHost root, IReadOnlyList<Peer> copies)
+    public BranchHost(VolumeHost root, VolumeFactory volumes)
     {
-        Service = root.Segments[0].NewBranches(copies);
+        Service = root.Segments[0].NewBranches(volumes.Copies);
         Members = new BranchMembers([.. root.Segments.Select(s => s.Core)], Catalog, root.Peers);
         _folders = new BranchFolders(root.Options.DataDir, root.Options.Time);
-        _opener = new BranchOpener(root.Parts, copies, Service, Members, _folders);
+        _opener = new BranchOpener(volumes, Service, Members, _folders);
         Open = new OpenBranches(root, Catalog, _opener, _folders);
         _keeper = new BranchKeeper(root, Catalog, Members, Open, _folders);
         _visits = new BranchVisits(root, Catalog, Members, Open, _folders);
@@ -46,7 +44,7 @@ internal sealed class BranchHost : IDisposable
 
     public OpenBranches Open { get; }
 
-    /// <summary>True while a branch keeps the process from being idle.</summary>
+    /// <summary>True while a branch keeps the tenant from being idle.</summary>
     public bool HasWork => _visits.IsScrubbing || Open.All.Exists(static b => b.Volume?.Segments.Exists(static s => s.HasWork) ?? true);
 
     /// <summary>Without temporary branches. Null: there is no other.</summary>
@@ -108,11 +106,7 @@ internal sealed class BranchHost : IDisposable
         Task.Run(() => Members.RunAsync(cancellation), CancellationToken.None));
 
     /// <summary>Closes all branches. The root is still open.</summary>
-    public void Dispose()
-    {
-        Open.StopAsync().GetAwaiter().GetResult();
-        _opener.Dispose();
-    }
+    public void Dispose() => Open.StopAsync().GetAwaiter().GetResult();
 
     private BranchCopy CopyOf(BranchEntry entry) => new()
     {

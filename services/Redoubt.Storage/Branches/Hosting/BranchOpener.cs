@@ -1,53 +1,27 @@
 using System.Text.Json;
 using Redoubt.Archive;
-using Redoubt.Processes;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Nodes;
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Peers;
-using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
-using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Volumes;
-using Redoubt.Storage.Window;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>Makes the <see cref="VolumeHost"/> of a branch: seeds its folder, replaces a damaged one, and sets its limits.</summary>
-internal sealed class BranchOpener : IDisposable
+/// <param name="volumes">The tenant's factory.</param>
+/// <param name="catalog">Has the WAL between a branch's pin and its beginning.</param>
+/// <param name="members">This disk's membership in branches.</param>
+/// <param name="folders">The tenant's branch folders.</param>
+internal sealed class BranchOpener(VolumeFactory volumes, RootBranches catalog, BranchMembers members, BranchFolders folders)
 {
-    private const long WriteBufferBytes = 8 << 20;
-
     /// <summary>A log file takes at most one part of so many of the size limit.</summary>
     private const int LogFileParts = 64;
-
-    private readonly VolumeParts _root;
-    private readonly IReadOnlyList<Peer> _copies;
-    private readonly RootBranches _catalog;
-    private readonly BranchMembers _members;
-    private readonly BranchFolders _folders;
-    private readonly VolumeWorkers _workers;
-    private readonly WriteBuffers _buffers = new(BranchSpace.AllWriteBufferBytes);
-    private readonly int _openFiles;
-
-    /// <param name="root">What the root's segments share.</param>
-    /// <param name="copies">All copies by index.</param>
-    /// <param name="catalog">Has the WAL between a branch's pin and its beginning.</param>
-    /// <param name="members">This disk's membership in branches.</param>
-    /// <param name="folders">Of the data directory.</param>
-    public BranchOpener(VolumeParts root, IReadOnlyList<Peer> copies, RootBranches catalog, BranchMembers members, BranchFolders folders)
-    {
-        (_root, _copies, _catalog, _members, _folders) = (root, copies, catalog, members, folders);
-        var options = root.Options;
-        _workers = new VolumeWorkers(options, root.Budget, root.Logger, forBranches: true);
-
-        // Connections may have five eighths of the descriptors, and the root's stores two. RocksDB takes no limit below 20.
-        _openFiles = Math.Clamp(Descriptors.Limit / 16 / options.Shape.Groups / options.Node.MaxOpenBranches, 20, 1024);
-    }
 
     /// <summary>Says of a volume whether its WAL must stay until it is archived.</summary>
     public Func<string, bool> IsBackedUp { get; set; } = static _ => false;
@@ -66,21 +40,14 @@ internal sealed class BranchOpener : IDisposable
             int opened = 0;
             try
             {
-                return Start(new VolumeHost(parts, _workers, () => opened++));
+                return Start(new VolumeHost(parts, () => opened++));
             }
             catch (Exception e) when (IsDamage(e) && attempt < parts.Options.Shape.Groups && parts.Peers.All.Count > 0)
             {
                 branch.Logger.BranchDamaged(opened, e.Message);
-                _folders.SetAside(branch.Id, opened);
+                folders.SetAside(branch.Id, opened);
             }
         }
-    }
-
-    /// <summary>All branches are closed.</summary>
-    public void Dispose()
-    {
-        _workers.Dispose();
-        _buffers.Dispose();
     }
 
     private static bool IsDamage(Exception e) =>
@@ -92,7 +59,7 @@ internal sealed class BranchOpener : IDisposable
         space.OtherBytes = () => volume.Segments.Sum(static s => s.Log.Bytes) + volume.Spills.Bytes;
         foreach (var segment in volume.Segments)
         {
-            space.NoteStore(segment.Group, segment.Store.Bytes);
+            space.NoteStore(volume.Id, segment.Group, segment.Store.Bytes);
             segment.Log.Growth = new LogGrowth(() => LargestLogFile(volume.Options, space.Limit), volume.Options.Time);
             if (segment.Window is not null)
             {
@@ -110,27 +77,12 @@ internal sealed class BranchOpener : IDisposable
 
     private VolumeParts PartsOf(OpenBranch branch, VolumeHost parent)
     {
-        var options = _root.Options.ForBranch(branch.Id, _folders.PathOf(branch.Id), branch.Entry.PgVersion);
-        var space = new BranchSpace(options, _root.Space) { Limit = branch.Entry.MaxBytes };
-        return new VolumeParts
+        var options = parent.Options.ForBranch(branch.Id, folders.PathOf(branch.Id), branch.Entry.PgVersion);
+        return volumes.ForBranch(options, branch.Entry.MaxBytes, keepsHistory: !branch.Entry.IsTemporary, branch.Logger) with
         {
-            Options = options,
-            Cache = new RocksCache(_root.Cache, new BranchStoreOptions(_buffers, () => space.StoreRefusal)) { OpenFiles = _openFiles },
-            Hot = _root.Hot,
-            WriteBufferBytes = WriteBufferBytes,
-            Metrics = new StorageMetrics(),
-            Peers = _root.Peers.For(branch.Id),
-            Snapshots = new SnapshotMaker(branch.Id, options.Shape, _copies, options.Time),
-            Space = space,
-            Window = _root.Window is { } window && !branch.Entry.IsTemporary ? new HistoryWindow(options, space, window.Budget) : null,
-            Disk = new RealDisk(),
-            Drills = _root.Drills,
-            Trust = new DiskTrust(options, options.Time),
-            Budget = _root.Budget.ForBranch(space),
-            Logger = branch.Logger,
             IsBackedUp = () => IsBackedUp(branch.Id),
             FindBackup = () => FindBackup(branch.Id),
-            Seats = [.. parent.Segments.Select(s => _members.SeatOf(branch.Entry, s.Group))],
+            Seats = [.. parent.Segments.Select(s => members.SeatOf(branch.Entry, s.Group))],
             Parents = [.. parent.Segments.Select(s => s.AsParent(branch.Id, branch.Entry.At))],
         };
     }
@@ -139,29 +91,29 @@ internal sealed class BranchOpener : IDisposable
     {
         int groups = parts.Options.Shape.Groups;
         var unseeded = Enumerable.Range(0, groups)
-            .Where(g => !File.Exists(Path.Combine(_folders.PathOf(branch.Id, g), SegmentFile.FileName))).ToList();
+            .Where(g => !File.Exists(Path.Combine(folders.PathOf(branch.Id, g), SegmentFile.FileName))).ToList();
         if (unseeded.Count > 0 && parts.Space is BranchSpace { HasSpace: false })
         {
             throw new SegmentNotReadyException(NotReadyReason.Joining, parts.Space.Room.Message);
         }
 
-        foreach (int group in unseeded.Where(g => Directory.Exists(Path.Combine(_folders.PathOf(branch.Id, g), SegmentFile.LogFolder))))
+        foreach (int group in unseeded.Where(g => Directory.Exists(Path.Combine(folders.PathOf(branch.Id, g), SegmentFile.LogFolder))))
         {
             const string Lost = "it has log files but no segment file";
             if (parts.Peers.All.Count == 0)
             {
-                throw new LogFormatException($"{_folders.PathOf(branch.Id, group)} is damaged: {Lost}; reset or delete the branch");
+                throw new LogFormatException($"{folders.PathOf(branch.Id, group)} is damaged: {Lost}; reset or delete the branch");
             }
 
             branch.Logger.BranchDamaged(group, Lost);
-            _folders.SetAside(branch.Id, group);
+            folders.SetAside(branch.Id, group);
         }
 
-        _folders.Create(branch.Id, groups);
-        BranchLog log = (group, after, upTo, cancellation) => _catalog.ReadParentLogAsync(branch.Entry, group, after, upTo, cancellation);
+        folders.Create(branch.Id, groups);
+        BranchLog log = (group, after, upTo, cancellation) => catalog.ReadParentLogAsync(branch.Entry, group, after, upTo, cancellation);
         foreach (int group in unseeded)
         {
-            string folder = _folders.PathOf(branch.Id, group);
+            string folder = folders.PathOf(branch.Id, group);
             BranchSeeding.SeedAsync(parts.Options, group, folder, parts.Parents![group], branch.Entry.At, parts.Cache, log, branch.Ending)
                 .GetAwaiter().GetResult();
         }

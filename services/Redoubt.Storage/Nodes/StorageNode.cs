@@ -1,0 +1,111 @@
+using Redoubt.Processes;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Pacing;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Nodes;
+
+/// <summary>What all tenants of a storage process share: the disk, the caches and the scheduler (docs/decisions/0260).</summary>
+internal sealed class StorageNode : IDisposable
+{
+    private readonly FileStream _lockFile;
+    private readonly MemoryReturn? _memory;
+    private DiskState _loggedState;
+
+    /// <exception cref="LogFormatException">Another process uses the data directory.</exception>
+    public StorageNode(NodeOptions options, NodeMetrics metrics, ILogger logger)
+    {
+        (Options, Metrics, Logger) = (options, metrics, logger);
+        Directory.CreateDirectory(options.DataDir);
+        _lockFile = Lock(options.DataDir);
+        Ballast = new Ballast(options.DataDir, options.Time);
+        Ballast.Open();
+        Space = new DiskSpace(options) { Ballast = Ballast };
+        RocksThreads.Start(Scheduler.BackgroundNice);
+
+        // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.
+        int openFiles = Math.Clamp(Descriptors.Limit / 8 / options.ActiveSegments, 128, 4096);
+        Cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = openFiles };
+        Hot = new HotPages(options.BlockCacheBytes / 2, Cache.Yield);
+        BranchBuffers = new WriteBuffers(BranchSpace.AllWriteBufferBytes);
+        _memory = options.ReturnsMemory
+            ? new MemoryReturn(options.Time, static () => Environment.CpuUsage.TotalTime, static () => Environment.WorkingSet)
+            : null;
+        Scheduler = new Scheduler(options, logger) { Roots = { BeforeUpkeep = ReportDisk, AfterUpkeep = EndRound } };
+    }
+
+    public NodeOptions Options { get; }
+
+    public NodeMetrics Metrics { get; }
+
+    public ILogger Logger { get; }
+
+    public DrillState Drills { get; } = new();
+
+    /// <summary>The file system of the data directory.</summary>
+    public DiskSpace Space { get; }
+
+    public Ballast Ballast { get; }
+
+    /// <summary>The block cache of all page stores.</summary>
+    public RocksCache Cache { get; }
+
+    public HotPages Hot { get; }
+
+    /// <summary>The memory limit for the write buffers of all branches.</summary>
+    public WriteBuffers BranchBuffers { get; }
+
+    public Scheduler Scheduler { get; }
+
+    /// <summary>Frees the data directory. All tenants have closed.</summary>
+    public void Dispose()
+    {
+        Scheduler.Dispose();
+        BranchBuffers.Dispose();
+        Cache.Dispose();
+        Ballast.Dispose();
+        _lockFile.Dispose();
+    }
+
+    private static FileStream Lock(string folder)
+    {
+        try
+        {
+            return new FileStream(Path.Combine(folder, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+        }
+        catch (IOException e)
+        {
+            throw new LogFormatException(
+                $"data directory {folder} is in use by another process ({e.Message}); stop that one or use another REDOUBT_DATA_DIR.");
+        }
+    }
+
+    private void ReportDisk()
+    {
+        var room = Space.Room;
+        Metrics.Disk(room);
+        if (room.State != _loggedState)
+        {
+            _loggedState = room.State;
+            Logger.DiskChanged(room.State == DiskState.Ample ? "the volume has free space again" : room.Message);
+        }
+    }
+
+    private void EndRound()
+    {
+        Space.RefillBallast();
+        var roots = Scheduler.Roots;
+        if (roots.Volumes.All(static root => root.Budget.IsIdle))
+        {
+            Scheduler.Pauses.BeginIfDue();
+        }
+
+        _memory?.Round(
+            isBusy: roots.Volumes.Any(static root => root.Budget.Slowdown > 1 || root.Budget.MustFreeSpace),
+            () => roots.ForEach(static root => root.Segments.ForEach(static segment => segment.ReleaseMemory())),
+            ProcessMemory.Release);
+    }
+}
