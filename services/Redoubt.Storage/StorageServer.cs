@@ -1,58 +1,47 @@
-using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
-using OpenTelemetry.Resources;
-using OpenTelemetry.Trace;
-using Redoubt.Control.Values;
-using Redoubt.Hosting;
 using Redoubt.Processes;
-using Redoubt.Protocol;
-using Redoubt.Protocol.Sockets;
-using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Hosting;
 using Redoubt.Storage.Nodes;
-using Redoubt.Storage.Restore;
-using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage;
 
-/// <summary>One whole storage process: segments, gRPC and HTTP. Also hosted in process by tests.</summary>
+/// <summary>One whole storage process: a node, its tenants and its ports. Also hosted in process by tests.</summary>
 public sealed class StorageServer : IAsyncDisposable
 {
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
-    private const int MaxHttpConnections = 64;
-    private const int MaxHeaderBytes = 8 << 10;
-
-    /// <summary>Of calls with one request, such as keys of pages or a history of truncations; streams have no end of their own.</summary>
-    private const int MaxUnaryBytes = 4 << 20;
-
+    private readonly ILoggerFactory _loggers;
     private readonly WebApplication _app;
-    private readonly SegmentHost _host;
 
-    private readonly StreamServer _streams;
-    private RestoreSource? _source;
-
-    private StorageServer(WebApplication app, SegmentHost host, StreamServer streams, NodeMetrics metrics)
+    private StorageServer(NodeOptions options, TenantOptions? dedicatedTo)
     {
-        _app = app;
-        _host = host;
-        _streams = streams;
-        Metrics = metrics;
+        _loggers = NodeApplication.CreateLoggers(options);
+        try
+        {
+            Node = new StorageNode(options, Metrics, _loggers.CreateLogger("Redoubt.Storage"));
+            Tenants = new TenantTable(Node, dedicatedTo);
+            _app = NodeApplication.Build(Node, Tenants, _loggers);
+        }
+        catch
+        {
+            Node?.Dispose();
+            _loggers.Dispose();
+            throw;
+        }
     }
 
-    internal SegmentHost Host => _host;
+    internal StorageNode Node { get; }
 
-    internal StreamServer Streams => _streams;
+    internal TenantTable Tenants { get; }
+
+    /// <summary>The tenant of a dedicated server.</summary>
+    internal OpenTenant Host => Tenants.Dedicated?.Open ?? throw new InvalidOperationException("the node is shared");
+
+    internal StreamServer Streams => _app.Services.GetRequiredService<StreamServer>();
 
     internal Refusals Refusals => _app.Services.GetRequiredService<Refusals>();
 
-    internal StorageOptions Options => _app.Services.GetRequiredService<StorageOptions>();
-
-    internal StorageNode Node { get; private init; } = null!;
-
-    public NodeMetrics Metrics { get; }
+    public NodeMetrics Metrics { get; } = new();
 
     /// <summary>Where gRPC listens.</summary>
     public Uri GrpcEndpoint { get; private set; } = null!;
@@ -60,140 +49,63 @@ public sealed class StorageServer : IAsyncDisposable
     /// <summary>Where HTTP listens.</summary>
     public Uri HttpEndpoint { get; private set; } = null!;
 
-    /// <summary>Opens the data directory and starts listening.</summary>
+    /// <summary>Starts a dedicated server. It listens once its tenant is open, and fails if that is broken.</summary>
     /// <exception cref="ConfigurationException">The configuration does not fit the volume.</exception>
     /// <exception cref="LogFiles.LogFormatException">The data directory cannot be used.</exception>
     /// <exception cref="IOException">A port is in use, or the disk fails.</exception>
     /// <exception cref="OperationCanceledException">The process was asked to stop during a restore, which resumes at the next start.</exception>
-    public static async Task<StorageServer> StartAsync(StorageOptions options, CancellationToken cancellation = default)
+    public static Task<StorageServer> StartAsync(StorageOptions options, CancellationToken cancellation = default) =>
+        StartAsync(options.Node, options.Tenant, cancellation);
+
+    /// <summary>Starts a server without tenants, to which <see cref="TenantTable.Add"/> adds them.</summary>
+    internal static Task<StorageServer> StartSharedAsync(NodeOptions options) => StartAsync(options, dedicatedTo: null, default);
+
+    /// <summary>Completes when the process is asked to stop.</summary>
+    public Task WaitForShutdownAsync() => _app.WaitForShutdownAsync();
+
+    public async ValueTask DisposeAsync()
     {
-        // Nothing but what is named here: the usual builders read appsettings.json and watch the working directory, with all below it, for changes.
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore();
-        ConfigureLogging(builder.Logging, options);
-        var (metrics, ofTenant) = (new NodeMetrics(), new StorageMetrics());
-        StorageNode? node = null;
-        builder.Services.AddSingleton(options).AddSingleton(options.Root).AddSingleton(_ => node!.Drills).AddSingleton(metrics);
-
-        // Streams of log have no end of their own, and what is durable is acknowledged: nothing is worth waiting for.
-        builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = StopTimeout);
-        builder.Services.AddGrpc(grpc =>
+        using (var soon = new CancellationTokenSource(NodeApplication.StopTimeout))
         {
-            grpc.MaxReceiveMessageSize = LogFrame.MaxLength + (1 << 20);
-            grpc.MaxSendMessageSize = null; // a prepared transaction's state may be as long as a record
-            grpc.Interceptors.Add<GuardInterceptor>();
-            grpc.IgnoreUnknownServices = false;
-        });
-        builder.Services.AddSingleton<GuardInterceptor>();
-        if (options.OtlpEndpoint is { } otlp)
-        {
-            // Through the configuration: to an endpoint that is set in code the exporter does not append /v1/traces.
-            builder.Configuration.AddOpenTelemetryVariables();
-            builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] = otlp.OriginalString;
-            builder.Services.AddOpenTelemetry()
-                .ConfigureResource(r => r.AddService("redoubt-storage", serviceVersion: ProductVersion.Current, serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())
-                .WithTracing(t => t.AddSource(StorageTracing.Name).AddOtlpExporter());
+            await _app.StopAsync(soon.Token).ConfigureAwait(false);
         }
 
-        var limits = PortLimits.Of(options, Descriptors.Limit);
-        var served = new ServedConnections(limits.Connections, metrics);
-        StreamServer? streams = null;
-        builder.Services.AddSingleton(s => new Refusals(metrics, s.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Storage")));
-        builder.Services.AddSingleton<IConnectionListenerFactory>(
-            s => new PortListenerFactory(() => streams!, limits, options.Tls, s.GetRequiredService<Refusals>(), s.GetRequiredService<ILoggerFactory>()));
-        builder.WebHost.ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            kestrel.Limits.Http2.InitialStreamWindowSize = 4 << 20;
-            kestrel.Limits.Http2.InitialConnectionWindowSize = 16 << 20;
-            kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
-            kestrel.Limits.Http2.MaxRequestHeaderFieldSize = MaxHeaderBytes;
-            kestrel.Limits.MaxRequestHeadersTotalSize = 2 * MaxHeaderBytes;
-            kestrel.Limits.MaxRequestHeaderCount = 50;
-            kestrel.Limits.MaxRequestBodySize = MaxUnaryBytes;
-            kestrel.Limits.RequestHeadersTimeout = options.HelloTimeout;
-            kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
-            kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
-            kestrel.Limits.MinRequestBodyDataRate = null;
-            kestrel.Limits.MinResponseDataRate = null;
-            kestrel.Listen(new SegmentEndPoint(options.Listen), listen =>
-            {
-                listen.Protocols = HttpProtocols.Http2;
-                if (options.Tls is { } identity)
-                {
-                    var refusals = kestrel.ApplicationServices.GetRequiredService<Refusals>();
-                    listen.UseHttps(new TlsHandshakeCallbackOptions
-                    {
-                        OnConnection = _ => ValueTask.FromResult(identity.Current.ForServer(why => refusals.Add(Refusals.Certificate, why), admitsBranches: true)),
-                        HandshakeTimeout = options.HelloTimeout,
-                    });
-                }
-            });
-            kestrel.Listen(options.HttpListen, listen =>
-            {
-                listen.Protocols = HttpProtocols.Http1;
-                var places = new ConnectionPlaces(MaxHttpConnections);
-                listen.Use(next => async connection =>
-                {
-                    using var place = places.Enter(connection.Abort, out bool gaveWay);
-                    if (gaveWay)
-                    {
-                        metrics.Refused(Refusals.Crowded);
-                    }
+        await ReleaseAsync().ConfigureAwait(false);
+    }
 
-                    await next(connection).ConfigureAwait(false);
-                });
-            });
-        });
-
-        RestoreSource? source = null;
-        SegmentHost? host = null;
-        SeedingServer? seeding = null;
-        builder.Services.AddSingleton(_ => host!).AddSingleton(_ => host!.Branches.Service);
-        var app = builder.Build();
-        var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Storage");
-        if (limits.Connections < options.MaxConnections)
-        {
-            logger.FewDescriptors(Descriptors.Limit, limits.Connections);
-        }
-
-        if (options.Tls is { } tls)
-        {
-            tls.Tell = logger.TlsFilesRefused;
-            ofTenant.Certificate(tls);
-        }
-
+    private static async Task<StorageServer> StartAsync(NodeOptions options, TenantOptions? dedicatedTo, CancellationToken cancellation)
+    {
+        var server = new StorageServer(options, dedicatedTo);
         try
         {
-            node = new StorageNode(options.Node, metrics, logger);
-            var drills = node.Drills;
-            if (options.RestoreFile is { } restore && (source = RestoreSource.Open(restore, options.Root, drills)) is not null && Seeding.IsNeeded(options.Root))
-            {
-                var progress = new SeedingProgress(options.Shape.Groups);
-                seeding = await SeedingServer.StartAsync(options.Root, progress, metrics, ofTenant, cancellation).ConfigureAwait(false);
-                using var cache = new RocksCache(8 << 20);
-                await Seeding.PrepareAsync(options.Root, source, cache, progress, logger, seeding.Stopping).ConfigureAwait(false);
-            }
-
-            host = new SegmentHost(node, options.Root, source, ofTenant, logger);
-            streams = new StreamServer(options.Root, drills, served, () => host!, logger);
-            var refusals = app.Services.GetRequiredService<Refusals>();
-            app.Use(next => new GrpcDoor(next, refusals).InvokeAsync);
-            app.MapGrpcService<SegmentGrpcService>();
-            app.MapGrpcService<SnapshotGrpcService>();
-            app.MapGrpcService<BranchGrpcService>();
-            app.MapGrpcService<HistoryGrpcService>();
-            app.MapGrpcService<LoadGrpcService>();
-            StatusEndpoints.Map(app, host, metrics, ofTenant, options.Root, logger);
-            await (seeding?.HandOverAsync(app, cancellation) ?? app.StartAsync(cancellation)).ConfigureAwait(false);
+            await server.ListenAsync(cancellation).ConfigureAwait(false);
         }
         catch
         {
-            host?.Dispose();
-            source?.Dispose();
-            node?.Dispose();
-            await app.DisposeAsync().ConfigureAwait(false);
+            await server.ReleaseAsync().ConfigureAwait(false);
             throw;
+        }
+
+        server.StartWork();
+        return server;
+    }
+
+    private async Task ListenAsync(CancellationToken cancellation)
+    {
+        SeedingServer? seeding = null;
+        try
+        {
+            if (Tenants.Dedicated is { } tenant)
+            {
+                await tenant.OpenAsync(restoring: async () =>
+                {
+                    seeding = await SeedingServer.StartAsync(Node, tenant, cancellation).ConfigureAwait(false);
+                    return seeding.Stopping;
+                }).ConfigureAwait(false);
+            }
+
+            StatusEndpoints.Map(_app, Node, Tenants.Dedicated);
+            await (seeding?.HandOverAsync(_app, cancellation) ?? _app.StartAsync(cancellation)).ConfigureAwait(false);
         }
         finally
         {
@@ -202,42 +114,26 @@ public sealed class StorageServer : IAsyncDisposable
                 await seeding.DisposeAsync().ConfigureAwait(false);
             }
         }
-
-        app.Lifetime.ApplicationStopping.Register(host.DropStreams);
-        host.Start();
-        var server = new StorageServer(app, host, streams, metrics) { _source = source, Node = node };
-        var addresses = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.ToArray();
-        server.GrpcEndpoint = new Uri(addresses[0]);
-        server.HttpEndpoint = new Uri(addresses[1]);
-        logger.Started(options.Name, options.Zone, options.Index, options.Volume, addresses[0], addresses[1]);
-        return server;
     }
 
-    /// <summary>Completes when the process is asked to stop.</summary>
-    public Task WaitForShutdownAsync() => _app.WaitForShutdownAsync();
-
-    public async ValueTask DisposeAsync()
+    private void StartWork()
     {
-        using (var soon = new CancellationTokenSource(StopTimeout))
+        _app.Lifetime.ApplicationStopping.Register(() => Tenants.All.ToList().ForEach(tenant => tenant.Open?.DropStreams()));
+        var addresses = _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.ToArray();
+        (GrpcEndpoint, HttpEndpoint) = (new Uri(addresses[0]), new Uri(addresses[1]));
+        if (Tenants.Dedicated is { Root: var root } only)
         {
-            await _app.StopAsync(soon.Token).ConfigureAwait(false);
+            only.Start();
+            Node.Logger.Started(root.Name, root.Node.Zone, root.Index, root.Volume, addresses[0], addresses[1]);
         }
+    }
 
-        _host.Dispose();
-        _source?.Dispose();
-        _streams.Stop();
+    private async Task ReleaseAsync()
+    {
+        await Tenants.CloseAsync().ConfigureAwait(false);
+        Streams.Stop();
         Node.Dispose();
         await _app.DisposeAsync().ConfigureAwait(false);
-    }
-
-    private static void ConfigureLogging(ILoggingBuilder logging, StorageOptions options)
-    {
-        logging.SetMinimumLevel(LogLevel.Information);
-        logging.AddEventLines(options.JsonLogs);
-
-        // A port in use is told in one sentence by Program.
-        logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-        logging.AddFilter("Grpc", LogLevel.Critical);
-        logging.AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Critical);
+        _loggers.Dispose();
     }
 }

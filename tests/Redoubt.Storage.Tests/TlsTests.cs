@@ -154,7 +154,7 @@ public sealed class TlsTests
             () =>
             {
                 using var next = TlsStream.OpenLog(volume, Epoch);
-                return Task.FromResult(volume.Server(0).Options.Tls!.Problem?.Contains("do not belong together", StringComparison.Ordinal) == true);
+                return Task.FromResult(volume.Server(0).Tenants.Dedicated!.Options.Tls!.Problem?.Contains("do not belong together", StringComparison.Ordinal) == true);
             },
             "it is said that they do not");
         stream.Stream.Write(RawStream.Batch(frames.Frame([1])));

@@ -48,6 +48,10 @@ public sealed class StreamChannel : IDisposable
     public Task AuthenticateAsServerAsync(TlsCredentials credentials, bool admitsBranches) =>
         Guard(credentials.AuthenticateAsServerAsync(Wrap(), admitsBranches, CancellationToken.None));
 
+    /// <inheritdoc cref="TlsCredentials.AuthenticateByNameAsync"/>
+    internal Task AuthenticateByNameAsync(Func<string, TlsCredentials> select) =>
+        Guard(TlsCredentials.AuthenticateByNameAsync(Wrap(), select));
+
     /// <summary>Begins the handshake of the side that connects; it goes on in <see cref="Readable"/>.</summary>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
     /// <exception cref="SocketException">The stream is broken.</exception>

@@ -108,6 +108,16 @@ public sealed class TlsCredentials
         return Explain(stream.AuthenticateAsServerAsync(ForServer(w => why = w, admitsBranches), cancellation), () => why);
     }
 
+    /// <summary>The handshake of a storage node, which admits branches, with the credentials for the client's server name.</summary>
+    /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
+    internal static Task AuthenticateByNameAsync(SslStream stream, Func<string, TlsCredentials> select)
+    {
+        string? why = null;
+        var handshake = stream.AuthenticateAsServerAsync(
+            (_, hello, _, _) => ValueTask.FromResult(select(hello.ServerName).ForServer(w => why = w, admitsBranches: true)), state: null);
+        return Explain(handshake, () => why);
+    }
+
     /// <summary>A gateway's handshake with an agent of its cluster or of a branch, also after a major upgrade.</summary>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
     public Task AuthenticateAgentAsync(SslStream stream, CancellationToken cancellation)
@@ -140,8 +150,8 @@ public sealed class TlsCredentials
         string? why = null;
         var options = new SslClientAuthenticationOptions
         {
-            // The name is not judged, but must be one.
-            TargetHost = "redoubt",
+            // A storage node chooses its tenant by the name. The certificate is not checked against it.
+            TargetHost = Guid.TryParseExact(volume, "D", out _) ? volume : "redoubt",
             ApplicationProtocols = protocols,
             ClientCertificateContext = _context,
             EnabledSslProtocols = SslProtocols.Tls13,

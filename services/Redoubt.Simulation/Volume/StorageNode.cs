@@ -125,7 +125,7 @@ internal sealed class StorageNode(
         options = processes.HaveBranches || processes.HaveShards ? options with { GossipEvery = TimeSpan.FromMilliseconds(400) } : options;
         int life = Life;
 
-        // As SegmentHost: all groups share the addresses of the other processes.
+        // As OpenTenant: all groups share the addresses of the other processes.
         Peer[] peers = [.. Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf)];
         GroupCopy[] groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupCopy(
             options.Root, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(options.Volume),

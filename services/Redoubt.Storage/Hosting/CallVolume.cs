@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Tenants;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
@@ -7,16 +8,19 @@ namespace Redoubt.Storage.Hosting;
 /// <summary>How a gRPC method gets at the volume that <see cref="GuardInterceptor"/> has checked and holds open for its call.</summary>
 internal static class CallVolume
 {
+    /// <summary>The tenant to which the call's connection belongs.</summary>
+    public static OpenTenant Tenant(this ServerCallContext context) => Checked<OpenTenant>(context);
+
     /// <summary>The segment that a request names.</summary>
     /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>
-    public static Segment Segment(this ServerCallContext context, SegmentId? id) => Of(context).Find(id);
+    public static Segment Segment(this ServerCallContext context, SegmentId? id) => Checked<VolumeHost>(context).Find(id);
 
     /// <summary>The volume that a request names.</summary>
     /// <exception cref="UnknownSegmentException">It is another.</exception>
     public static VolumeHost Volume(this ServerCallContext context, string id)
     {
         _ = context.Segment(new SegmentId { Volume = id });
-        return Of(context);
+        return Checked<VolumeHost>(context);
     }
 
     /// <summary>Streams what the volume answers.</summary>
@@ -28,6 +32,6 @@ internal static class CallVolume
         }
     }
 
-    private static VolumeHost Of(ServerCallContext context) =>
-        context.GetHttpContext().Features.Get<VolumeHost>() ?? throw new InvalidOperationException("the call has not been checked");
+    private static T Checked<T>(ServerCallContext context) =>
+        context.GetHttpContext().Features.Get<T>() ?? throw new InvalidOperationException("the call has not been checked");
 }

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
-using Redoubt.Protocol.Tls;
+using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Hosting;
 /// memory of a handshake at most, never a thread.</summary>
 /// <remarks>The socket blocks, so that a stream's thread has one that .NET's asynchronous engine has never seen; nothing is received here but what has
 /// come.</remarks>
-internal sealed class Greeting(Socket socket, TlsIdentity? identity, long since)
+internal sealed class Greeting(Socket socket, TenantTable tenants, long since)
 {
     /// <summary>TLS's record type of a handshake (RFC 8446, 5.1), with which a client begins.</summary>
     private const byte HandshakeRecord = 22;
@@ -46,6 +46,9 @@ internal sealed class Greeting(Socket socket, TlsIdentity? identity, long since)
 
     /// <summary>The raw stream.</summary>
     public StreamChannel Channel => _channel;
+
+    /// <summary>The tenant whose CA has checked the caller. The stream reaches no other.</summary>
+    public Tenant? Tenant { get; private set; } = tenants.Dedicated;
 
     /// <summary>Why the handshake failed.</summary>
     public string? Problem { get; private set; }
@@ -109,10 +112,10 @@ internal sealed class Greeting(Socket socket, TlsIdentity? identity, long since)
         uint magic = BinaryPrimitives.ReadUInt32LittleEndian(first);
         if (!StreamServer.IsStream(magic))
         {
-            return identity is null || first[0] == HandshakeRecord ? Outcome.Other : Outcome.Plain;
+            return !tenants.UsesTls || first[0] == HandshakeRecord ? Outcome.Other : Outcome.Plain;
         }
 
-        if (identity is not null)
+        if (tenants.UsesTls)
         {
             socket.Receive(first);
         }
@@ -123,9 +126,9 @@ internal sealed class Greeting(Socket socket, TlsIdentity? identity, long since)
 
     private async Task<StreamHello?> ReadAsync(uint magic)
     {
-        if (identity is not null)
+        if (tenants.UsesTls)
         {
-            await _channel.AuthenticateAsServerAsync(identity.Current, admitsBranches: true).ConfigureAwait(false);
+            await _channel.AuthenticateByNameAsync(name => (Tenant = tenants.Select(name)).Options.Tls!.Current).ConfigureAwait(false);
         }
 
         byte[] prefix = new byte[StreamHello.PrefixLength];

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Redoubt.Protocol.Tls;
+using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -24,6 +25,9 @@ internal sealed class GrpcAdmission
         connection.Features.Set(this);
         connection.ConnectionClosed.Register(End);
     }
+
+    /// <summary>The tenant whose CA checks the caller. The connection reaches no other, whatever its certificate names.</summary>
+    public Tenant? Tenant { get; set; }
 
     /// <summary>Whose certificate the connection has shown; null without TLS, and before the first call.</summary>
     public CertifiedIdentity? Caller { get; private set; }

@@ -10,8 +10,8 @@ using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>The door of the gRPC service, behind <see cref="GrpcDoor"/>: partitions of drills, <see cref="CallRules"/>, the call's volume, and exceptions as <see cref="Refusal"/>s.</summary>
-internal sealed class GuardInterceptor(VolumeOptions options, DrillState drills, SegmentHost host, ILogger<GuardInterceptor> logger) : Interceptor
+/// <summary>The door of the gRPC service, behind <see cref="GrpcDoor"/>: partitions of drills, <see cref="CallRules"/>, the call's tenant and volume, and exceptions as <see cref="Refusal"/>s.</summary>
+internal sealed class GuardInterceptor(NodeOptions options, DrillState drills, ILogger<GuardInterceptor> logger) : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
@@ -33,13 +33,19 @@ internal sealed class GuardInterceptor(VolumeOptions options, DrillState drills,
         }
 
         var http = context.GetHttpContext();
-        var caller = http.Features.Get<GrpcAdmission>()?.Caller;
+        if (http.Features.Get<GrpcAdmission>() is not { Tenant: { } tenant, Caller: var caller }
+            || (caller is null && tenant.Options.Tls is not null))
+        {
+            throw Refusal.Forbidden.ToException("the caller has shown no certificate");
+        }
+
         string? volume = CallRules.VolumeOf(request);
-        if ((caller is null && options.Tenant.Tls is not null ? "the caller has shown no certificate" : CallRules.Forbids(caller, context.Method, volume)) is { } why)
+        if (CallRules.Forbids(caller, context.Method, volume) is { } why)
         {
             throw Refusal.Forbidden.ToException(why);
         }
 
+        var host = tenant.TryEnter() ?? throw Refusal.Stopping.ToException(tenant.Refusal);
         if (!CallRules.IsPoll(context.Method))
         {
             host.Budget.Wake();
@@ -47,18 +53,23 @@ internal sealed class GuardInterceptor(VolumeOptions options, DrillState drills,
 
         try
         {
-            using var lease = await host.UseAsync(volume ?? options.Volume, CallRules.UseOf(caller, context.Method), context.CancellationToken).ConfigureAwait(false);
+            using var lease = await host.UseAsync(volume ?? host.Root.Id, CallRules.UseOf(caller, context.Method), context.CancellationToken).ConfigureAwait(false);
             if (lease.Volume != host.Root)
             {
                 lease.OnEnd(http.Abort);
             }
 
+            http.Features.Set(host);
             http.Features.Set(lease.Volume);
             return await call().ConfigureAwait(false);
         }
         catch (Exception e) when (e is not RpcException)
         {
             throw Translate(e, context);
+        }
+        finally
+        {
+            tenant.Exit();
         }
     }
 

@@ -4,14 +4,16 @@ using Redoubt.Load.Files;
 using Redoubt.Load.Reports;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Load;
+using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>The gRPC face of the load history. Thin, as <see cref="SegmentGrpcService"/>.</summary>
-internal sealed class LoadGrpcService(SegmentHost host) : LoadService.LoadServiceBase
+internal sealed class LoadGrpcService : LoadService.LoadServiceBase
 {
     public override Task<PutLoadReply> PutLoad(PutLoadRequest request, ServerCallContext context)
     {
+        var host = context.Tenant();
         try
         {
             if (!LoadHeader.Read(request.Contents.Span).HasSeconds)
@@ -24,7 +26,7 @@ internal sealed class LoadGrpcService(SegmentHost host) : LoadService.LoadServic
                 throw new IOException("its free space is critically low");
             }
 
-            Folder(request.Volume).Put(request.Contents.Span);
+            Folder(host, request.Volume).Put(request.Contents.Span);
             return Task.FromResult(new PutLoadReply());
         }
         catch (InvalidDataException e)
@@ -38,15 +40,18 @@ internal sealed class LoadGrpcService(SegmentHost host) : LoadService.LoadServic
     }
 
     public override Task<LoadListing> ListLoad(ListLoadRequest request, ServerCallContext context) =>
-        Task.FromResult(new LoadListing { Headers = { Folder(request.Volume).List().Select(header => Wrap(header.ToBytes())) } });
+        Task.FromResult(
+            new LoadListing { Headers = { Folder(context.Tenant(), request.Volume).List().Select(header => Wrap(header.ToBytes())) } });
 
     public override Task<LoadContents> GetLoad(GetLoadRequest request, ServerCallContext context) =>
         request.Names.Count <= ILoadCopy.MaxNames
-            ? Task.FromResult(new LoadContents { Files = { request.Names.Select(Folder(request.Volume).Read).Select(Wrap) } })
+            ? Task.FromResult(
+                new LoadContents { Files = { request.Names.Select(Folder(context.Tenant(), request.Volume).Read).Select(Wrap) } })
             : throw new ArgumentException($"a request may name at most {ILoadCopy.MaxNames} files");
 
     public override Task<LoadVolumes> ListLoadVolumes(ListLoadVolumesRequest request, ServerCallContext context)
     {
+        var host = context.Tenant();
         var reply = new LoadVolumes();
         foreach (string volume in host.Load.Volumes)
         {
@@ -61,6 +66,6 @@ internal sealed class LoadGrpcService(SegmentHost host) : LoadService.LoadServic
 
     private static ByteString Wrap(byte[]? bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
-    private LoadFolder Folder(string volume) =>
+    private static LoadFolder Folder(OpenTenant host, string volume) =>
         host.Load.Find(volume) ?? throw new RpcException(new Status(StatusCode.NotFound, $"{host.Name} has no such volume"));
 }

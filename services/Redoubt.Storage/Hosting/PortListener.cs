@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
-using Redoubt.Protocol.Tls;
+using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -29,7 +29,7 @@ internal sealed class PortListener : IConnectionListener
     private readonly SocketConnectionContextFactory _contexts;
     private readonly StreamServer _streams;
     private readonly PortLimits _limits;
-    private readonly TlsIdentity? _identity;
+    private readonly TenantTable _tenants;
     private readonly Refusals _refusals;
     private readonly ILogger _logger;
     private readonly Dictionary<Socket, Greeting> _greetings = [];
@@ -42,15 +42,15 @@ internal sealed class PortListener : IConnectionListener
     /// <param name="socket">Bound and listening.</param>
     /// <param name="streams">Takes raw streams over.</param>
     /// <param name="limits">How many connections there may be.</param>
-    /// <param name="identity">For TLS; null: none.</param>
+    /// <param name="tenants">Have the certificates.</param>
     /// <param name="refusals">Counts those that are not served.</param>
     /// <param name="logs">For Kestrel's connections and this.</param>
-    public PortListener(Socket socket, StreamServer streams, PortLimits limits, TlsIdentity? identity, Refusals refusals, ILoggerFactory logs)
+    public PortListener(Socket socket, StreamServer streams, PortLimits limits, TenantTable tenants, Refusals refusals, ILoggerFactory logs)
     {
         _socket = socket;
         _streams = streams;
         _limits = limits;
-        _identity = identity;
+        _tenants = tenants;
         _refusals = refusals;
         _unauthenticated = new ConnectionPlaces(limits.Unauthenticated, limits.Time);
         _logger = logs.CreateLogger("Redoubt.Storage");
@@ -179,7 +179,7 @@ internal sealed class PortListener : IConnectionListener
 
             var accepted = _socket.Accept();
             Descriptors.Spare(accepted);
-            var greeting = new Greeting(accepted, _identity, _limits.Time.GetTimestamp());
+            var greeting = new Greeting(accepted, _tenants, _limits.Time.GetTimestamp());
             _greetings.Add(greeting.Socket, greeting);
             Look(greeting);
         }
@@ -194,7 +194,7 @@ internal sealed class PortListener : IConnectionListener
                 return;
             case Greeting.Outcome.Stream:
                 _greetings.Remove(greeting.Socket);
-                ServeStream(greeting.Channel, hello!);
+                ServeStream(greeting.Channel, greeting.Tenant!, hello!);
                 return;
             case Greeting.Outcome.Other:
                 _greetings.Remove(greeting.Socket);
@@ -216,9 +216,9 @@ internal sealed class PortListener : IConnectionListener
         }
     }
 
-    private void ServeStream(StreamChannel channel, StreamHello hello)
+    private void ServeStream(StreamChannel channel, Tenant tenant, StreamHello hello)
     {
-        if (_streams.TryServe(channel, hello) is { } reason)
+        if (_streams.TryServe(channel, tenant, hello) is { } reason)
         {
             _refusals.Add(reason);
             channel.Dispose();
@@ -231,7 +231,7 @@ internal sealed class PortListener : IConnectionListener
         {
             TcpLiveness.Apply(socket);
             var connection = _contexts.Create(socket);
-            _ = new GrpcAdmission(connection, _streams.Served, EnterUnauthenticated);
+            _ = new GrpcAdmission(connection, _streams.Served, EnterUnauthenticated) { Tenant = _tenants.Dedicated };
             _others.Writer.TryWrite(connection);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)

@@ -1,12 +1,12 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Redoubt.Hosting;
-using Redoubt.Protocol.Tls;
+using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>Makes Kestrel listen on a <see cref="SegmentEndPoint"/> with a <see cref="PortListener"/>, elsewhere with a <see cref="PatientListener"/>.</summary>
-internal sealed class PortListenerFactory(Func<StreamServer> streams, PortLimits limits, TlsIdentity? identity, Refusals refusals, ILoggerFactory logs) : IConnectionListenerFactory, IConnectionListenerFactorySelector
+internal sealed class PortListenerFactory(StreamServer streams, PortLimits limits, TenantTable tenants, Refusals refusals, ILoggerFactory logs) : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
     public bool CanBind(EndPoint endpoint) => endpoint is IPEndPoint;
 
@@ -14,7 +14,7 @@ internal sealed class PortListenerFactory(Func<StreamServer> streams, PortLimits
     {
         var socket = PatientListenerFactory.Listen(endpoint);
         return ValueTask.FromResult<IConnectionListener>(
-            endpoint is SegmentEndPoint ? new PortListener(socket, streams(), limits, identity, refusals, logs) : new PatientListener(socket, logs));
+            endpoint is SegmentEndPoint ? new PortListener(socket, streams, limits, tenants, refusals, logs) : new PatientListener(socket, logs));
     }
 }
 

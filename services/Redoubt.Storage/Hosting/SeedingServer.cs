@@ -2,7 +2,8 @@ using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections;
 using Redoubt.Hosting;
 using Redoubt.Protocol.Sockets;
-using Redoubt.Storage.Restore;
+using Redoubt.Storage.Nodes;
+using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -27,8 +28,7 @@ internal sealed class SeedingServer : IAsyncDisposable
     public CancellationToken Stopping => _stopping.Token;
 
     /// <exception cref="IOException">The port is in use.</exception>
-    public static async Task<SeedingServer> StartAsync(
-        VolumeOptions options, SeedingProgress progress, NodeMetrics metrics, StorageMetrics ofTenant, CancellationToken cancellation)
+    public static async Task<SeedingServer> StartAsync(StorageNode node, Tenant tenant, CancellationToken cancellation)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore();
@@ -36,9 +36,9 @@ internal sealed class SeedingServer : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Limits.RequestHeadersTimeout = options.Node.HelloTimeout;
+            kestrel.Limits.RequestHeadersTimeout = node.Options.HelloTimeout;
             var places = new ConnectionPlaces(MaxConnections);
-            kestrel.Listen(options.Node.HttpListen, listen => listen.Use(next => async connection =>
+            kestrel.Listen(node.Options.HttpListen, listen => listen.Use(next => async connection =>
             {
                 using var place = places.Enter(connection.Abort, out _);
                 await next(connection).ConfigureAwait(false);
@@ -47,7 +47,7 @@ internal sealed class SeedingServer : IAsyncDisposable
         var server = new SeedingServer(builder.Build(), cancellation);
         try
         {
-            StatusEndpoints.MapSeeding(server._app, progress, metrics, ofTenant, options);
+            StatusEndpoints.MapSeeding(server._app, node, tenant);
             await server._app.StartAsync(cancellation).ConfigureAwait(false);
             return server;
         }

@@ -3,12 +3,13 @@ using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.Tenants;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>The gRPC face of the segments. Thin: finds the segment, calls it; <see cref="GuardInterceptor"/> turns exceptions into statuses.</summary>
-internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.SegmentServiceBase
+internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
 {
     public override Task<GetPagesReply> GetPages(GetPagesRequest request, ServerCallContext context) =>
         context.Segment(request.Segment).GetPagesAsync(request, context.CancellationToken);
@@ -52,9 +53,9 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     public override Task<AttendReply> Attend(AttendRequest request, ServerCallContext context)
     {
         // A disk that was put back would wait for ever for WAL that a replica calls durable.
-        request.DurableEnd = request.Run == 0 || request.Run == host.Run ? request.DurableEnd : 0;
+        request.DurableEnd = request.Run == 0 || request.Run == context.Tenant().Run ? request.DurableEnd : 0;
         var reply = context.Segment(request.Segment).Attend(request);
-        reply.State.Run = host.Run;
+        reply.State.Run = context.Tenant().Run;
         return Task.FromResult(reply);
     }
 
@@ -69,7 +70,7 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         }
         catch (IOException e)
         {
-            throw new RpcException(new Status(StatusCode.ResourceExhausted, $"{host.Name}: {e.Message}"));
+            throw new RpcException(new Status(StatusCode.ResourceExhausted, $"{context.Tenant().Name}: {e.Message}"));
         }
 
         return Task.FromResult(new SpillReply());
@@ -92,7 +93,8 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         var segment = volume.Segments[0];
         return segment.Room < DiskState.Tight && volume.WorkingSets.TryWrite(request.OfReplicas, request.List, () => segment.State().Epoch)
             ? Task.FromResult(new PutWorkingSetReply())
-            : throw new RpcException(new Status(StatusCode.ResourceExhausted, $"{host.Name} cannot store the working set list now"));
+            : throw new RpcException(
+                new Status(StatusCode.ResourceExhausted, $"{context.Tenant().Name} cannot store the working set list now"));
     }
 
     public override Task<StoredWorkingSet> GetWorkingSet(GetWorkingSetRequest request, ServerCallContext context)
@@ -100,14 +102,15 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         return Task.FromResult(context.Volume(request.Volume).WorkingSets.Read(request.OfReplicas));
     }
 
-    public override Task<SegmentState> GetState(SegmentId request, ServerCallContext context) => Task.FromResult(StateOf(context.Segment(request)));
+    public override Task<SegmentState> GetState(SegmentId request, ServerCallContext context) =>
+        Task.FromResult(StateOf(context.Tenant(), context.Segment(request)));
 
     public override Task<ProcessState> Configure(ConfigureRequest request, ServerCallContext context)
     {
         var volume = context.Volume(request.Volume);
         var configuration = request.Configuration ?? throw new ArgumentException("the request has no configuration");
         volume.Segments.ForEach(s => s.Configure(configuration));
-        return Task.FromResult(StateOf(volume));
+        return Task.FromResult(StateOf(context.Tenant(), volume));
     }
 
     public override Task<SegmentState> CompareDisks(CompareDisksRequest request, ServerCallContext context) =>
@@ -126,24 +129,25 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         return await GetProcessState(new ProcessStateRequest(), context).ConfigureAwait(false);
     }
 
-    public override Task<ProcessState> GetProcessState(ProcessStateRequest request, ServerCallContext context) => Task.FromResult(StateOf(host.Root));
+    public override Task<ProcessState> GetProcessState(ProcessStateRequest request, ServerCallContext context) =>
+        Task.FromResult(StateOf(context.Tenant(), context.Tenant().Root));
 
     public override Task<BranchStatesReply> GetBranchStates(BranchStatesRequest request, ServerCallContext context)
     {
         _ = context.Segment(request.Segment);
-        return Task.FromResult(host.Branches.Members.Answer(request));
+        return Task.FromResult(context.Tenant().Branches.Members.Answer(request));
     }
 
-    private ProcessState StateOf(VolumeHost volume)
+    private static ProcessState StateOf(OpenTenant host, VolumeHost volume)
     {
         var state = new ProcessState { Name = host.Name, Zone = host.Zone, Index = (uint)host.Index };
-        state.Segments.AddRange(volume.Segments.Select(s => StateOf(s)));
+        state.Segments.AddRange(volume.Segments.Select(s => StateOf(host, s)));
         state.CanDividePages = !host.Volumes.Exists(v => v.Segments.Exists(s => s is { HadOlderWriter: true, HasWriter: true }));
         state.IncompleteBranches = (uint)host.Branches.Members.Incomplete;
         return state;
     }
 
-    private SegmentState StateOf(Segment segment)
+    private static SegmentState StateOf(OpenTenant host, Segment segment)
     {
         var state = segment.State();
         state.Run = host.Run;

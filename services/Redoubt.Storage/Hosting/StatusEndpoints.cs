@@ -5,7 +5,8 @@ using Redoubt.Control.Status;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Disks;
-using Redoubt.Storage.Restore;
+using Redoubt.Storage.Nodes;
+using Redoubt.Storage.Tenants;
 using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
@@ -14,9 +15,15 @@ namespace Redoubt.Storage.Hosting;
 /// <summary>What people and the operator see over HTTP: docs/reference/configuration.md. And drills, when they are allowed.</summary>
 internal static class StatusEndpoints
 {
-    public static void Map(WebApplication app, SegmentHost host, NodeMetrics metrics, StorageMetrics ofTenant, VolumeOptions options, ILogger logger)
+    /// <summary>Maps the node's routes, and those of its tenant if it is dedicated to one, which is open.</summary>
+    public static void Map(WebApplication app, StorageNode node, Tenant? dedicated)
     {
-        app.MapGet("/healthz", () => Results.Text("ok\n"));
+        MapNode(app, node, dedicated);
+        if (dedicated?.Open is not { } host)
+        {
+            return;
+        }
+
         app.MapGet("/readyz", () =>
         {
             var failed = host.Segments.Select(s => s.State()).FirstOrDefault(s => s.State == SegmentStates.Failed);
@@ -25,36 +32,43 @@ internal static class StatusEndpoints
                 : Results.Text($"group {failed.Segment.Group}: {failed.Message}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
         });
         app.MapGet("/status", () => Results.Json(StatusOf(host), StatusJson.Storage));
-        MapMetrics(app, metrics, ofTenant);
-        if (options.Node.Drills)
+        if (node.Options.Drills)
         {
-            MapDrills(app, host, logger);
+            MapDrills(app, host, node.Logger);
         }
     }
 
     /// <summary>What a process answers that is still making its segments from an archive or a snapshot: it is alive, and not ready.</summary>
-    public static void MapSeeding(WebApplication app, SeedingProgress progress, NodeMetrics metrics, StorageMetrics ofTenant, VolumeOptions options)
+    public static void MapSeeding(WebApplication app, StorageNode node, Tenant tenant)
     {
-        app.MapGet("/healthz", () => Results.Text("ok\n"));
+        var (progress, options) = (tenant.Progress, tenant.Root);
+        MapNode(app, node, tenant);
         app.MapGet("/readyz", () => Results.Text($"{progress.Report.Describe()}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
         app.MapGet("/status", () => Results.Json(
             new StorageReport
             {
-                Name = options.Name, Zone = options.Node.Zone, Index = options.Index, State = ProcessStates.Restoring, Seeding = progress.Report,
-                Disk = ReportOf(new DiskSpace(options.Node)),
+                Name = options.Name, Zone = options.Node.Zone, Index = options.Index, State = ProcessStates.Restoring,
+                Seeding = progress.Report,
+                Disk = ReportOf(node.Space),
             },
             StatusJson.Storage));
-        MapMetrics(app, metrics, ofTenant);
     }
 
-    private static void MapMetrics(WebApplication app, NodeMetrics metrics, StorageMetrics ofTenant) => app.MapGet("/metrics", async context =>
+    private static void MapNode(WebApplication app, StorageNode node, Tenant? dedicated)
     {
-        context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        await metrics.Registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
-        await ofTenant.Registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
-    });
+        CollectorRegistry[] registries = dedicated is null ? [node.Metrics.Registry] : [node.Metrics.Registry, dedicated.Metrics.Registry];
+        app.MapGet("/healthz", () => Results.Text("ok\n"));
+        app.MapGet("/metrics", async context =>
+        {
+            context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+            foreach (var registry in registries)
+            {
+                await registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
+            }
+        });
+    }
 
-    private static void MapDrills(WebApplication app, SegmentHost host, ILogger logger)
+    private static void MapDrills(WebApplication app, OpenTenant host, ILogger logger)
     {
         app.MapPost("/drill/{what}", ([FromRoute] string what, HttpContext context) =>
         {
@@ -109,7 +123,7 @@ internal static class StatusEndpoints
         });
     }
 
-    private static StorageReport StatusOf(SegmentHost host)
+    private static StorageReport StatusOf(OpenTenant host)
     {
         SegmentReport[] segments = [.. host.Segments.Select(ReportOf)];
         return new StorageReport
@@ -133,10 +147,10 @@ internal static class StatusEndpoints
     }
 
     /// <summary>Null: the process keeps no history window.</summary>
-    public static HistoryReport? HistoryOf(SegmentHost host) => host.Segments[0].Window?.Describe(ReachOf(host));
+    public static HistoryReport? HistoryOf(OpenTenant host) => host.Segments[0].Window?.Describe(ReachOf(host));
 
     /// <summary>The root's earliest point on this copy.</summary>
-    public static HistoryReport ReachOf(SegmentHost host) =>
+    public static HistoryReport ReachOf(OpenTenant host) =>
         host.Segments[0].Reach.Report(host.Segments.Max(s => s.Reach.Earliest), host.Segments.All(s => s.State().Joined));
 
     private static DiskReport ReportOf(DiskSpace disk)

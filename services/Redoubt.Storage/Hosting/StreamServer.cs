@@ -5,12 +5,13 @@ using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Tenants;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>Raw streams on the gRPC port (docs/decisions/0008): writers' logs, computes' page reads, log for replicas, and page stores for peers. One blocking thread each.</summary>
-internal sealed class StreamServer(VolumeOptions options, DrillState drills, ServedConnections served, Func<SegmentHost> host, ILogger logger)
+internal sealed class StreamServer(NodeOptions options, DrillState drills, ServedConnections served)
 {
     private readonly ConcurrentDictionary<StreamChannel, bool> _channels = [];
     private readonly CountdownEvent _running = new(1);
@@ -30,14 +31,14 @@ internal sealed class StreamServer(VolumeOptions options, DrillState drills, Ser
 
     /// <summary>Serves a connection on a thread of its own, which then owns it.</summary>
     /// <returns>Null, or why not: one of <see cref="Refusals"/>.</returns>
-    public string? TryServe(StreamChannel channel, StreamHello hello)
+    public string? TryServe(StreamChannel channel, Tenant tenant, StreamHello hello)
     {
         if (_stopped || drills.Partitioned)
         {
             return Refusals.Stopping;
         }
 
-        if (!served.TryAdd(forBranch: hello.Volume != options.Volume || channel.Peer?.Branch is not null))
+        if (!served.TryAdd(forBranch: hello.Volume != tenant.Options.Volume || channel.Peer?.Branch is not null))
         {
             return Refusals.Full;
         }
@@ -45,7 +46,7 @@ internal sealed class StreamServer(VolumeOptions options, DrillState drills, Ser
         _channels[channel] = true;
         _running.AddCount();
         string name = hello.Magic switch { LogStream.Magic => "log-stream", PageStream.Magic => "page-stream", TailStream.Magic => "tail-stream", _ => "store-stream" };
-        if (ConnectionThread.TryStart(name, () => Run(channel, hello), StartThread))
+        if (ConnectionThread.TryStart(name, () => Run(channel, tenant, hello), StartThread))
         {
             return null;
         }
@@ -67,34 +68,43 @@ internal sealed class StreamServer(VolumeOptions options, DrillState drills, Ser
         _running.Wait();
     }
 
-    private void Run(StreamChannel channel, StreamHello hello)
+    private void Run(StreamChannel channel, Tenant tenant, StreamHello hello)
     {
-        var log = logger;
+        var log = tenant.Logger;
+        var host = tenant.TryEnter();
         try
         {
-            TcpLiveness.Apply(channel.Socket);
-            var caller = channel.Peer;
-            if ((caller is null && options.Tenant.Tls is not null ? "it has shown no certificate" : CallRules.Forbids(caller, hello)) is { } why)
+            if (host is null)
             {
-                logger.StreamRefused(why);
+                // The caller learns the reason from its next gRPC call.
                 return;
             }
 
-            if (hello.Run != 0 && hello.Run != host().Run)
+            using var closing = tenant.Closing.Register(channel.Break);
+            TcpLiveness.Apply(channel.Socket);
+            var caller = channel.Peer;
+            bool isUnknown = caller is null && tenant.Options.Tls is not null;
+            if ((isUnknown ? "it has shown no certificate" : CallRules.Forbids(caller, hello)) is { } why)
+            {
+                log.StreamRefused(why);
+                return;
+            }
+
+            if (hello.Run != 0 && hello.Run != host.Run)
             {
                 // Part of every restart: the caller checks this disk's history, and comes again.
                 return;
             }
 
-            host().Budget.Wake();
-            using var lease = Use(hello);
+            host.Budget.Wake();
+            using var lease = Use(host, hello);
             lease.OnEnd(channel.Break);
             log = lease.Volume.Parts.Logger;
             var segment = lease.Volume.Find(new SegmentId { Volume = hello.Volume, Group = (uint)hello.Group });
             if (hello.Magic == LogStream.Magic)
             {
-                channel.Socket.ReceiveTimeout = (int)options.Node.LogSilence.TotalMilliseconds;
-                LogStreamHandler.Run(channel, segment, hello, drills, options);
+                channel.Socket.ReceiveTimeout = (int)options.LogSilence.TotalMilliseconds;
+                LogStreamHandler.Run(channel, segment, hello, drills, tenant.Root);
             }
             else if (hello.Magic == TailStream.Magic)
             {
@@ -124,16 +134,21 @@ internal sealed class StreamServer(VolumeOptions options, DrillState drills, Ser
         }
         finally
         {
+            if (host is not null)
+            {
+                tenant.Exit();
+            }
+
             channel.Dispose();
             Ended(channel);
         }
     }
 
-    private VolumeLease Use(StreamHello hello)
+    private VolumeLease Use(OpenTenant host, StreamHello hello)
     {
         // A branch may take long to open, and goes on opening without this stream.
-        using var patience = new CancellationTokenSource(options.Node.HelloTimeout);
-        return host().UseAsync(hello.Volume, CallRules.UseOf(hello), patience.Token).AsTask().GetAwaiter().GetResult();
+        using var patience = new CancellationTokenSource(options.HelloTimeout);
+        return host.UseAsync(hello.Volume, CallRules.UseOf(hello), patience.Token).AsTask().GetAwaiter().GetResult();
     }
 
     private void Ended(StreamChannel channel)

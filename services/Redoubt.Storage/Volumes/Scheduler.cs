@@ -26,8 +26,8 @@ internal sealed class Scheduler : IDisposable
     /// <summary>The same for all open branches, with a lower priority.</summary>
     public VolumeWorkers Branches { get; }
 
-    /// <summary>For base backups, which lower their priority themselves when they are large.</summary>
-    public ElasticThreads Backups { get; } = new("backup", nice: 0);
+    /// <summary>For opening and closing tenants, and for base backups, which lower their priority when they are large.</summary>
+    public ElasticThreads Blocking { get; } = new("blocking", nice: 0);
 
     /// <summary>For hydration and WAL summaries.</summary>
     public ElasticThreads Background { get; } = new("background", BackgroundNice);

@@ -114,7 +114,7 @@ internal sealed class VolumeHost : IDisposable
             () => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, Segments.ConvertAll(s => s.Core), cancellation),
             CancellationToken.None),
         Scheduler.RepeatAsync(
-            Scheduler.Backups, Budget, () => archive.Bases.Pause, () => archive.Bases.TakeTurn(Scheduler.BackgroundNice, cancellation),
+            Scheduler.Blocking, Budget, () => archive.Bases.Pause, () => archive.Bases.TakeTurn(Scheduler.BackgroundNice, cancellation),
             cancellation));
 
     /// <summary>One round of maintenance, on its thread.</summary>

@@ -147,7 +147,8 @@ internal sealed class OpenBranches(VolumeHost root, IBranchCatalog catalog, Bran
                     return MakeRoom(entry);
                 }
 
-                var opening = branch = _open[entry.Volume] = new OpenBranch(entry, new BranchLogger(root.Parts.Logger, entry.Name));
+                var logger = new PrefixedLogger(root.Parts.Logger, $"branch '{entry.Name}'");
+                var opening = branch = _open[entry.Volume] = new OpenBranch(entry, logger);
                 opening.Opening = Task.Run(() => OpenAsync(opening));
                 _ = opening.Opening.ContinueWith(opened => Opened(opening, opened), TaskScheduler.Default);
             }

@@ -2,7 +2,7 @@ using Redoubt.Protocol.Configurations;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Peers;
 
-namespace Redoubt.Storage.Hosting;
+namespace Redoubt.Storage.Tenants;
 
 /// <summary>
 /// The issuer of a volume that has neither operator nor supervisor, in the one process that has <c>REDOUBT_ISSUER_FILE</c>.

@@ -11,10 +11,10 @@ using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Upgrades;
 using Redoubt.Storage.Volumes;
 
-namespace Redoubt.Storage.Hosting;
+namespace Redoubt.Storage.Tenants;
 
 /// <summary>A tenant while it is open: its root volume, the root's branches, its archive and its load history.</summary>
-internal sealed class SegmentHost : IDisposable
+internal sealed class OpenTenant : IDisposable
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
     private readonly VolumeOptions _options;
@@ -25,7 +25,7 @@ internal sealed class SegmentHost : IDisposable
 
     /// <summary>Opens the root. It blocks. Nothing runs before <see cref="Start"/>.</summary>
     /// <exception cref="LogFormatException">The tenant's folder is foreign, damaged or of a newer format.</exception>
-    public SegmentHost(StorageNode node, VolumeOptions options, RestoreSource? source, StorageMetrics metrics, ILogger logger)
+    public OpenTenant(StorageNode node, VolumeOptions options, RestoreSource? source, StorageMetrics metrics, ILogger logger)
     {
         (_options, _volumes) = (options, new VolumeFactory(node, options));
         try
@@ -171,9 +171,15 @@ internal sealed class SegmentHost : IDisposable
         {
             Budget.Wake();
         }
-        else
+        else if (!Budget.IsIdle)
         {
             Budget.BeginIdleIfDue();
+
+            // The node frees buffers only when all its tenants are quiet, which a shared one may never be.
+            if (Budget.IsIdle && Root.Parts.Scheduler.Roots.Volumes.Any(other => other != Root))
+            {
+                Segments.ForEach(static segment => segment.ReleaseMemory());
+            }
         }
 
         foreach (var copy in _volumes.Copies)

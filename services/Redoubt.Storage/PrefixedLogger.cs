@@ -1,7 +1,7 @@
-namespace Redoubt.Storage.Branches.Hosting;
+namespace Redoubt.Storage;
 
-/// <summary>Puts a branch's name before each message of its segments.</summary>
-internal sealed class BranchLogger(ILogger inner, string name) : ILogger
+/// <summary>Puts the name of a tenant or a branch before each of its messages.</summary>
+internal sealed class PrefixedLogger(ILogger inner, string prefix) : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => inner.BeginScope(state);
@@ -10,5 +10,5 @@ internal sealed class BranchLogger(ILogger inner, string name) : ILogger
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        inner.Log(logLevel, eventId, state, exception, (s, e) => $"branch '{name}': {formatter(s, e)}");
+        inner.Log(logLevel, eventId, state, exception, (s, e) => $"{prefix}: {formatter(s, e)}");
 }

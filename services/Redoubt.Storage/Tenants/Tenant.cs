@@ -1,0 +1,151 @@
+using Redoubt.Storage.Nodes;
+using Redoubt.Storage.Restore;
+using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Tenants;
+
+/// <summary>
+/// One copy of a cluster's storage on this node, with its credentials and metrics. It restores, opens, breaks and closes without the
+/// other tenants (docs/decisions/0260). Thread-safe.
+/// </summary>
+internal sealed class Tenant
+{
+    private const long SeedingCacheBytes = 8 << 20;
+
+    private readonly StorageNode _node;
+    private readonly CancellationTokenSource _closing = new();
+    private readonly Holds _requests = new();
+    private readonly Lock _gate = new();
+    private Task? _opened, _closed;
+    private RestoreSource? _source;
+    private volatile OpenTenant? _open;
+    private volatile TenantState _state;
+
+    public Tenant(StorageNode node, TenantOptions options, ILogger logger)
+    {
+        (_node, Root, Logger) = (node, VolumeOptions.ForRoot(node.Options, options), logger);
+        Progress = new SeedingProgress(options.Shape.Groups);
+        if (options.Tls is { } tls)
+        {
+            tls.Tell = logger.TlsFilesRefused;
+            Metrics.Certificate(tls);
+        }
+    }
+
+    public TenantOptions Options => Root.Tenant;
+
+    public VolumeOptions Root { get; }
+
+    public ILogger Logger { get; }
+
+    public StorageMetrics Metrics { get; } = new();
+
+    public TenantState State => _state;
+
+    /// <summary>How far it is while it is <see cref="TenantState.Restoring"/>.</summary>
+    public SeedingProgress Progress { get; }
+
+    /// <summary>Why it is <see cref="TenantState.Broken"/>.</summary>
+    public string? Failure { get; private set; }
+
+    /// <summary>Null until it has opened. A request uses <see cref="TryEnter"/> instead.</summary>
+    public OpenTenant? Open => _open;
+
+    /// <summary>Cancelled when it begins to close. Its connections must end then.</summary>
+    public CancellationToken Closing => _closing.Token;
+
+    /// <summary>Why it takes no request now.</summary>
+    public string Refusal => State switch
+    {
+        _ when Closing.IsCancellationRequested => $"{Root.Name} is stopping",
+        TenantState.Restoring => $"{Root.Name} is restoring volume {Root.Volume}",
+        TenantState.Broken => $"{Root.Name} cannot open volume {Root.Volume}: {Failure}",
+        _ => $"{Root.Name} is opening volume {Root.Volume}",
+    };
+
+    /// <summary>Restores the root if need be, and opens it. After a failure, which it throws, the tenant is broken.</summary>
+    /// <param name="restoring">Is called before a restore begins, and may return a token that interrupts it.</param>
+    /// <exception cref="OperationCanceledException">A restore was interrupted. It resumes at the next opening.</exception>
+    public Task OpenAsync(Func<Task<CancellationToken>>? restoring = null)
+    {
+        lock (_gate)
+        {
+            Closing.ThrowIfCancellationRequested();
+            return _opened ??= Task.Run(() => RestoreAndOpenAsync(restoring));
+        }
+    }
+
+    /// <summary>Starts its background work, once the node's port listens.</summary>
+    public void Start()
+    {
+        lock (_gate)
+        {
+            if (_closed is null)
+            {
+                _open?.Start();
+            }
+        }
+    }
+
+    /// <summary>Begins a call or a stream, which <see cref="Exit"/> ends.</summary>
+    /// <returns>Null: it is not open, and nothing has begun.</returns>
+    public OpenTenant? TryEnter() => _open is { } open && _requests.TryEnter() ? open : null;
+
+    public void Exit() => _requests.Exit();
+
+    /// <summary>Ends its restore, connections and background work, and flushes its volumes. Its folder stays.</summary>
+    public Task CloseAsync()
+    {
+        lock (_gate)
+        {
+            return _closed ??= CloseAfterAsync(Task.WhenAll(_closing.CancelAsync(), _opened ?? Task.CompletedTask));
+        }
+    }
+
+    /// <summary>Completes when the last request has left a closed tenant, so that nothing uses its folder any more.</summary>
+    public Task DrainAsync() => _requests.CloseAsync();
+
+    private async Task RestoreAndOpenAsync(Func<Task<CancellationToken>>? restoring)
+    {
+        try
+        {
+            Directory.CreateDirectory(Root.DataDir);
+            _source = Root.RestoreFile is { } file ? RestoreSource.Open(file, Root, _node.Drills) : null;
+            if (_source is not null && Seeding.IsNeeded(Root))
+            {
+                _state = TenantState.Restoring;
+                var interrupted = restoring is null ? default : await restoring().ConfigureAwait(false);
+                using var stop = CancellationTokenSource.CreateLinkedTokenSource(Closing, interrupted);
+                using var cache = new RocksCache(SeedingCacheBytes);
+                await Seeding.PrepareAsync(Root, _source, cache, Progress, Logger, stop.Token).ConfigureAwait(false);
+            }
+
+            await _node.Scheduler.Blocking.RunAsync(() => _open = new OpenTenant(_node, Root, _source, Metrics, Logger))
+                .ConfigureAwait(false);
+            _state = TenantState.Open;
+        }
+        catch (Exception e) when (!Closing.IsCancellationRequested)
+        {
+            Failure = e.Message;
+            _state = TenantState.Broken;
+            throw;
+        }
+    }
+
+    private async Task CloseAfterAsync(Task settled)
+    {
+        // No request begins from here on. Those that wait for the volume end only when it is disposed.
+        _ = _requests.CloseAsync();
+        await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await _node.Scheduler.Blocking.RunAsync(() => _open?.Dispose()).ConfigureAwait(false);
+        }
+        finally
+        {
+            _source?.Dispose();
+            _state = TenantState.Closed;
+        }
+    }
+}
