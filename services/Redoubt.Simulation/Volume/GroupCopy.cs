@@ -13,8 +13,8 @@ using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
-using Redoubt.Storage.Shards;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Volume;
@@ -24,13 +24,8 @@ namespace Redoubt.Simulation.Volume;
 internal sealed class GroupCopy
 {
     private static readonly StorageMetrics Metrics = new();
-    private readonly Joining _joining;
-    private readonly DiskCheck _diskCheck;
-    private readonly PeerSync _sync;
-    private readonly PartitionSync _partitionSync;
+    private readonly SegmentParts _parts;
     private readonly LogRetention _retention;
-    private readonly PinSync _pinSync;
-    private readonly LogForPeers _logForPeers;
     private readonly LogArchiver? _archive;
     private readonly BaseArchiver? _bases;
     private readonly LogBacklog? _backlog;
@@ -61,18 +56,12 @@ internal sealed class GroupCopy
         _time = time;
         _logger = logger;
         Group = group;
-        Ledger = new SegmentLedger(context, () => { });
-        Pages = new SimulatedPages(context, Ledger, disk, copyOf);
-        _logForPeers = new LogForPeers(Ledger);
-        _joining = new Joining(context, Ledger, set);
-        _sync = new PeerSync(context, Ledger, set, _joining, Pages);
-        _pinSync = new PinSync(context, Ledger, set);
+        Pages = new SimulatedPages(context, set, disk, copyOf);
+        _parts = Pages.Parts;
 
         // Only the retention is short of space: a third holder is then given up at once, and otherwise never.
         var room = isTight ? new DiskSpace(options, () => (1 << 30, 0)) : context.Space;
         _retention = LogRetention.Of(context with { Options = options with { LogRetentionBytes = 0 } }, room, Ledger, set, archives: false);
-        var widening = new Widening(context, Ledger, Pages.Slot, set, Pages, archive: null);
-        _partitionSync = new PartitionSync(context, Ledger, Pages.Slot, set, widening);
         if (archive is not null)
         {
             _archive = new LogArchiver(context, Ledger, set, archive, archiving!);
@@ -81,14 +70,11 @@ internal sealed class GroupCopy
             _bases = new BaseArchiver(context, Ledger, source, snapshots, _archive, archive, archiving!);
             _backlog = new LogBacklog(context, () => _archive.State with { Base = _bases.Newest }, archive, archiving!);
         }
-
-        Ledger.OpenLog();
-        _diskCheck = new DiskCheck(context, Ledger, set);
     }
 
     public int Group { get; }
 
-    public SegmentLedger Ledger { get; }
+    public SegmentLedger Ledger => _parts.Ledger;
 
     public SimulatedPages Pages { get; }
 
@@ -98,7 +84,8 @@ internal sealed class GroupCopy
 
     /// <summary>Gossips until the process ends.</summary>
     public Task RunGossipAsync(CancellationToken cancellation) =>
-        Task.WhenAll(_diskCheck.RunAsync(cancellation), _sync.RunAsync(cancellation), _partitionSync.RunAsync(cancellation));
+        Task.WhenAll(
+            _parts.DiskCheck.RunAsync(cancellation), _parts.PeerSync.RunAsync(cancellation), _parts.PartitionSync.RunAsync(cancellation));
 
     /// <summary>Archives, or leaves it to another copy, until the process ends.</summary>
     public Task RunArchiveAsync(IEnumerable<GroupCopy> groups, CancellationToken cancellation)
@@ -128,7 +115,7 @@ internal sealed class GroupCopy
     }
 
     /// <summary>Tells and learns of pins until the process ends.</summary>
-    public Task RunPinSyncAsync(CancellationToken cancellation) => _pinSync.RunAsync(cancellation);
+    public Task RunPinSyncAsync(CancellationToken cancellation) => _parts.PinSync.RunAsync(cancellation);
 
     /// <summary>A page as of a snapshot, with all checks that such a read must pass.</summary>
     public long ReadPinned(string id, int page)
@@ -149,17 +136,17 @@ internal sealed class GroupCopy
     /// <summary>As <c>Segment.OpenEpochAsync</c>.</summary>
     public async Task<SegmentState> OpenEpochAsync(OpenEpochRequest request, CancellationToken cancellation)
     {
-        await _joining.RequireAsync(cancellation).ConfigureAwait(false);
+        await _parts.Joining.RequireAsync(cancellation).ConfigureAwait(false);
         return Ledger.Grant(request.Epoch, request.Writer, request.Generation);
     }
 
     /// <summary>As <c>Segment.Configure</c>.</summary>
-    public void Configure(VolumeConfiguration configuration) => _joining.Configure(configuration);
+    public void Configure(VolumeConfiguration configuration) => _parts.Joining.Configure(configuration);
 
     /// <summary>As <c>Segment.CompareDisks</c>.</summary>
     public SegmentState CompareDisks(CompareDisksRequest request)
     {
-        _diskCheck.Answer(request);
+        _parts.DiskCheck.Answer(request);
         return State();
     }
 
@@ -169,14 +156,14 @@ internal sealed class GroupCopy
         request.History.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)),
         request.Generation);
 
-    public Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation) => _sync.CatchUpAsync(request, cancellation);
+    public Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation) => _parts.PeerSync.CatchUpAsync(request, cancellation);
 
     public IReadOnlyList<LogChunk> FetchLog(FetchLogRequest request)
     {
         _time.IsLent = true;
         try
         {
-            return [.. _logForPeers.ReadAsync(request, CancellationToken.None).ToBlockingEnumerable()];
+            return [.. _parts.LogForPeers.ReadAsync(request, CancellationToken.None).ToBlockingEnumerable()];
         }
         finally
         {

@@ -5,6 +5,7 @@ using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Volume;
@@ -28,17 +29,22 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     private Collector _collector = null!;
 
     public SimulatedPages(
-        SegmentContext context, SegmentLedger ledger, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf)
+        SegmentContext context, PeerSet peers, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf)
     {
-        (_context, _ledger, _disk, _copyOf) = (context, ledger, disk, copyOf);
-        _slot = new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration) { Parent = context.Parent };
-        ledger.PeekPages = _slot.Peek;
-        _applier = new Applier(context, ledger, _slot, () => { });
-        Counters = context.Group == 0 ? new CounterReads(context, ledger, _slot) : null;
+        (_context, _disk, _copyOf) = (context, disk, copyOf);
+        Parts = SegmentFactory.Open(new SegmentInputs(context, peers)
+        {
+            OpenStore = ledger => new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration) { Parent = context.Parent },
+            Rebuild = this,
+        });
+        (_ledger, _slot, _applier) = (Parts.Ledger, Parts.Slot, Parts.Applier);
     }
 
+    /// <summary>The segment whose pages these are.</summary>
+    public SegmentParts Parts { get; }
+
     /// <summary>Null in the groups that have none.</summary>
-    public CounterReads? Counters { get; }
+    public CounterReads? Counters => _context.Group == 0 ? Parts.Counters : null;
 
     public ulong Applied => _ledger.Applied;
 

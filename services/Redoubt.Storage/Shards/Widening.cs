@@ -21,9 +21,9 @@ namespace Redoubt.Storage.Shards;
 /// <param name="slot">Has the store.</param>
 /// <param name="peers">The other copies.</param>
 /// <param name="rebuild">Copies their stores.</param>
-/// <param name="archive">The last resort; null: there is none.</param>
+/// <param name="archive">The last resort.</param>
 internal sealed class Widening(
-    SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, IStoreRebuild rebuild, ArchiveRepair? archive)
+    SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, IStoreRebuild rebuild, ArchiveRepair archive)
 {
     private const int Looks = 200;
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
@@ -48,7 +48,7 @@ internal sealed class Widening(
             {
                 await FromPeerAsync(source.Peer, source.State, missing, cancellation).ConfigureAwait(false);
             }
-            else if (lost != Partitions.None && archive is { IsPossible: true })
+            else if (lost != Partitions.None && archive.IsPossible)
             {
                 ledger.PartitionProblem = $"restores {lost} from the archive, because no copy has it";
                 await FinishAsync(rebuild.OpenEmpty(), copy => archive.FillAsync(copy, lost, mine.Applied, cancellation), cancellation)

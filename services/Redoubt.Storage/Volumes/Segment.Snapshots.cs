@@ -10,7 +10,7 @@ namespace Redoubt.Storage.Volumes;
 internal sealed partial class Segment
 {
     /// <inheritdoc cref="PinSync.RunAsync"/>
-    public Task RunPinSyncAsync(CancellationToken cancellation) => _pinSync.RunAsync(cancellation);
+    public Task RunPinSyncAsync(CancellationToken cancellation) => _parts.PinSync.RunAsync(cancellation);
 
     /// <summary>The branches of the volume whose group 0 this is.</summary>
     /// <param name="copies">All copies, this process among them.</param>
@@ -32,18 +32,21 @@ internal sealed partial class Segment
     public void RunHydration(CancellationToken cancellation) => _context.Hydration.Own?.Run(cancellation);
 
     /// <inheritdoc cref="GatheredPages.BaseAsync"/>
-    public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation) => _pinned.BaseAsync(request, cancellation);
+    public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation) =>
+        _parts.Pinned.BaseAsync(request, cancellation);
 
     /// <inheritdoc cref="GatheredPages.PagesAsync"/>
-    public Task<GetPagesReply> PinnedPagesAsync(GetPinnedPagesRequest request, CancellationToken cancellation) => _pinned.PagesAsync(request, cancellation);
+    public Task<GetPagesReply> PinnedPagesAsync(GetPinnedPagesRequest request, CancellationToken cancellation) =>
+        _parts.Pinned.PagesAsync(request, cancellation);
 
     /// <inheritdoc cref="GatheredPages.AllAsync"/>
-    public IAsyncEnumerable<PinnedPagesChunk> AllPinnedPagesAsync(FetchPinnedPagesRequest request, CancellationToken cancellation) => _pinned.AllAsync(request, cancellation);
+    public IAsyncEnumerable<PinnedPagesChunk> AllPinnedPagesAsync(FetchPinnedPagesRequest request, CancellationToken cancellation) =>
+        _parts.Pinned.AllAsync(request, cancellation);
 
     /// <inheritdoc cref="BootstrapReads.SystemIdentifier"/>
-    public ulong ReadSystemIdentifier() => _bootstrap.SystemIdentifier();
+    public ulong ReadSystemIdentifier() => _parts.Bootstrap.SystemIdentifier();
 
     /// <summary>Where an LSN is in the group, and the counters there.</summary>
     public LocateLsnReply LocateLsn(LocateLsnRequest request) =>
-        PinMessages.Answer(_ledger, request, _context.Group == 0 ? _counters : null);
+        PinMessages.Answer(_ledger, request, _context.Group == 0 ? _parts.Counters : null);
 }

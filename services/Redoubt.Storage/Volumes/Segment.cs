@@ -6,24 +6,13 @@ using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.History;
 using Redoubt.Storage.LogFiles;
-using Redoubt.Storage.Pages;
-using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
-using Redoubt.Storage.Segments.FullDisk;
-using Redoubt.Storage.Shards;
 using Redoubt.Storage.Witness;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Volumes;
 
-/// <summary>
-/// One copy of one protection group: the parts that it is made of, put together, and their face to the ports and the background threads.
-/// </summary>
-/// <remarks>
-/// Arrows point one way: <see cref="SegmentLedger"/> (log, epochs, promises) and <see cref="StoreSlot"/> (the page store that counts) know no other part;
-/// <see cref="Applier"/> stands on both; reads (<see cref="PageReads"/>, <see cref="FreeSpaceReads"/>, <see cref="BootstrapReads"/>) on these;
-/// <see cref="PeerSync"/>, <see cref="Housekeeper"/> and <see cref="Scrubber"/> are on top.
-/// </remarks>
+/// <summary>One copy of one protection group: the face of its <see cref="SegmentParts"/> to the ports and the scheduler.</summary>
 internal sealed partial class Segment : IDisposable
 {
     private const int LongestWaitForRoomMs = 100;
@@ -36,28 +25,8 @@ internal sealed partial class Segment : IDisposable
     private const int FillMs = 60_000;
     private readonly SegmentContext _context;
     private readonly SegmentLedger _ledger;
-    private readonly LogAdmission _admission;
-    private readonly StoreSlot _slot;
-    private readonly Applier _applier;
-    private readonly PinRepair _pinRepair;
-    private readonly PageReads _reads;
-    private readonly PackedReads _packed;
+    private readonly SegmentParts _parts;
     private readonly Action _hurry;
-    private readonly FreeSpaceReads _freeSpace;
-    private readonly BootstrapReads _bootstrap;
-    private readonly CounterReads _counters;
-    private readonly LogRetention _retention;
-    private readonly LogForPeers _logForPeers;
-    private readonly StoreForPeers _storeForPeers;
-    private readonly Joining _joining;
-    private readonly DiskCheck _diskCheck;
-    private readonly PeerSync _peerSync;
-    private readonly PartitionSync _partitionSync;
-    private readonly StoreDiscarder _discarder;
-    private readonly PinSync _pinSync;
-    private readonly GatheredPages _pinned;
-    private readonly Housekeeper _housekeeper;
-    private readonly Scrubber _scrubber;
     private volatile SegmentArchive? _archive;
 
     /// <param name="volume">What it shares with the volume's other segments.</param>
@@ -69,79 +38,13 @@ internal sealed partial class Segment : IDisposable
     public Segment(VolumeParts volume, int group, Action kick, Action hurry)
     {
         long began = Stopwatch.GetTimestamp();
-        var (options, disk, peers, archive, logger) = (volume.Options, volume.Space, volume.Peers, volume.Archive, volume.Logger);
-        string folder = Path.Combine(options.DataDir, $"group-{group}");
-        Directory.CreateDirectory(folder);
-        _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.Node.CoalesceAfter),
-            volume.Metrics.Of(group), disk, volume.Drills, logger)
-        {
-            Trust = volume.Trust,
-            Budget = volume.Budget,
-            Time = options.Time,
-            Disk = volume.Disk,
-            Hot = volume.Hot,
-            Window = volume.Window,
-            IsArchived = () => archive is not null || volume.IsBackedUp?.Invoke() == true,
-            Seat = volume.Seats?[group],
-            IsBackedUp = volume.IsBackedUp,
-            Parent = volume.Parents?[group],
-        };
-        Silence = new WriterSilence(options.Time);
-        _ledger = new SegmentLedger(_context, kick);
-        try
-        {
-            _admission = new LogAdmission(disk, () => _ledger.Epoch);
-            _ledger.Log.Admits = _admission.Admits;
-            _slot = new StoreSlot(folder, volume.Cache, Math.Max(4 << 20, volume.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration)
-            {
-                Parent = _context.Parent,
-            };
-            _ledger.PeekPages = _slot.Peek;
-            OpenStore();
-            _hurry = hurry;
-            _context.Hydration.Current = Hydration.Of(_context, _ledger, _slot, volume.Source);
-            _applier = new Applier(_context, _ledger, _slot, hurry);
-            var repair = new PageRepair(_context, _ledger, _slot, peers);
-            _pinRepair = repair.Pins;
-            _reads = new PageReads(_context, _ledger, _slot, _applier, repair);
-            _packed = new PackedReads(_context, _ledger, _reads);
-            _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
-            _counters = new CounterReads(_context, _ledger, _slot);
-            _bootstrap = new BootstrapReads(_ledger, _reads, _counters);
-            var retention = _retention = LogRetention.Of(_context, disk, _ledger, peers, archives: archive is not null, volume.IsBackedUp);
-            Reach = new SegmentReach(_context, _ledger, _counters);
-            Window = retention.Window = volume.Window is { } window ? new WindowKeeper(_context, _ledger, Reach, window) : null;
-            _logForPeers = new LogForPeers(_ledger);
-            _pinned = new GatheredPages(
-                _context, _ledger, peers, new PinnedPages(_context, _ledger, _reads), new LocalBasePages(_context, _ledger, _reads));
-            _storeForPeers = new StoreForPeers(_context, _slot, retention);
-            _joining = new Joining(_context, _ledger, peers);
-            var rebuild = new StoreRebuild(_context, _ledger, _slot, peers);
-            _peerSync = new PeerSync(_context, _ledger, peers, _joining, rebuild);
-            var lastResort = new ArchiveRepair(_context, _ledger, _slot, peers, volume.FindBackup ?? (() => archive));
-            _partitionSync = new PartitionSync(
-                _context, _ledger, _slot, peers, new Widening(_context, _ledger, _slot, peers, rebuild, lastResort));
-            _discarder = new StoreDiscarder(_context, _ledger, _slot, peers, rebuild);
-            _pinSync = new PinSync(_context, _ledger, peers);
-            _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
-            _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
-            _archive = archive is null ? null : NewArchive(volume, archive, options.Tenant.Archive!);
-            _ledger.OpenLog();
-            _diskCheck = new DiskCheck(_context, _ledger, peers);
-        }
-        catch
-        {
-            // The process goes on after a branch has failed, and opens the folder again. The log goes first: one that is half open must
-            // not get the ledger's last mark, for which a new file could replace one that has not been read yet.
-            _ledger.Log.Dispose();
-            _ledger.Dispose();
-            _applier?.Dispose();
-            _slot?.Dispose();
-            throw;
-        }
-
+        _parts = SegmentFactory.Open(volume.InputsOf(group) with { Kick = kick, Hurry = hurry });
+        (_context, _ledger, _hurry) = (_parts.Context, _parts.Ledger, hurry);
+        Silence = new WriterSilence(_context.Time);
+        _archive = volume.Archive is { } archive ? NewArchive(volume, archive, volume.Options.Tenant.Archive!) : null;
         var (epoch, scl, applied, _, _) = _ledger.Positions();
-        logger.SegmentOpened(group, new Lsn(scl), new Lsn(applied), epoch, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        volume.Logger.SegmentOpened(
+            group, new Lsn(scl), new Lsn(applied), epoch, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
     }
 
     public int Group => _context.Group;
@@ -150,28 +53,28 @@ internal sealed partial class Segment : IDisposable
 
     public WriterSilence Silence { get; }
 
-    public SegmentReach Reach { get; }
+    public SegmentReach Reach => _parts.Reach;
 
     /// <summary>Null: the volume has no history window.</summary>
-    public WindowKeeper? Window { get; }
+    public WindowKeeper? Window => _parts.Retention.Window;
 
     /// <summary>Counters, for tests and metrics.</summary>
     public StorageMetrics.SegmentCounters Metrics => _context.Metrics;
 
     /// <summary>Whole rounds of the scrub since the start.</summary>
-    public long ScrubRounds => _scrubber.Rounds;
+    public long ScrubRounds => _parts.Scrubber.Rounds;
 
     /// <summary>Whether one has ended; null: scrubbing is off.</summary>
     public bool? IsScrubbed => _context.Options.Node.ScrubBytesPerSecond > 0 ? ScrubRounds > 0 : null;
 
     /// <summary>The page store that counts.</summary>
-    public StoreSlot Store => _slot;
+    public StoreSlot Store => _parts.Slot;
 
     /// <summary>Log bytes that may be applied and are not.</summary>
     public ulong ApplyLag => _ledger.ApplyLag;
 
     /// <summary>True when a read waits for the apply.</summary>
-    public bool IsApplyAwaited => _applier.IsAwaited;
+    public bool IsApplyAwaited => _parts.Applier.IsAwaited;
 
     /// <summary>Pages whose chains are long.</summary>
     public int HotPages => _context.Heat.HotCount;
@@ -181,22 +84,22 @@ internal sealed partial class Segment : IDisposable
 
     /// <summary>What writes this segment's part of an archive; nothing runs yet.</summary>
     public SegmentArchive NewArchive(VolumeParts volume, Redoubt.Archive.VolumeArchive archive, ArchiveOptions options) =>
-        new(_context, _ledger, new BaseSource(_pinned, _pinned, () => _applier.Changed, () => (_pinned.StoredBytes(_slot.Bytes), _applier.Rows)),
+        new(_context, _ledger, new BaseSource(_parts.Pinned, _parts.Pinned, () => _parts.Applier.Changed, () => (_parts.Pinned.StoredBytes(_parts.Slot.Bytes), _parts.Applier.Rows)),
             volume.Peers, volume.Snapshots, archive, options);
 
     /// <inheritdoc cref="Pacing.WorkBudget.IsIdle"/>
     public bool IsIdle => _context.Budget.IsIdle;
 
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
-    public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _housekeeper.IsCollecting
-        || Window?.IsBehind == true || (_scrubber.IsUrgent && _context.Seat is null);
+    public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _parts.Housekeeper.IsCollecting
+        || Window?.IsBehind == true || (_parts.Scrubber.IsUrgent && _context.Seat is null);
 
     /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
     public ParentSegment AsParent(string branch, ulong logEnd = 0) =>
-        new(branch, _context, _ledger, _slot, _applier, _pinRepair) { LogEnd = logEnd };
+        new(branch, _context, _ledger, _parts.Slot, _parts.Applier, _parts.PinRepair) { LogEnd = logEnd };
 
     /// <inheritdoc cref="Housekeeper.IsCollecting"/>
-    public bool IsCollecting => _housekeeper.IsCollecting;
+    public bool IsCollecting => _parts.Housekeeper.IsCollecting;
 
     /// <inheritdoc cref="SegmentLedger.HasWriter"/>
     public bool HasWriter => _ledger.HasWriter;
@@ -211,7 +114,7 @@ internal sealed partial class Segment : IDisposable
     public (SegmentContext Context, SegmentLedger Ledger) Core => (_context, _ledger);
 
     /// <summary>The parts from which the volume's history is read.</summary>
-    public GroupParts ForHistory => new(_context, _ledger, _reads);
+    public GroupParts ForHistory => new(_context, _ledger, _parts.Reads);
 
     /// <summary>The segment as others see it.</summary>
     public SegmentState State() => WithStore(_ledger.State());
@@ -245,13 +148,13 @@ internal sealed partial class Segment : IDisposable
     public (ulong Epoch, ulong Scl, ulong Applied, ulong Generation) Position(AppendSession session) => _ledger.Position(session);
 
     /// <inheritdoc cref="Applier.AwaitLag"/>
-    public void AwaitApply(AppendSession session, ulong lag, int atMostMs) => _applier.AwaitLag(session, lag, atMostMs);
+    public void AwaitApply(AppendSession session, ulong lag, int atMostMs) => _parts.Applier.AwaitLag(session, lag, atMostMs);
 
     /// <summary>How much room its disk has.</summary>
     public DiskState Room => _context.Space.Room.State;
 
     /// <summary>Bytes of finished log files that replication slots need.</summary>
-    public long HeldForSlots => Log.Finished().Where(f => f.MaxEnd > _housekeeper.SlotsNeed).Sum(f => (long)f.Size);
+    public long HeldForSlots => Log.Finished().Where(f => f.MaxEnd > _parts.Housekeeper.SlotsNeed).Sum(f => (long)f.Size);
 
     /// <summary>Bytes of finished log files that wait for the archive.</summary>
     public long HeldForArchive => _archive is null ? 0 : Log.Finished().Where(f => f.MaxEnd > _ledger.Archived).Sum(f => (long)f.Size);
@@ -262,7 +165,7 @@ internal sealed partial class Segment : IDisposable
     /// <param name="bytes">So much log has just come.</param>
     public void AwaitRoom(AppendSession session, long bytes)
     {
-        while (_context.Space.Room is { State: >= DiskState.Tight, Free: < MergeBytes } && session is { Failure: null, IsReplaced: false } && _housekeeper.IsMakingRoom())
+        while (_context.Space.Room is { State: >= DiskState.Tight, Free: < MergeBytes } && session is { Failure: null, IsReplaced: false } && _parts.Housekeeper.IsMakingRoom())
         {
             Thread.Sleep(10);
         }
@@ -293,7 +196,7 @@ internal sealed partial class Segment : IDisposable
                 $"{options.Name} is configured for PostgreSQL {(int)options.PgVersion} with {options.Shape}; the writer says PostgreSQL {request.PgVersion} with {shape}");
         }
 
-        await _joining.RequireAsync(cancellation).ConfigureAwait(false);
+        await _parts.Joining.RequireAsync(cancellation).ConfigureAwait(false);
         var state = _ledger.Grant(request.Epoch, request.Writer, request.Generation);
         Silence.Heard();
         ExpectWriter();
@@ -323,51 +226,56 @@ internal sealed partial class Segment : IDisposable
     }
 
     /// <inheritdoc cref="Joining.Configure"/>
-    public void Configure(VolumeConfiguration configuration) => _joining.Configure(configuration);
+    public void Configure(VolumeConfiguration configuration) => _parts.Joining.Configure(configuration);
 
     /// <inheritdoc cref="DiskCheck.Answer"/>
     public SegmentState CompareDisks(CompareDisksRequest request)
     {
-        _diskCheck.Answer(request);
+        _parts.DiskCheck.Answer(request);
         return State();
     }
 
     /// <inheritdoc cref="Joining.RequireAsync"/>
-    public Task RequireMemberAsync(CancellationToken cancellation) => _joining.RequireAsync(cancellation);
+    public Task RequireMemberAsync(CancellationToken cancellation) => _parts.Joining.RequireAsync(cancellation);
 
     /// <inheritdoc cref="PeerSync.CatchUpAsync"/>
     public async Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation) =>
-        WithStore(await _admission.DuringRecoveryAsync(() => _peerSync.CatchUpAsync(request, cancellation)).ConfigureAwait(false));
+        WithStore(await _parts.Admission.DuringRecoveryAsync(() => _parts.PeerSync.CatchUpAsync(request, cancellation)).ConfigureAwait(false));
 
     /// <inheritdoc cref="PageReads.GetPagesAsync"/>
-    public Task<GetPagesReply> GetPagesAsync(GetPagesRequest request, CancellationToken cancellation) => _reads.GetPagesAsync(request, cancellation);
+    public Task<GetPagesReply> GetPagesAsync(GetPagesRequest request, CancellationToken cancellation) =>
+        _parts.Reads.GetPagesAsync(request, cancellation);
 
     /// <inheritdoc cref="PageReads.ReadPagesAsync"/>
     public ValueTask ReadPagesAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> pages, Memory<byte> found, CancellationToken cancellation) =>
-        _reads.ReadPagesAsync(at, keys, pages, found, cancellation);
+        _parts.Reads.ReadPagesAsync(at, keys, pages, found, cancellation);
 
     /// <inheritdoc cref="PackedReads.ReadAsync"/>
-    public ValueTask<int> ReadPackedAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> reply) => _packed.ReadAsync(at, keys, reply);
+    public ValueTask<int> ReadPackedAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> reply) =>
+        _parts.Packed.ReadAsync(at, keys, reply);
 
     /// <inheritdoc cref="PageReads.ChecksumPagesAsync"/>
     public IAsyncEnumerable<PageChecksums> ChecksumPagesAsync(ChecksumPagesRequest request, CancellationToken cancellation) =>
-        _reads.ChecksumPagesAsync(request, cancellation);
+        _parts.Reads.ChecksumPagesAsync(request, cancellation);
 
     /// <inheritdoc cref="FreeSpaceReads.ReadAsync"/>
-    public Task<GetFreeSpaceReply> GetFreeSpaceAsync(GetFreeSpaceRequest request, CancellationToken cancellation) => _freeSpace.ReadAsync(request, cancellation);
+    public Task<GetFreeSpaceReply> GetFreeSpaceAsync(GetFreeSpaceRequest request, CancellationToken cancellation) =>
+        _parts.FreeSpace.ReadAsync(request, cancellation);
 
     /// <inheritdoc cref="BootstrapReads.ReadAsync"/>
-    public Task<List<BootstrapChunk>> BootstrapAsync(GetBootstrapRequest request, CancellationToken cancellation) => _bootstrap.ReadAsync(request, cancellation);
+    public Task<List<BootstrapChunk>> BootstrapAsync(GetBootstrapRequest request, CancellationToken cancellation) =>
+        _parts.Bootstrap.ReadAsync(request, cancellation);
 
     /// <inheritdoc cref="BootstrapReads.ReadSlotAsync"/>
     public async Task<GetSlotReply> SlotAsync(GetSlotRequest request, CancellationToken cancellation) => new()
     {
-        State = await _bootstrap.ReadSlotAsync(request, cancellation).ConfigureAwait(false),
-        LimitBytes = (ulong)(_retention.OfSlots * _context.Options.Shape.Groups),
+        State = await _parts.Bootstrap.ReadSlotAsync(request, cancellation).ConfigureAwait(false),
+        LimitBytes = (ulong)(_parts.Retention.OfSlots * _context.Options.Shape.Groups),
     };
 
     /// <inheritdoc cref="LogForPeers.ReadAsync"/>
-    public IAsyncEnumerable<LogChunk> FetchLogAsync(FetchLogRequest request, CancellationToken cancellation) => _logForPeers.ReadAsync(request, cancellation);
+    public IAsyncEnumerable<LogChunk> FetchLogAsync(FetchLogRequest request, CancellationToken cancellation) =>
+        _parts.LogForPeers.ReadAsync(request, cancellation);
 
     /// <inheritdoc cref="SegmentLedger.Attend"/>
     public AttendReply Attend(AttendRequest request)
@@ -390,33 +298,34 @@ internal sealed partial class Segment : IDisposable
     public LogForReplica FollowLog(ulong from) => new(_ledger, from);
 
     /// <inheritdoc cref="StoreForPeers.Read"/>
-    public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> ReadStore(IEnumerable<StoreFile> held) => _storeForPeers.Read(held);
+    public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> ReadStore(IEnumerable<StoreFile> held) =>
+        _parts.StoreForPeers.Read(held);
 
     /// <inheritdoc cref="PeerSync.RunAsync"/>
     public Task RunGossipAsync(CancellationToken cancellation) => Task.WhenAll(
-        _diskCheck.RunAsync(cancellation), _peerSync.RunAsync(cancellation), _discarder.RunAsync(cancellation),
-        _partitionSync.RunAsync(cancellation));
+        _parts.DiskCheck.RunAsync(cancellation), _parts.PeerSync.RunAsync(cancellation), _parts.Discarder.RunAsync(cancellation),
+        _parts.PartitionSync.RunAsync(cancellation));
 
     /// <inheritdoc cref="Applier.ApplySome"/>
-    public bool ApplySome(bool inBackground = false) => _applier.ApplySome(inBackground);
+    public bool ApplySome(bool inBackground = false) => _parts.Applier.ApplySome(inBackground);
 
     /// <inheritdoc cref="Housekeeper.CoalesceSome"/>
-    public bool CoalesceSome(int pages) => _housekeeper.CoalesceSome(pages);
+    public bool CoalesceSome(int pages) => _parts.Housekeeper.CoalesceSome(pages);
 
     /// <inheritdoc cref="FreeSpaceReads.RefreshSafely"/>
-    public bool RefreshFreeSpaceSafely() => _freeSpace.RefreshSafely();
+    public bool RefreshFreeSpaceSafely() => _parts.FreeSpace.RefreshSafely();
 
     /// <inheritdoc cref="Housekeeper.Upkeep"/>
-    public void Upkeep() => _housekeeper.Upkeep();
+    public void Upkeep() => _parts.Housekeeper.Upkeep();
 
     /// <inheritdoc cref="Housekeeper.UpkeepSafely"/>
-    public void UpkeepSafely() => _housekeeper.UpkeepSafely();
+    public void UpkeepSafely() => _parts.Housekeeper.UpkeepSafely();
 
     /// <inheritdoc cref="Housekeeper.ReleaseMemory"/>
-    public void ReleaseMemory() => _housekeeper.ReleaseMemory();
+    public void ReleaseMemory() => _parts.Housekeeper.ReleaseMemory();
 
     /// <inheritdoc cref="Scrubber.RunSafely"/>
-    public void ScrubSafely() => _scrubber.RunSafely();
+    public void ScrubSafely() => _parts.Scrubber.RunSafely();
 
     public void Dispose()
     {
@@ -427,8 +336,8 @@ internal sealed partial class Segment : IDisposable
         }
         finally
         {
-            _applier.Dispose();
-            _slot.Dispose();
+            _parts.Applier.Dispose();
+            _parts.Slot.Dispose();
         }
     }
 
@@ -439,29 +348,9 @@ internal sealed partial class Segment : IDisposable
         _hurry();
     }
 
-    private void OpenStore()
-    {
-        StoreFolders.RemoveOthers(_context.Folder, _ledger.StoreGeneration);
-
-        // RocksDB writes a new manifest when it opens, and may merge at once.
-        _context.Disk.ExpectFile(bytes: 0);
-        _context.Space.ReleaseForStore();
-        try
-        {
-            _slot.Acquire().Dispose();
-        }
-        catch (StoreCorruptException e) when (e.IsStore && _ledger.CanMakePagesAnew)
-        {
-            _context.FoundCorruption();
-            _context.Logger.CorruptionFound(Group, "page store", e.Message);
-            _ledger.BeginNewStore();
-            _slot.Acquire().Dispose();
-        }
-    }
-
     private SegmentState WithStore(SegmentState state)
     {
-        state.PageStoreBytes = (ulong)_slot.Bytes;
+        state.PageStoreBytes = (ulong)_parts.Slot.Bytes;
         state.Idle = IsIdle;
         state.Zone = _context.Options.Node.Zone;
         state.Archives = _archive?.Works ?? false;

@@ -1,4 +1,5 @@
 using Redoubt.Archive;
+using Redoubt.Protocol;
 using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
@@ -16,10 +17,10 @@ internal sealed record VolumeParts
 {
     public required VolumeOptions Options { get; init; }
 
-    /// <summary>The block cache of all page stores of the process.</summary>
+    /// <summary>The block cache of all page stores of the node.</summary>
     public required RocksCache Cache { get; init; }
 
-    /// <summary>The process's.</summary>
+    /// <summary>The node's.</summary>
     public required HotPages Hot { get; init; }
 
     /// <summary>What the volume's page stores gather in memory, all groups together.</summary>
@@ -71,4 +72,58 @@ internal sealed record VolumeParts
 
     /// <summary>Of a branch, by group: what it reads through to.</summary>
     public IReadOnlyList<ParentSegment>? Parents { get; init; }
+
+    /// <summary>What one group's segment is made of. It creates the segment's folder.</summary>
+    public SegmentInputs InputsOf(int group)
+    {
+        string folder = Path.Combine(Options.DataDir, $"group-{group}");
+        Directory.CreateDirectory(folder);
+        var heat = new PageHeat(Options.Node.CoalesceAfter);
+        var context = new SegmentContext(
+            Options, group, folder, new GroupRouter(Options.Shape.Groups), heat, Metrics.Of(group), Space, Drills, Logger)
+        {
+            Trust = Trust,
+            Budget = Budget,
+            Time = Options.Time,
+            Disk = Disk,
+            Hot = Hot,
+            Window = Window,
+            IsArchived = () => Archive is not null || IsBackedUp?.Invoke() == true,
+            Seat = Seats?[group],
+            IsBackedUp = IsBackedUp,
+            Parent = Parents?[group],
+        };
+        return new SegmentInputs(context, Peers)
+        {
+            OpenStore = ledger => OpenStore(context, ledger),
+            Source = Source,
+            HasArchive = Archive is not null,
+            FindBackup = FindBackup ?? (() => Archive),
+        };
+    }
+
+    /// <summary>Opens the page store in RocksDB. A damaged one is replaced by an empty one, if pages can be made again.</summary>
+    private StoreSlot OpenStore(SegmentContext context, SegmentLedger ledger)
+    {
+        long bufferBytes = Math.Max(4 << 20, WriteBufferBytes / Options.Shape.Groups);
+        var slot = new StoreSlot(context.Folder, Cache, bufferBytes, () => ledger.StoreGeneration) { Parent = context.Parent };
+        StoreFolders.RemoveOthers(context.Folder, ledger.StoreGeneration);
+
+        // RocksDB writes a new manifest when it opens, and may merge at once.
+        context.Disk.ExpectFile(bytes: 0);
+        Space.ReleaseForStore();
+        try
+        {
+            slot.Acquire().Dispose();
+        }
+        catch (StoreCorruptException e) when (e.IsStore && ledger.CanMakePagesAnew)
+        {
+            context.FoundCorruption();
+            Logger.CorruptionFound(context.Group, "page store", e.Message);
+            ledger.BeginNewStore();
+            slot.Acquire().Dispose();
+        }
+
+        return slot;
+    }
 }
