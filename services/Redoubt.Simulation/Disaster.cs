@@ -91,7 +91,8 @@ internal sealed class Disaster
     /// <summary>Writes until a copy has no WAL left to compare with the archive's. Some copies then lose what was only in memory.</summary>
     private void Outrun(ulong undoneEnd)
     {
-        _schedule.RunUntil(() => _schedule.Nodes.Any(node => node.Groups.All(copy => copy.Ledger.LogStart > undoneEnd)), PatienceSeconds);
+        _schedule.RunUntil(
+            () => _schedule.Nodes.Any(node => node.Groups.All(copy => copy.Ledger.Chain.LogStart > undoneEnd)), PatienceSeconds);
         foreach (var node in _schedule.Nodes.Where(_ => _random.Next(3) == 0))
         {
             node.Crash(power: false);

@@ -19,7 +19,7 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
             foreach (var group in node.Disk is { IsDead: false } ? node.CopiesOf(volume) : [])
             {
                 // Its history may have been undone.
-                if (node.WasPutBack && (group.Ledger.IsUnchecked || group.Ledger.IsAbandoned))
+                if (node.WasPutBack && (group.Ledger.Members.IsUnchecked || group.Ledger.Members.IsAbandoned))
                 {
                     continue;
                 }
@@ -27,7 +27,7 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
                 int disks = node.Disks + (volume == StorageNodes.Root ? 0 : node.BranchDisk.FoldersLost);
                 var (epoch, scl, applied, vdl, horizon) = group.Ledger.Positions();
                 _seen.TryGetValue((node.Number, group.Group), out var before);
-                ulong cut = group.Ledger.TruncationEpoch;
+                ulong cut = group.Ledger.Epochs.TruncationEpoch;
 
                 // It is told no higher than what is applied, which a crash takes back.
                 ulong highest = before.Disks == disks && before.Horizon >= FirstRecord ? Math.Max(before.Horizon, horizon) : horizon;
@@ -122,8 +122,8 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
         var state = group.Ledger.State();
         return !state.Joined ? $"does not count ({state.State}: {state.Message})"
             : state.Scl < truth.GroupEnd(group.Group) ? $"is complete to {state.Scl:X}; acknowledged is {truth.GroupEnd(group.Group):X}"
-            : group.Ledger.Need() != PeerNeed.None ? $"still needs {group.Ledger.Need()}"
-            : group.Ledger.LacksPartitions ? $"lacks pages ({state.Message})"
+            : group.Ledger.Status.Need() != PeerNeed.None ? $"still needs {group.Ledger.Status.Need()}"
+            : group.Ledger.Shards.LacksPartitions ? $"lacks pages ({state.Message})"
             : null;
     }
 
@@ -132,12 +132,12 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
         ulong end = truth.GroupEnd(group.Group);
         if (group.Pages.Applied < end)
         {
-            return $"has applied {group.Pages.Applied:X} of {end:X}: {group.Ledger.Positions()}, need {group.Ledger.Need()}, {group.Ledger.State()}";
+            return $"has applied {group.Pages.Applied:X} of {end:X}: {group.Ledger.Positions()}, need {group.Ledger.Status.Need()}, {group.Ledger.State()}";
         }
 
-        if (group.Ledger.HasPartitionWork)
+        if (group.Ledger.Shards.HasPartitionWork)
         {
-            return $"holds {group.Ledger.Pages} and not {group.Ledger.Assigned}: {group.Ledger.PartitionProblem}";
+            return $"holds {group.Ledger.Shards.Pages} and not {group.Ledger.Shards.Assigned}: {group.Ledger.Shards.PartitionProblem}";
         }
 
         foreach (int page in group.Pages.HeldCells)
@@ -150,7 +150,7 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
         }
 
         var log = truth.Records(group.Group).ToDictionary(r => r.End);
-        foreach (var (_, _, row) in group.Records(group.Ledger.LogStart))
+        foreach (var (_, _, row) in group.Records(group.Ledger.Chain.LogStart))
         {
             if (row.End <= end && row.End >= FirstRecord && (!log.TryGetValue(row.End, out var record) || record.Row != row))
             {

@@ -7,6 +7,7 @@ using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Segments.Ledger;
 using Redoubt.Wal;
 using static Redoubt.Simulation.Tests.BranchScript;
 
@@ -50,7 +51,7 @@ public sealed class BranchScheduleTests
         frame.Begin(ledger.Epoch, start);
         frame.Add(LogEntryKind.WalRecord, start, new Lsn(start.Value + 40), 1, new byte[40]);
         ledger.Log.Append([PendingAppend.Parse(frame.Finish(), writer: null)]);
-        Assert.Equal(PeerNeed.Log, ledger.Need());
+        Assert.Equal(PeerNeed.Log, ledger.Status.Need());
         script.UntilClosed();
         script.RequireAllWhole();
     });
@@ -62,7 +63,7 @@ public sealed class BranchScheduleTests
         script.Nodes[0].Crash(power: false);
         var writer = script.Commit(branch);
         var others = script.Nodes.Skip(1);
-        script.Until(() => others.All(n => n.CopiesOf(branch.Volume)[0].Ledger.LogStart > branch.Truth.Origin), "WAL is removed");
+        script.Until(() => others.All(n => n.CopiesOf(branch.Volume)[0].Ledger.Chain.LogStart > branch.Truth.Origin), "WAL is removed");
         script.Create(branch);
         writer.Die();
         script.UntilClosed();
@@ -78,7 +79,8 @@ public sealed class BranchScheduleTests
         var parent = script.Create();
         script.Commit(parent);
         static bool IsCut(IReadOnlyList<GroupCopy> copies) => copies is [var first, ..]
-            && first.Pages.Counters!.Earliest() > first.Ledger.LogStart && first.Ledger.LogStart > first.Ledger.OldestPinnable;
+            && first.Pages.Counters!.Earliest() > first.Ledger.Chain.LogStart
+            && first.Ledger.Chain.LogStart > first.Ledger.Pins.OldestPinnable;
 
         script.Until(() => script.Nodes.Any(n => IsCut(n.CopiesOf(parent.Volume))), "a trim cuts a batch");
         script.Nodes.ToList().ForEach(script.Tree.Probe);
@@ -97,7 +99,7 @@ public sealed class BranchScheduleTests
         var (older, issuer) = (script.Create(), script.Schedule.Issuer);
         script.Nodes[0].Wipe();
         script.Nodes[0].Start();
-        script.Until(() => script.Nodes.Skip(2).All(n => n.Groups[0].Ledger.Configuration!.Next.Count > 0), "the change has begun");
+        script.Until(() => script.Nodes.Skip(2).All(n => n.Groups[0].Ledger.Members.Configuration!.Next.Count > 0), "the change has begun");
         issuer.IsPaused = true;
         script.Nodes[0].Crash(power: false);
         script.Nodes[1].Crash(power: false);
@@ -209,11 +211,11 @@ public sealed class BranchScheduleTests
         script.Commit(parent).Die();
         script.Create(parent);
         Start(late, opensBranches: false);
-        script.Until(() => late.Groups[0].Ledger.Counts, "its disk is checked");
+        script.Until(() => late.Groups[0].Ledger.Members.Counts, "its disk is checked");
         foreach (var node in script.Nodes)
         {
             Assert.True(node.Branches!.TryOpen(parent.Volume));
-            node.CopiesOf(parent.Volume)[0].Ledger.Grant(epoch: 100, "a compute that dies now");
+            node.CopiesOf(parent.Volume)[0].Ledger.Epochs.Grant(epoch: 100, "a compute that dies now");
         }
 
         script.Delete(parent);
@@ -229,22 +231,22 @@ public sealed class BranchScheduleTests
         var (branch, node) = (script.Create(), script.Nodes[0]);
         script.Commit(branch);
         var (root, copy) = (node.Groups[0], node.CopiesOf(branch.Volume)[0]);
-        var (first, second) = (root.Ledger.Configuration!, root.Ledger.Configuration!.Clone());
+        var (first, second) = (root.Ledger.Members.Configuration!, root.Ledger.Members.Configuration!.Clone());
         second.Generation = 2;
         var forged = second.WithAddresses(_ => "http://nowhere");
         copy.Configure(forged);
         script.Schedule.RunFor(1);
-        Assert.Equal((first, first), (root.Ledger.Configuration, copy.Ledger.Configuration));
+        Assert.Equal((first, first), (root.Ledger.Members.Configuration, copy.Ledger.Members.Configuration));
 
         root.Configure(second);
-        Assert.Equal(new Vote { Disk = root.Ledger.DiskId, Generation = 2 }, copy.Ledger.Vote);
-        Assert.Throws<GenerationRefusedException>(() => copy.Ledger.Grant(epoch: 100, "late", generation: 1));
+        Assert.Equal(new Vote { Disk = root.Ledger.Members.DiskId, Generation = 2 }, copy.Ledger.Members.Vote);
+        Assert.Throws<GenerationRefusedException>(() => copy.Ledger.Epochs.Grant(epoch: 100, "late", generation: 1));
 
-        root.Ledger.Quarantine("its disk lies");
-        Assert.False(copy.Ledger.Counts);
+        root.Ledger.Members.Quarantine("its disk lies");
+        Assert.False(copy.Ledger.Members.Counts);
         Assert.Null(node.Branches!.Members.Answer(new BranchStatesRequest { Segment = new SegmentId() }).Vote);
-        root.Ledger.Quarantine(null);
-        Assert.True(copy.Ledger.Counts);
+        root.Ledger.Members.Quarantine(null);
+        Assert.True(copy.Ledger.Members.Counts);
     });
 
     [Fact]

@@ -77,10 +77,10 @@ public sealed class ScriptedScheduleTests
         // The next writer knows the configured addresses, and has greeted the others before the issuer tells them the new one.
         Open(schedule);
         schedule.RunFor(2);
-        Assert.DoesNotContain(moved.Groups, group => group.Ledger.HasWriter);
+        Assert.DoesNotContain(moved.Groups, group => group.Ledger.Appends.HasWriter);
         schedule.Issuer.IsPaused = false;
         Assert.True(
-            schedule.RunUntil(() => moved.Groups.All(group => group.Ledger.HasWriter), seconds: 10),
+            schedule.RunUntil(() => moved.Groups.All(group => group.Ledger.Appends.HasWriter), seconds: 10),
             schedule.Violation ?? "the moved copy gets no WAL");
     });
 
@@ -152,7 +152,7 @@ public sealed class ScriptedScheduleTests
     public void Commits_and_recoveries_need_no_issuer_during_a_change() => Run(copies: 3, groups: 2, seeds: 3, (schedule, old) =>
     {
         schedule.StartSuccessor(copy: 0);
-        Assert.True(schedule.RunUntil(() => schedule.Nodes[1].Groups[0].Ledger.Generation == 2, seconds: 10), schedule.Violation);
+        Assert.True(schedule.RunUntil(() => schedule.Nodes[1].Groups[0].Ledger.Members.Generation == 2, seconds: 10), schedule.Violation);
         schedule.Network.CutOff(Issuer.Number, true);
         schedule.Issuer.IsPaused = true;
         old.Die();

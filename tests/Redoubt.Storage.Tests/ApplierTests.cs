@@ -20,7 +20,7 @@ public sealed class ApplierTests
         using var applier = test.OpenApplier();
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200));
-        test.Ledger.Hear(writer, Begin + 100, Begin + 100, 0);
+        test.Ledger.Appends.Hear(writer, Begin + 100, Begin + 100, 0);
         using var go = new ManualResetEventSlim();
         using var held = new ManualResetEventSlim();
         var applying = Task.Factory.StartNew(() =>
@@ -52,7 +52,7 @@ public sealed class ApplierTests
         using var applier = test.OpenApplier();
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200));
-        test.Ledger.Hear(writer, Begin + 200, Begin + 200, 0);
+        test.Ledger.Appends.Hear(writer, Begin + 200, Begin + 200, 0);
         var session = new AppendSession(1);
         var clock = Stopwatch.StartNew();
         applier.AwaitLag(session, lag: 50, atMostMs: 200);
@@ -60,7 +60,7 @@ public sealed class ApplierTests
 
         // These are no records of PostgreSQL's.
         applier.ApplySome();
-        Assert.NotNull(test.Ledger.ApplyFailure);
+        Assert.NotNull(test.Ledger.Store.ApplyFailure);
         await Wait.ForAsync("the writer to go on", Task.Run(() => applier.AwaitLag(session, lag: 50, atMostMs: int.MaxValue)));
     }
 
@@ -71,15 +71,15 @@ public sealed class ApplierTests
         using var applier = test.OpenApplier();
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200));
-        test.Ledger.Hear(writer, Begin + 200, Begin + 200, 0);
+        test.Ledger.Appends.Hear(writer, Begin + 200, Begin + 200, 0);
         using var stop = new CancellationTokenSource();
         var reading = applier.WaitAsync(Begin + 200, stop.Token);
         Assert.False(applier.ApplySome(inBackground: true));
-        Assert.Null(test.Ledger.ApplyFailure);
+        Assert.Null(test.Ledger.Store.ApplyFailure);
 
         // These are no records of PostgreSQL's, but it is tried.
         applier.ApplySome();
-        Assert.NotNull(test.Ledger.ApplyFailure);
+        Assert.NotNull(test.Ledger.Store.ApplyFailure);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
     }
@@ -89,17 +89,17 @@ public sealed class ApplierTests
     {
         using var test = new TestLedger();
         using var applier = test.OpenApplier();
-        int before = test.Ledger.StoreGeneration;
-        test.Ledger.PublishApplied(before, 50, 50);
-        Assert.Equal(50UL, test.Ledger.Applied);
-        test.Ledger.BeginNewStore();
-        test.Ledger.PublishApplied(before, 70, 70);
-        Assert.Equal(0UL, test.Ledger.Applied);
+        int before = test.Ledger.Store.Generation;
+        test.Ledger.Store.PublishApplied(before, 50, 50);
+        Assert.Equal(50UL, test.Ledger.Store.Applied);
+        test.Ledger.Store.BeginNewStore();
+        test.Ledger.Store.PublishApplied(before, 70, 70);
+        Assert.Equal(0UL, test.Ledger.Store.Applied);
 
         // The applier's next turn is on the new store.
         applier.ApplySome();
-        test.Ledger.PublishApplied(test.Ledger.StoreGeneration, 10, 10);
-        Assert.Equal(10UL, test.Ledger.Applied);
+        test.Ledger.Store.PublishApplied(test.Ledger.Store.Generation, 10, 10);
+        Assert.Equal(10UL, test.Ledger.Store.Applied);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class ApplierTests
             partial.Flush();
         }
 
-        test.Ledger.BeginNewStore();
+        test.Ledger.Store.BeginNewStore();
         using (var lease = test.Slot.Acquire())
         {
             using var rows = lease.Store.NewIterator();
@@ -120,7 +120,7 @@ public sealed class ApplierTests
             Assert.False(rows.Valid());
         }
 
-        test.Ledger.TakeRebuilt(100, []);
+        test.Ledger.Store.TakeRebuilt(100, []);
         using (var lease = test.Slot.Acquire())
         {
             using var rows = lease.Store.NewIterator();
@@ -128,8 +128,8 @@ public sealed class ApplierTests
             Assert.True(rows.Valid());
         }
 
-        Assert.Equal((100UL, 100UL), (test.Ledger.Scl, test.Ledger.Applied));
-        Assert.Equal(100UL, test.Ledger.LogStart);
+        Assert.Equal((100UL, 100UL), (test.Ledger.Scl, test.Ledger.Store.Applied));
+        Assert.Equal(100UL, test.Ledger.Chain.LogStart);
     }
 
     /// <summary>Holds the apply of the thread that asks for it, where it has taken its lock.</summary>

@@ -30,7 +30,7 @@ public sealed class FailedWriteTests
         {
             test.Crash();
             Assert.Equal((0, Begin + 300), (test.DamageFound, test.Ledger.Scl));
-            Assert.True(test.Ledger.Counts);
+            Assert.True(test.Ledger.Members.Counts);
         }
     }
 
@@ -49,8 +49,8 @@ public sealed class FailedWriteTests
         test.Crash(() => test.Spoil(last.At, -LogEnvelope.Length, 0xFF));
         Assert.Equal(last.From, test.Ledger.Scl);
         Assert.Equal(1, test.DamageFound);
-        Assert.False(test.Ledger.Counts);
-        Assert.Equal(PeerNeed.LogAtOnce, test.Ledger.Need());
+        Assert.False(test.Ledger.Members.Counts);
+        Assert.Equal(PeerNeed.LogAtOnce, test.Ledger.Status.Need());
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class FailedWriteTests
         test.Ledger.MarkLog(TimeSpan.Zero);
         test.Crash(() => test.Spoil(last.At, last.At.Length - 1, 0xFF));
         Assert.Equal(Begin + 100, test.Ledger.Scl);
-        Assert.False(test.Ledger.Counts);
+        Assert.False(test.Ledger.Members.Counts);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class FailedWriteTests
             waits.Add(Task.Run(() => test.Append(stream, frame), TestContext.Current.CancellationToken));
             await Wait.UntilAsync("the write to fail", () => disk.Failures > failures);
             streams.Add(new TestLedger.Writer(1));
-            test.Ledger.Enter(streams[^1]);
+            test.Ledger.Appends.Enter(streams[^1]);
             await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync("the replaced stream to give up", waits[^1]));
         }
 

@@ -11,14 +11,14 @@ public sealed class LedgerLeaseTests
     {
         using var test = new TestLedger();
         test.OpenWriter(1);
-        var (ledger, vote) = (test.Ledger, test.Ledger.Vote!);
-        Assert.Equal((vote, null), (ledger.ConfirmEpoch(1), ledger.ConfirmEpoch(2)));
-        ledger.Grant(2, "test");
-        Assert.Equal((null, null), (ledger.ConfirmEpoch(1), ledger.ConfirmEpoch(2)));
-        ledger.Truncate(new TruncationPoint(2, 0, 0), []);
-        Assert.Equal((null, vote), (ledger.ConfirmEpoch(1), ledger.ConfirmEpoch(2)));
-        ledger.Quarantine("its disk returns corrupt data");
-        Assert.Null(ledger.ConfirmEpoch(2));
+        var (ledger, vote) = (test.Ledger, test.Ledger.Members.Vote!);
+        Assert.Equal((vote, null), (ledger.Epochs.ConfirmEpoch(1), ledger.Epochs.ConfirmEpoch(2)));
+        ledger.Epochs.Grant(2, "test");
+        Assert.Equal((null, null), (ledger.Epochs.ConfirmEpoch(1), ledger.Epochs.ConfirmEpoch(2)));
+        ledger.Epochs.Truncate(new TruncationPoint(2, 0, 0), []);
+        Assert.Equal((null, vote), (ledger.Epochs.ConfirmEpoch(1), ledger.Epochs.ConfirmEpoch(2)));
+        ledger.Members.Quarantine("its disk returns corrupt data");
+        Assert.Null(ledger.Epochs.ConfirmEpoch(2));
     }
 
     [Fact]
@@ -46,9 +46,9 @@ public sealed class LedgerLeaseTests
         var joint = test.Configuration.Joint(1, "new");
         var stall = new Stall();
         disk.Syncing = stall.Hold;
-        var meanwhile = await stall.AskAsync(() => test.Ledger.Configure(joint), () => test.Ledger.ConfirmEpoch(1));
+        var meanwhile = await stall.AskAsync(() => test.Ledger.Members.Configure(joint), () => test.Ledger.Epochs.ConfirmEpoch(1));
         Assert.Equal(test.Configuration.Generation, meanwhile?.Generation);
-        Assert.Equal(joint.Generation, test.Ledger.ConfirmEpoch(1)?.Generation);
+        Assert.Equal(joint.Generation, test.Ledger.Epochs.ConfirmEpoch(1)?.Generation);
     }
 
     [Fact]

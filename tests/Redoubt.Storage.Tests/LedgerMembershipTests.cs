@@ -16,25 +16,25 @@ public sealed class LedgerMembershipTests
     public void A_disk_joins_anew_for_each_joint_configuration_and_votes_no_more_once_it_is_left_out()
     {
         using var test = new TestLedger(isNew: false);
-        test.Ledger.Learn([new Truncation { Epoch = 1 }], "a peer");
+        test.Ledger.Epochs.Learn([new Truncation { Epoch = 1 }], "a peer");
         test.Append(null, test.Frame(1, 0, Begin + 100));
-        test.Ledger.LearnedPins(2);
-        Assert.True(test.Ledger.Join(2, 1, [(Begin + 100, 1)]));
+        test.Ledger.Joins.LearnedPins(2);
+        Assert.True(test.Ledger.Joins.Join(2, 1, [(Begin + 100, 1)]));
 
         var givenUp = test.Configuration.GivenUp();
-        test.Ledger.Configure(givenUp);
+        test.Ledger.Members.Configure(givenUp);
         test.Restart();
-        Assert.Equal((3UL, null), (test.Ledger.Generation, test.Ledger.Vote));
-        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Grant(2, "test"));
-        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Enter(new TestLedger.Writer(1)));
+        Assert.Equal((3UL, null), (test.Ledger.Members.Generation, test.Ledger.Members.Vote));
+        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Epochs.Grant(2, "test"));
+        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Appends.Enter(new TestLedger.Writer(1)));
 
         // What it heard under generation 2 is out of date under generation 4.
-        test.Ledger.Configure(givenUp.Joint(0, test.Ledger.DiskId));
-        test.Ledger.LearnedPins(2);
-        Assert.False(test.Ledger.Join(2, 1, [(Begin + 100, 1)]));
-        Assert.False(test.Ledger.Join(4, 1, [(Begin + 100, 1)]));
-        test.Ledger.LearnedPins(4);
-        Assert.True(test.Ledger.IsJoined());
+        test.Ledger.Members.Configure(givenUp.Joint(0, test.Ledger.Members.DiskId));
+        test.Ledger.Joins.LearnedPins(2);
+        Assert.False(test.Ledger.Joins.Join(2, 1, [(Begin + 100, 1)]));
+        Assert.False(test.Ledger.Joins.Join(4, 1, [(Begin + 100, 1)]));
+        test.Ledger.Joins.LearnedPins(4);
+        Assert.True(test.Ledger.Joins.IsJoined());
     }
 
     [Fact]
@@ -42,19 +42,19 @@ public sealed class LedgerMembershipTests
     {
         using var test = new TestLedger();
         test.OpenWriter(1);
-        var greeted = test.Ledger.Vote!;
+        var greeted = test.Ledger.Members.Vote!;
         var writer = new TestLedger.Writer(1);
-        test.Ledger.Enter(writer, greeted);
+        test.Ledger.Appends.Enter(writer, greeted);
         var joint = test.Configuration.Joint(1, "new");
-        test.Ledger.Configure(joint);
-        test.Ledger.Configure(test.Configuration);
+        test.Ledger.Members.Configure(joint);
+        test.Ledger.Members.Configure(test.Configuration);
 
         Assert.IsType<GenerationRefusedException>(writer.Failure);
-        Assert.Throws<GenerationRefusedException>(() => test.Ledger.Enter(new TestLedger.Writer(1), greeted));
-        Assert.Throws<GenerationRefusedException>(() => test.Ledger.Enter(new TestLedger.Writer(1), joint.VoteOf("d1")));
-        Assert.Throws<GenerationRefusedException>(() => test.Ledger.Grant(2, "test", greeted.Generation));
-        Assert.Throws<GenerationRefusedException>(() => test.Ledger.Truncate(new TruncationPoint(2, 0, 0), [], greeted.Generation));
-        Assert.Equal(2UL, test.Ledger.Grant(2, "test", joint.Generation).Epoch);
+        Assert.Throws<GenerationRefusedException>(() => test.Ledger.Appends.Enter(new TestLedger.Writer(1), greeted));
+        Assert.Throws<GenerationRefusedException>(() => test.Ledger.Appends.Enter(new TestLedger.Writer(1), joint.VoteOf("d1")));
+        Assert.Throws<GenerationRefusedException>(() => test.Ledger.Epochs.Grant(2, "test", greeted.Generation));
+        Assert.Throws<GenerationRefusedException>(() => test.Ledger.Epochs.Truncate(new TruncationPoint(2, 0, 0), [], greeted.Generation));
+        Assert.Equal(2UL, test.Ledger.Epochs.Grant(2, "test", joint.Generation).Epoch);
     }
 
     [Fact]
@@ -64,8 +64,8 @@ public sealed class LedgerMembershipTests
         using var test = new TestLedger();
         test.OpenWriter(1);
         var writer = new TestLedger.Writer(1);
-        test.Ledger.Enter(writer, test.Ledger.Vote);
-        test.Ledger.Configure(test.Configuration.WithAddresses(member => member.Copy == 1 ? Address : ""));
+        test.Ledger.Appends.Enter(writer, test.Ledger.Members.Vote);
+        test.Ledger.Members.Configure(test.Configuration.WithAddresses(member => member.Copy == 1 ? Address : ""));
         Assert.Equal((false, Address), (writer.HasFailed, test.Ledger.State().Configuration.Members[1].Address));
     }
 
@@ -75,10 +75,10 @@ public sealed class LedgerMembershipTests
         using var test = new TestLedger();
         var tail = test.Configuration.Joint(1, "new");
         tail.Next[1].Role = MemberRole.LogOnly;
-        Assert.Throws<ArgumentException>(() => test.Ledger.Configure(tail));
-        Assert.Throws<ArgumentException>(() => test.Ledger.Configure(test.Configuration.Joint(1, "d2")));
-        Assert.Throws<ArgumentException>(() => test.Ledger.Configure(new VolumeConfiguration { Generation = 99 }));
-        Assert.Equal(test.Configuration, test.Ledger.Configuration);
+        Assert.Throws<ArgumentException>(() => test.Ledger.Members.Configure(tail));
+        Assert.Throws<ArgumentException>(() => test.Ledger.Members.Configure(test.Configuration.Joint(1, "d2")));
+        Assert.Throws<ArgumentException>(() => test.Ledger.Members.Configure(new VolumeConfiguration { Generation = 99 }));
+        Assert.Equal(test.Configuration, test.Ledger.Members.Configuration);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class LedgerMembershipTests
         using var test = new TestLedger();
         var member = test.Ledger.State();
         Assert.Equal(member.Members[0].Epoch, member.Place);
-        test.Ledger.Configure(test.Configuration.Joint(0, "new"));
+        test.Ledger.Members.Configure(test.Configuration.Joint(0, "new"));
         var leaving = test.Ledger.State();
         Assert.True(leaving.Place < leaving.Members[0].Epoch);
         Assert.True(leaving.Members[1].Epoch > member.Members[1].Epoch && leaving.Membership != member.Membership);
@@ -111,12 +111,12 @@ public sealed class LedgerMembershipTests
         string file = Path.Combine(test.Folder, SegmentFile.FileName);
         test.Restart(() => File.WriteAllText(file, $"redoubt-segment 5 {Crc32C.Compute(Encoding.UTF8.GetBytes(json)):x8}\n{json}"));
 
-        string id = test.Ledger.DiskId;
+        string id = test.Ledger.Members.DiskId;
         var state = test.Ledger.State();
-        Assert.Equal(member is not null, test.Ledger.Counts);
+        Assert.Equal(member is not null, test.Ledger.Members.Counts);
         Assert.Equal(member is not null, state.Place >= (state.Members.SingleOrDefault()?.Epoch ?? 0)); // as the release's compute decides
         Assert.Equal(member, id == placeId || id == ConfigurationRules.FirstDisk(0) ? id : null);
         test.Restart();
-        Assert.Equal(id, test.Ledger.DiskId);
+        Assert.Equal(id, test.Ledger.Members.DiskId);
     }
 }

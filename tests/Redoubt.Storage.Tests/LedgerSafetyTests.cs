@@ -22,8 +22,8 @@ public sealed class LedgerSafetyTests
     public void A_disk_that_has_not_joined_takes_no_stream_whatever_epoch_it_has_learned()
     {
         using var test = new TestLedger(isNew: false);
-        test.Ledger.Learn([new Truncation { Epoch = 1 }], "a peer");
-        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Enter(new TestLedger.Writer(1)));
+        test.Ledger.Epochs.Learn([new Truncation { Epoch = 1 }], "a peer");
+        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Appends.Enter(new TestLedger.Writer(1)));
     }
 
     [Theory]
@@ -34,12 +34,12 @@ public sealed class LedgerSafetyTests
         using var test = new TestLedger();
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200));
-        test.Ledger.Hear(writer, Begin + 200, Begin + 200, 0);
+        test.Ledger.Appends.Hear(writer, Begin + 200, Begin + 200, 0);
         TruncationPoint[] history = [new(1, 0, 0), new(2, Begin + 100, Begin + 100), new(3, Begin + 300, Begin + 300)];
         Truncation[] told = [.. history.Select(p => new Truncation { Epoch = p.Epoch, Above = p.Above, GroupEnd = p.GroupEnd })];
         Action tell = isFromPeer
-            ? () => test.Ledger.Learn(told, "a peer")
-            : () => test.Ledger.Truncate(history[^1], history[..^1]);
+            ? () => test.Ledger.Epochs.Learn(told, "a peer")
+            : () => test.Ledger.Epochs.Truncate(history[^1], history[..^1]);
         Assert.Throws<ChainException>(tell);
         Assert.Equal(Begin + 200, test.Ledger.Scl);
     }
@@ -50,17 +50,17 @@ public sealed class LedgerSafetyTests
         var disk = new FaultyDisk();
         using var test = new TestLedger(disk: disk);
         test.Append(test.OpenWriter(1), test.Frame(1, 0, 16));
-        int generation = test.Ledger.StoreGeneration;
-        test.Ledger.PublishApplied(generation, 16, 16);
-        test.Ledger.Grant(2, "test");
+        int generation = test.Ledger.Store.Generation;
+        test.Ledger.Store.PublishApplied(generation, 16, 16);
+        test.Ledger.Epochs.Grant(2, "test");
 
         // Only the first write of the segment file gets through.
         disk.Syncing = folder => disk.Failure = folder == test.Folder ? "the process dies" : disk.Failure;
-        _ = Record.Exception(() => test.Ledger.Truncate(new TruncationPoint(2, 0, 0), [new TruncationPoint(1, 0, 0)]));
+        _ = Record.Exception(() => test.Ledger.Epochs.Truncate(new TruncationPoint(2, 0, 0), [new TruncationPoint(1, 0, 0)]));
         (disk.Syncing, disk.Failure) = (null, null);
         test.Restart();
-        Assert.True(test.Ledger.IsSettled);
-        Assert.NotEqual(generation, test.Ledger.StoreGeneration);
+        Assert.True(test.Ledger.Epochs.IsSettled);
+        Assert.NotEqual(generation, test.Ledger.Store.Generation);
     }
 
     [Fact]

@@ -46,11 +46,11 @@ public sealed class LedgerTests
         using var test = new TestLedger();
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200));
-        test.Ledger.Hear(writer, Begin + 100, Begin + 100, 0);
-        test.Ledger.BeginRead(1, Begin + 200, Begin + 200);
+        test.Ledger.Appends.Hear(writer, Begin + 100, Begin + 100, 0);
+        test.Ledger.Horizon.BeginRead(1, Begin + 200, Begin + 200);
         Assert.Equal(Begin + 100, test.Ledger.Positions().Vdl);
-        Assert.Equal(Begin + 100, test.Ledger.ApplyLag);
-        test.Ledger.EndRead(Begin + 200);
+        Assert.Equal(Begin + 100, test.Ledger.Store.ApplyLag);
+        test.Ledger.Horizon.EndRead(Begin + 200);
     }
 
     [Fact]
@@ -62,19 +62,19 @@ public sealed class LedgerTests
         byte[] frame = test.Frame(1, Begin + 100, Begin + 200);
         var last = test.Append(writer, frame);
         test.Ledger.MarkLog(TimeSpan.Zero);
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
         test.Crash(() => test.Spoil(last.At, frame.Length - 1, 0xFF));
         Assert.Equal(Begin + 100, test.Ledger.Scl);
-        Assert.False(test.Ledger.Counts);
+        Assert.False(test.Ledger.Members.Counts);
         Assert.False(test.Ledger.State().Joined);
-        Assert.Equal(PeerNeed.LogAtOnce, test.Ledger.Need());
-        Assert.Empty(test.Ledger.TakeRepaired());
+        Assert.Equal(PeerNeed.LogAtOnce, test.Ledger.Status.Need());
+        Assert.Empty(test.Ledger.Damage.TakeRepaired());
 
         test.Append(null, frame);
-        Assert.True(test.Ledger.Counts);
-        Assert.Single(test.Ledger.TakeRepaired());
+        Assert.True(test.Ledger.Members.Counts);
+        Assert.Single(test.Ledger.Damage.TakeRepaired());
         test.Restart();
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
         Assert.Equal(Begin + 200, test.Ledger.Scl);
     }
 
@@ -89,8 +89,8 @@ public sealed class LedgerTests
         var last = test.Append(writer, frame);
         test.Crash(() => test.Spoil(last.At, 0, new byte[frame.Length]));
         Assert.Equal(Begin + 100, test.Ledger.Scl);
-        Assert.True(test.Ledger.Counts);
-        Assert.Equal(PeerNeed.None, test.Ledger.Need());
+        Assert.True(test.Ledger.Members.Counts);
+        Assert.Equal(PeerNeed.None, test.Ledger.Status.Need());
     }
 
     [Fact]
@@ -103,11 +103,11 @@ public sealed class LedgerTests
         test.Append(writer, test.Frame(1, Begin + 200, Begin + 300));
         test.Crash(() => test.Spoil(middle.At, middle.At.Length - 1, 0xFF));
         Assert.Equal(Begin + 100, test.Ledger.Scl);
-        Assert.False(test.Ledger.Counts);
-        test.Ledger.Learn([new() { Epoch = 1 }, new() { Epoch = 2, Above = Begin + 100, GroupEnd = Begin + 100 }], "a peer");
-        Assert.True(test.Ledger.Counts);
+        Assert.False(test.Ledger.Members.Counts);
+        test.Ledger.Epochs.Learn([new() { Epoch = 1 }, new() { Epoch = 2, Above = Begin + 100, GroupEnd = Begin + 100 }], "a peer");
+        Assert.True(test.Ledger.Members.Counts);
         test.Restart();
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
     }
 
     [Fact]
@@ -118,10 +118,10 @@ public sealed class LedgerTests
         test.Append(writer, test.Frame(1, 0, Begin + 100));
         byte[] frame = test.Frame(1, Begin + 100, Begin + 200);
         test.Append(writer, frame);
-        test.Ledger.FoundBadFrame(test.Ledger.RunsBetween(Begin + 100, ulong.MaxValue)[0]);
-        Assert.False(test.Ledger.Counts);
+        test.Ledger.Damage.FoundBadFrame(test.Ledger.Chain.RunsBetween(Begin + 100, ulong.MaxValue)[0]);
+        Assert.False(test.Ledger.Members.Counts);
         test.Append(null, frame);
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
     }
 
     [Fact]
@@ -131,10 +131,10 @@ public sealed class LedgerTests
         test.Append(test.OpenWriter(1), test.Frame(1, 0, Begin + 100, Begin + 200));
         test.Ledger.MarkLog(TimeSpan.Zero);
         test.OpenWriter(2, Begin + 100, new TruncationPoint(1, 0, 0));
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
         test.Crash();
         Assert.Equal(Begin + 100, test.Ledger.Scl);
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class LedgerTests
     public void A_copy_that_starts_as_others_have_opened_a_new_volume_takes_its_writer()
     {
         using var test = new TestLedger();
-        test.Ledger.Truncate(new TruncationPoint(1, 0, 0), []);
+        test.Ledger.Epochs.Truncate(new TruncationPoint(1, 0, 0), []);
         test.Append(null, test.Frame(1, 0, Begin + 100));
         Assert.Equal(Begin + 100, test.Ledger.Scl);
     }
@@ -176,28 +176,28 @@ public sealed class LedgerTests
     public void A_copy_that_joins_need_not_reach_log_that_a_truncation_has_cut_since()
     {
         using var test = new TestLedger(isNew: false);
-        test.Ledger.LearnedPins(2);
-        Assert.False(test.Ledger.Join(2, 2, [(Begin + 300, 1)]));
-        Assert.Null(test.Ledger.IsJoined()); // it does not know yet which log of epoch 1 counts
-        test.Ledger.Learn([new() { Epoch = 1 }], "a peer");
-        Assert.False(test.Ledger.Join(2, 2, [(Begin + 300, 1), (Begin + 100, 1)]));
-        Assert.False(test.Ledger.IsJoined());
-        test.Ledger.Learn([new() { Epoch = 1 }, new() { Epoch = 2, Above = Begin + 200, GroupEnd = Begin + 100 }], "a peer");
+        test.Ledger.Joins.LearnedPins(2);
+        Assert.False(test.Ledger.Joins.Join(2, 2, [(Begin + 300, 1)]));
+        Assert.Null(test.Ledger.Joins.IsJoined()); // it does not know yet which log of epoch 1 counts
+        test.Ledger.Epochs.Learn([new() { Epoch = 1 }], "a peer");
+        Assert.False(test.Ledger.Joins.Join(2, 2, [(Begin + 300, 1), (Begin + 100, 1)]));
+        Assert.False(test.Ledger.Joins.IsJoined());
+        test.Ledger.Epochs.Learn([new() { Epoch = 1 }, new() { Epoch = 2, Above = Begin + 200, GroupEnd = Begin + 100 }], "a peer");
         test.Append(null, test.Frame(1, 0, Begin + 100));
-        Assert.True(test.Ledger.IsJoined());
+        Assert.True(test.Ledger.Joins.IsJoined());
         test.Restart();
-        Assert.True(test.Ledger.IsJoined());
+        Assert.True(test.Ledger.Joins.IsJoined());
     }
 
     [Fact]
     public void A_copy_that_joins_need_not_reach_log_of_a_peer_that_has_not_heard_of_its_truncation()
     {
         using var test = new TestLedger(isNew: false);
-        test.Ledger.LearnedPins(2);
-        test.Ledger.Learn([new() { Epoch = 1 }, new() { Epoch = 2, Above = Begin + 200, GroupEnd = Begin + 100 }], "a peer");
-        Assert.False(test.Ledger.Join(2, 2, [(Begin + 300, 1), (Begin + 100, 2)]));
+        test.Ledger.Joins.LearnedPins(2);
+        test.Ledger.Epochs.Learn([new() { Epoch = 1 }, new() { Epoch = 2, Above = Begin + 200, GroupEnd = Begin + 100 }], "a peer");
+        Assert.False(test.Ledger.Joins.Join(2, 2, [(Begin + 300, 1), (Begin + 100, 2)]));
         test.Append(null, test.Frame(1, 0, Begin + 100));
-        Assert.True(test.Ledger.IsJoined());
+        Assert.True(test.Ledger.Joins.IsJoined());
     }
 
     [Fact]
@@ -207,23 +207,23 @@ public sealed class LedgerTests
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, 8, 16, 24, 32));
         SnapshotPin Pin(string name, ulong at) => new() { Id = name, Name = name, At = at, GroupEnd = at, CreatedUnixMs = 0 };
-        var (lost, kept, later) = (test.Ledger.Put(1, Pin("lost", 16)), test.Ledger.Put(1, Pin("kept", 16)), test.Ledger.Put(1, Pin("later", 32)));
+        var (lost, kept, later) = (test.Ledger.Pins.Put(1, Pin("lost", 16)), test.Ledger.Pins.Put(1, Pin("kept", 16)), test.Ledger.Pins.Put(1, Pin("later", 32)));
         Assert.Equal((8UL, true), (lost.RecordStart, lost.IsHeld));
-        var read = test.Ledger.BeginPinnedRead("lost");
-        test.Ledger.RequireHeld(read);
+        var read = test.Ledger.Horizon.BeginPinnedRead("lost");
+        test.Ledger.Horizon.RequireHeld(read);
 
         // Another copy's store takes the place of its own, in the middle of the read.
         test.Slot.OpenRebuild().Dispose();
-        test.Ledger.TakeRebuilt(24, [kept, lost with { IsHeld = false }]);
-        Assert.Throws<HorizonException>(() => test.Ledger.RequireHeld(read));
-        Assert.Throws<HorizonException>(() => test.Ledger.BeginPinnedRead("lost"));
-        test.Ledger.RequireHeld(test.Ledger.BeginPinnedRead("kept"));
-        test.Ledger.RequireHeld(test.Ledger.BeginPinnedRead("later"));
+        test.Ledger.Store.TakeRebuilt(24, [kept, lost with { IsHeld = false }]);
+        Assert.Throws<HorizonException>(() => test.Ledger.Horizon.RequireHeld(read));
+        Assert.Throws<HorizonException>(() => test.Ledger.Horizon.BeginPinnedRead("lost"));
+        test.Ledger.Horizon.RequireHeld(test.Ledger.Horizon.BeginPinnedRead("kept"));
+        test.Ledger.Horizon.RequireHeld(test.Ledger.Horizon.BeginPinnedRead("later"));
 
         // Nor does it take one that only a store with older versions could serve, and what it knows outlives it.
-        Assert.Throws<HorizonException>(() => test.Ledger.Put(1, Pin("old", 8)));
+        Assert.Throws<HorizonException>(() => test.Ledger.Pins.Put(1, Pin("old", 8)));
         test.Restart();
-        Assert.Equal(["kept", "later"], test.Ledger.Pins.Where(p => p.Holds()).Select(p => p.Name).Order());
+        Assert.Equal(["kept", "later"], test.Ledger.Pins.All.Where(p => p.Holds()).Select(p => p.Name).Order());
     }
 
     [Fact]
@@ -232,13 +232,13 @@ public sealed class LedgerTests
         using var test = new TestLedger();
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, 8, 16, 24));
-        test.Ledger.Merge([], floor: 16);
+        test.Ledger.Pins.Merge([], floor: 16);
         SnapshotPin Pin(ulong at) => new() { Id = $"{at}", Name = $"{at}", At = at, GroupEnd = at, CreatedUnixMs = 0 };
-        Assert.Throws<HorizonException>(() => test.Ledger.Put(1, Pin(8)));
-        Assert.True(test.Ledger.Put(1, Pin(16)).IsHeld);
-        Assert.Throws<EpochRefusedException>(() => test.Ledger.Put(0, Pin(24)));
-        test.Ledger.Grant(2, "newer");
-        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Put(2, Pin(24)));
+        Assert.Throws<HorizonException>(() => test.Ledger.Pins.Put(1, Pin(8)));
+        Assert.True(test.Ledger.Pins.Put(1, Pin(16)).IsHeld);
+        Assert.Throws<EpochRefusedException>(() => test.Ledger.Pins.Put(0, Pin(24)));
+        test.Ledger.Epochs.Grant(2, "newer");
+        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Pins.Put(2, Pin(24)));
     }
 
     [Fact]
@@ -255,13 +255,13 @@ public sealed class LedgerTests
             test.Append(writer, test.Frame(1, scl, scl + 100));
             acknowledged.Add(scl + 100);
         });
-        var pin = test.Ledger.Put(1, new SnapshotPin { Id = "one", Name = "one", At = Begin + 100, GroupEnd = Begin + 100, CreatedUnixMs = 0 });
-        test.Ledger.Merge([pin.Deleted(long.MaxValue)]);
+        var pin = test.Ledger.Pins.Put(1, new SnapshotPin { Id = "one", Name = "one", At = Begin + 100, GroupEnd = Begin + 100, CreatedUnixMs = 0 });
+        test.Ledger.Pins.Merge([pin.Deleted(long.MaxValue)]);
         Assert.Equal([Begin + 200, Begin + 300], acknowledged);
         Assert.Equal(Begin + 300, test.Ledger.Scl);
         disk.Syncing = null;
         test.Restart();
-        Assert.False(Assert.Single(test.Ledger.Pins).IsInForce());
+        Assert.False(Assert.Single(test.Ledger.Pins.All).IsInForce());
     }
 
     [Fact]
@@ -271,16 +271,16 @@ public sealed class LedgerTests
         using var test = new TestLedger(copies: 1, disk: disk);
         var writer = FillTwoFiles(test);
         ulong horizon = test.Ledger.Scl;
-        test.Ledger.Hear(writer, horizon, horizon, horizon);
-        test.Ledger.PublishApplied(test.Ledger.StoreGeneration, horizon, horizon);
+        test.Ledger.Appends.Hear(writer, horizon, horizon, horizon);
+        test.Ledger.Store.PublishApplied(test.Ledger.Store.Generation, horizon, horizon);
         Meanwhile(disk, test, () =>
         {
             test.Append(writer, test.Frame(1, test.Ledger.Scl, test.Ledger.Scl + 100));
-            test.Ledger.BeginRead(1, horizon, horizon);
-            Assert.Throws<HorizonException>(() => test.Ledger.BeginRead(1, horizon - 100, horizon - 100));
+            test.Ledger.Horizon.BeginRead(1, horizon, horizon);
+            Assert.Throws<HorizonException>(() => test.Ledger.Horizon.BeginRead(1, horizon - 100, horizon - 100));
         });
-        test.Ledger.PersistHorizon();
-        Assert.NotNull(test.Ledger.BeginLogBehind(test.Ledger.Log.Finished(), horizon, _ => 0));
+        test.Ledger.Horizon.PersistHorizon();
+        Assert.NotNull(test.Ledger.Trimming.BeginLogBehind(test.Ledger.Log.Finished(), horizon, _ => 0));
         Assert.Equal((horizon, horizon + 200), (test.Ledger.Positions().Horizon, test.Ledger.Scl));
     }
 
@@ -291,9 +291,9 @@ public sealed class LedgerTests
         using var test = new TestLedger(disk: disk);
         FillTwoFiles(test);
         ulong end = test.Ledger.Scl;
-        Meanwhile(disk, test, () => test.Ledger.FoundBadFrame(test.Ledger.RunsBetween(0, end)[3]));
-        Assert.Null(test.Ledger.BeginLogBehind(test.Ledger.Log.Finished(), end, _ => 0));
-        Assert.Equal(0UL, test.Ledger.LogStart);
+        Meanwhile(disk, test, () => test.Ledger.Damage.FoundBadFrame(test.Ledger.Chain.RunsBetween(0, end)[3]));
+        Assert.Null(test.Ledger.Trimming.BeginLogBehind(test.Ledger.Log.Finished(), end, _ => 0));
+        Assert.Equal(0UL, test.Ledger.Chain.LogStart);
         disk.Syncing = null;
         test.Restart();
         Assert.Equal(end, test.Ledger.Scl);

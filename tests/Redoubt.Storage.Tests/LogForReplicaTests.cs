@@ -15,7 +15,7 @@ public sealed class LogForReplicaTests
         using var test = new TestLedger();
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200, Begin + 300));
-        test.Ledger.Hear(writer, Begin + 100, Begin + 100, 0);
+        test.Ledger.Appends.Hear(writer, Begin + 100, Begin + 100, 0);
 
         // The next writer may have cut this copy's log off and written something else there.
         Assert.Equal(Begin + 100, ApplyLimitAfter(epoch: 2, Begin + 300));
@@ -23,8 +23,8 @@ public sealed class LogForReplicaTests
 
         ulong ApplyLimitAfter(ulong epoch, ulong end)
         {
-            test.Ledger.Attend(new AttendRequest { Replica = "replica", DurableEpoch = epoch, DurableEnd = end });
-            test.Ledger.RunsToApply(long.MaxValue, out ulong limit);
+            test.Ledger.Replicas.Attend(new AttendRequest { Replica = "replica", DurableEpoch = epoch, DurableEnd = end });
+            test.Ledger.Store.RunsToApply(long.MaxValue, out ulong limit);
             return limit;
         }
     }
@@ -36,14 +36,14 @@ public sealed class LogForReplicaTests
         using var test = new TestLedger(disk: disk);
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200, Begin + 300));
-        test.Ledger.Hear(writer, Begin + 200, Begin + 200, 0);
+        test.Ledger.Appends.Hear(writer, Begin + 200, Begin + 200, 0);
         int readsBefore = disk.Reads;
         using var log = new LogForReplica(test.Ledger, Begin + 100);
         Assert.Equal([Begin + 200], Next());
         Assert.Equal(readsBefore, disk.Reads); // commits need the disk
 
         // The writer sends its log there at once from now on, and says at once what is durable.
-        Assert.True(test.Ledger.IsFollowed);
+        Assert.True(test.Ledger.Replicas.IsFollowed);
         test.Append(writer, test.Frame(1, Begin + 300, Begin + 400));
         Assert.Empty(Next());
 
@@ -52,11 +52,11 @@ public sealed class LogForReplicaTests
         test.Append(writer, test.Frame(2, Begin + 200, Begin + 350));
         Assert.Empty(Next());
         Assert.False(log.AwaitMore(0));
-        test.Ledger.Hear(writer, Begin + 350, Begin + 350, 0);
+        test.Ledger.Appends.Hear(writer, Begin + 350, Begin + 350, 0);
         Assert.True(log.AwaitMore(0));
         Assert.Equal([Begin + 350], Next());
         log.Dispose();
-        Assert.False(test.Ledger.IsFollowed);
+        Assert.False(test.Ledger.Replicas.IsFollowed);
 
         List<ulong> Next()
         {

@@ -34,7 +34,7 @@ public sealed class LogScrubTests
         Scrub(test);
         Scrub(test);
         Assert.Equal((6, 6), (test.DamageFound, test.DamageRepaired));
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
         test.Append(writer, test.Frame(1, Begin + 600, Begin + 700));
         test.Crash();
         Assert.Equal((0, Begin + 700), (test.DamageFound, test.Ledger.Scl));
@@ -62,7 +62,7 @@ public sealed class LogScrubTests
         Assert.Equal((4, 4), (test.DamageFound, test.DamageRepaired));
         test.Crash();
         Assert.Equal((0, end), (test.DamageFound, test.Ledger.Scl));
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
         Assert.Equal(1UL, test.Ledger.Epoch);
     }
 
@@ -80,9 +80,9 @@ public sealed class LogScrubTests
         Scrub(test);
         Assert.Equal((1, 0), (test.DamageFound, test.DamageRepaired));
         test.Crash();
-        Assert.False(test.Ledger.Counts);
+        Assert.False(test.Ledger.Members.Counts);
         test.Append(null, frame);
-        Assert.True(test.Ledger.Counts);
+        Assert.True(test.Ledger.Members.Counts);
         Assert.Equal(Begin + 300, test.Ledger.Scl);
     }
 
@@ -108,7 +108,7 @@ public sealed class LogScrubTests
         var place = default(LogPlace);
         do
         {
-            place = test.Ledger.Scrub(place, 4096).Next;
+            place = test.Ledger.Damage.Scrub(place, 4096).Next;
         }
         while (place != default);
     }

@@ -70,7 +70,7 @@ public sealed class StalePinTests
 
         var left = new SnapshotPin { Id = "", Name = "", At = writer.End, GroupEnd = writer.End, CreatedUnixMs = 0 };
         var ledgers = Enumerable.Range(0, 3).Select(i => volume.Server(i).Host.Segments[0].Core.Ledger).ToList();
-        ledgers[2].Put(1, left);
+        ledgers[2].Pins.Put(1, left);
 
         await Wait.UntilAsync("its deletion", () =>
         {

@@ -19,15 +19,15 @@ public sealed class TakeoverTests
         using var applier = new Applier(context, test.Ledger, test.Slot, () => { });
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100));
-        test.Ledger.Hear(writer, Begin + 100, Begin + 100, 0);
+        test.Ledger.Appends.Hear(writer, Begin + 100, Begin + 100, 0);
         budget.ExpectWriter();
-        applier.AwaitLag(new AppendSession(1), test.Ledger.ApplyLag - 1, atMostMs: 1);
+        applier.AwaitLag(new AppendSession(1), test.Ledger.Store.ApplyLag - 1, atMostMs: 1);
         applier.ApplySome(inBackground: true);
-        Assert.Null(test.Ledger.ApplyFailure);
+        Assert.Null(test.Ledger.Store.ApplyFailure);
 
         // This is no record of PostgreSQL's, but now it is tried.
-        applier.AwaitLag(new AppendSession(1), test.Ledger.ApplyLag / 3, atMostMs: 1);
+        applier.AwaitLag(new AppendSession(1), test.Ledger.Store.ApplyLag / 3, atMostMs: 1);
         applier.ApplySome(inBackground: true);
-        Assert.NotNull(test.Ledger.ApplyFailure);
+        Assert.NotNull(test.Ledger.Store.ApplyFailure);
     }
 }

@@ -29,9 +29,9 @@ internal sealed class TestLedger : IDisposable
         _disk = disk ?? RealDisk.Instance;
         Directory.CreateDirectory(_folder);
         Ledger = Open();
-        var joint = TestConfigurations.First(VolumeShape.ForCopies(copies)).Joint(_context.Options.Index, Ledger.DiskId);
+        var joint = TestConfigurations.First(VolumeShape.ForCopies(copies)).Joint(_context.Options.Index, Ledger.Members.DiskId);
         Configuration = isNew ? joint.Finished() : joint;
-        Ledger.Configure(Configuration);
+        Ledger.Members.Configure(Configuration);
     }
 
     /// <summary>What it was given at first: it is a member of a new volume, or else is to replace one.</summary>
@@ -54,10 +54,10 @@ internal sealed class TestLedger : IDisposable
     /// <summary>Grants an epoch, truncates nothing, and opens a writer's stream.</summary>
     public Writer OpenWriter(ulong epoch, ulong above = 0, params TruncationPoint[] earlier)
     {
-        Ledger.Grant(epoch, "test");
-        Ledger.Truncate(new TruncationPoint(epoch, above, above), earlier);
+        Ledger.Epochs.Grant(epoch, "test");
+        Ledger.Epochs.Truncate(new TruncationPoint(epoch, above, above), earlier);
         var writer = new Writer(epoch);
-        Ledger.Enter(writer);
+        Ledger.Appends.Enter(writer);
         return writer;
     }
 
@@ -133,7 +133,7 @@ internal sealed class TestLedger : IDisposable
     }
 
     /// <summary>The page store that counts.</summary>
-    public StoreSlot Slot => _slot ??= new StoreSlot(_folder, _cache, 4 << 20, () => Ledger.StoreGeneration);
+    public StoreSlot Slot => _slot ??= new StoreSlot(_folder, _cache, 4 << 20, () => Ledger.Store.Generation);
 
     /// <summary>What applies this log to pages.</summary>
     public Applier OpenApplier() => new(_context, Ledger, Slot, () => { });

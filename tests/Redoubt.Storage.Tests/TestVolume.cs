@@ -96,8 +96,8 @@ internal sealed class TestVolume : IAsyncDisposable
         await Wait.ForAsync(
             $"the layout {layout}",
             () => Task.FromResult(string.Join("; ", _servers.Select(s => s!.Host.Segments[0].Core.Ledger)
-                .Select(l => $"{l.Generation} {l.Pages.Held} {l.PartitionProblem}"))),
-            _ => _issuer.Settled.IsCompleted && _servers.All(s => !s!.Host.Segments[0].Core.Ledger.HasPartitionWork
+                .Select(l => $"{l.Members.Generation} {l.Shards.Pages.Held} {l.Shards.PartitionProblem}"))),
+            _ => _issuer.Settled.IsCompleted && _servers.All(s => !s!.Host.Segments[0].Core.Ledger.Shards.HasPartitionWork
                 && s.Host.Branches.Members.Incomplete == 0));
     }
 

@@ -14,15 +14,16 @@ public sealed class UnreadableFrameTests
         cluster.IsSilent = true;
         await cluster.WriteAsync(2);
         var ledger = cluster.Volume.Server(0).Host.Segments[0].Core.Ledger;
-        var at = ledger.RunsBetween(durable - 1, durable)[0].At;
+        var at = ledger.Chain.RunsBetween(durable - 1, durable)[0].At;
         using (var file = File.OpenHandle(ledger.Log.PathOf(at.File), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
         {
             await RandomAccess.WriteAsync(file, "damage"u8.ToArray(), at.Offset + (at.Length / 4), TestContext.Current.CancellationToken);
         }
 
-        _ = ledger.Durable();
+        _ = ledger.Chain.Durable();
 
-        await Wait.UntilAsync("the frame to be stored again", () => ledger.RunsBetween(durable - 1, durable) is [var run] && run.At != at);
-        Assert.Equal((durable, cluster.End), (ledger.Durable().GroupEnd, ledger.Scl));
+        await Wait.UntilAsync(
+            "the frame to be stored again", () => ledger.Chain.RunsBetween(durable - 1, durable) is [var run] && run.At != at);
+        Assert.Equal((durable, cluster.End), (ledger.Chain.Durable().GroupEnd, ledger.Scl));
     }
 }

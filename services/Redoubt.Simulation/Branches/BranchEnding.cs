@@ -127,7 +127,7 @@ internal sealed class BranchEnding(BranchTree tree)
                 : hasChild ? null
                 : !host.Catalog.IsGone(volume) ? "its entry"
                 : node.BranchDisk.Has(volume) ? "its folder"
-                : node.Groups.Any(g => g.Ledger.Standings?.ContainsKey(volume) == true) ? "its standing"
+                : node.Groups.Any(g => g.Ledger.Members.Standings?.ContainsKey(volume) == true) ? "its standing"
                 : HasPin(node, branch) ? "its pin in the parent"
                 : null;
             if (left is not null)
@@ -141,7 +141,7 @@ internal sealed class BranchEnding(BranchTree tree)
 
     /// <summary>A closed parent's pins are read from its files.</summary>
     private bool HasPin(StorageNode node, ModelBranch branch) => Enumerable.Range(0, _world.Shape.Groups).Any(group =>
-        (node.CopiesOf(branch.Parent).ElementAtOrDefault(group)?.Ledger.Pins
+        (node.CopiesOf(branch.Parent).ElementAtOrDefault(group)?.Ledger.Pins.All
             ?? SegmentFile.Read(node.Disk!, $"{BranchDisk.Folder}/{branch.Parent}/group-{group}")?.Pins ?? [])
         .Any(pin => pin.Id == branch.Volume && pin.IsInForce()));
 

@@ -249,7 +249,8 @@ internal sealed partial class BranchTree(World world, Truth root)
             if (node.BranchDisk.IsDamaged && IsWhole(node))
             {
                 node.BranchDisk.IsDamaged = false;
-                var standings = node.Groups.SelectMany(g => g.Ledger.Standings?.Values ?? []).Where(s => s.JoinedUnder > 0).ToList();
+                var standings = node.Groups.SelectMany(g => g.Ledger.Members.Standings?.Values ?? [])
+                    .Where(s => s.JoinedUnder > 0).ToList();
                 Probes.Reach(Goal.BranchJoinedUnopened, standings.Exists(s => s.Folder is null));
                 Probes.Reach(Goal.BranchFolderRejoined, standings.Exists(s => s.RejoinsFrom > 0));
             }
@@ -274,7 +275,8 @@ internal sealed partial class BranchTree(World world, Truth root)
     public bool IsWhole(StorageNode node) =>
         Creating == 0 && node.Branches is { Members.Incomplete: 0 } host && node.BranchDisk.Rotten.Count == 0
         && world.Issuer.Names(node) && world.Issuer.Newest!.Next.Count == 0
-        && node.Groups.All(g => g.Ledger.Counts && g.Ledger.Generation == world.Issuer.Newest.Generation && !LacksFolder(node, g))
+        && node.Groups.All(g => g.Ledger.Members.Counts && g.Ledger.Members.Generation == world.Issuer.Newest.Generation
+            && !LacksFolder(node, g))
         && _branches.TrueForAll(b => !IsNeeded(b) || host.Catalog.Find(b.Volume) is not null);
 
     private bool IsOpenAnywhere(string volume)
@@ -290,7 +292,7 @@ internal sealed partial class BranchTree(World world, Truth root)
         return false;
     }
 
-    private static bool LacksFolder(StorageNode node, GroupCopy root) => root.Ledger.Standings?.Any(
+    private static bool LacksFolder(StorageNode node, GroupCopy root) => root.Ledger.Members.Standings?.Any(
         s => s.Value.Folder is not null && !node.Branches!.Catalog.IsGone(s.Key)
             && !node.Disk!.FileExists($"{BranchDisk.Folder}/{s.Key}/group-{root.Group}/segment")) == true;
 

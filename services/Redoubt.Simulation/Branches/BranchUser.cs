@@ -137,7 +137,7 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
             if (kind == 1)
             {
                 _world.Say($"storage-{node.Index} distrusts a page store of {volume}");
-                node.BranchDisk.IsDamaged |= copies[_random.Next(copies.Count)].Ledger.SuspectStore();
+                node.BranchDisk.IsDamaged |= copies[_random.Next(copies.Count)].Ledger.Store.SuspectStore();
             }
             else if (node.FlipBit(behindMark: false, volume))
             {

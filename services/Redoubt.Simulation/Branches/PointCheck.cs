@@ -17,10 +17,10 @@ internal sealed class PointCheck(World world)
     /// <summary>The LSNs of a copy at which mistakes are likely, and one by chance. All are durable.</summary>
     public List<ulong> Edges(GroupCopy copy, Truth truth)
     {
-        ulong start = copy.Ledger.LogStart, end = Math.Min(truth.End, copy.Ledger.Positions().Vdl);
+        ulong start = copy.Ledger.Chain.LogStart, end = Math.Min(truth.End, copy.Ledger.Positions().Vdl);
         ulong first = Math.Max(start, VdlRecovery.FirstRecord), counters = copy.Pages.Counters?.Earliest() ?? 0;
         ulong any = end > first ? first + (ulong)world.Random.NextInt64((long)(end - first)) : 0;
-        ulong[] edges = [start - 1, start, start + 1, counters - 1, counters, copy.Ledger.OldestPinnable, truth.Origin, any];
+        ulong[] edges = [start - 1, start, start + 1, counters - 1, counters, copy.Ledger.Pins.OldestPinnable, truth.Origin, any];
         return [.. edges.Where(lsn => lsn > VdlRecovery.FirstRecord && lsn <= end).Distinct()];
     }
 
@@ -56,7 +56,7 @@ internal sealed class PointCheck(World world)
 
     private void Probe(GroupCopy copy, Truth truth, ulong lsn)
     {
-        ulong last = LastEnd(copy, truth, lsn), start = copy.Ledger.LogStart;
+        ulong last = LastEnd(copy, truth, lsn), start = copy.Ledger.Chain.LogStart;
         bool isRemoved = lsn < start && copy.Ledger.PinIndex.HeldAt(lsn) is null;
         if (last == 0 || isRemoved || copy.Ledger.Scl < last || copy.Pages.Applied < Math.Max(last, start))
         {

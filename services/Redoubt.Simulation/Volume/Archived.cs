@@ -182,7 +182,7 @@ internal sealed class Archived
             ulong end = _time.Now - group.Since < Beginning ? 0 : group.End;
             if (end > 0 && _copies().FirstOrDefault(c => c.Group == piece.Group && c.Ledger.State() is { Joined: true } state && state.LogStart <= end && state.Scl > end) is { } copy)
             {
-                _violated($"the archive of group {piece.Group} goes on at {piece.From:X} behind {end:X}, and a copy has the log from {copy.Ledger.LogStart:X} on");
+                _violated($"the archive of group {piece.Group} goes on at {piece.From:X} behind {end:X}, and a copy has the log from {copy.Ledger.Chain.LogStart:X} on");
             }
 
             Gaps += end == 0 ? 0 : 1;

@@ -60,7 +60,8 @@ internal sealed class BranchHost
 
     /// <summary>Which branches are open or wanted, and why, for people.</summary>
     public string Activity => string.Join("; ", _open.SelectMany(b => b.Groups)
-        .Select(g => $"{g.Ledger.Summary()} needs {g.Ledger.Need()}, has work: {g.Ledger.HasWork}, a writer: {g.Ledger.HasWriter}")
+        .Select(g => $"{g.Ledger.Status.Summary()} needs {g.Ledger.Status.Need()}, has work: {g.Ledger.Status.HasWork}, "
+            + $"a writer: {g.Ledger.Appends.HasWriter}")
         .Concat(Members.Wanted.Select(volume => $"{volume} is wanted")));
 
     /// <summary>It opens no branch by itself.</summary>
@@ -114,7 +115,7 @@ internal sealed class BranchHost
         }
 
         var rotten = _node.BranchDisk.Rotten;
-        rotten.RemoveWhere(v => Catalog.IsGone(v) || Find(v)?.Groups.All(g => !g.Ledger.HasWork && g.ScrubAll()) == true);
+        rotten.RemoveWhere(v => Catalog.IsGone(v) || Find(v)?.Groups.All(g => !g.Ledger.Status.HasWork && g.ScrubAll()) == true);
         foreach (string volume in IsPaused ? [] : Members.Wanted.Concat(rotten).ToList())
         {
             _processes.Probes.Reach(Goal.BranchOpenedInBackground, TryOpen(volume) && !rotten.Contains(volume));
@@ -124,11 +125,12 @@ internal sealed class BranchHost
         {
             if (Catalog.Find(branch.Volume) is not { IsHidden: false })
             {
-                Array.ForEach(branch.Groups, g => g.Ledger.DropWriters());
+                Array.ForEach(branch.Groups, g => g.Ledger.Appends.DropWriters());
             }
 
             bool isIdle = Catalog.IsGone(branch.Volume)
-                || (_time.Now - branch.UsedAt > Linger && !rotten.Contains(branch.Volume) && !branch.Groups.Any(g => g.Ledger.HasWork));
+                || (_time.Now - branch.UsedAt > Linger && !rotten.Contains(branch.Volume)
+                    && !branch.Groups.Any(g => g.Ledger.Status.HasWork));
             bool isRead = _open.Exists(b => b.Parent == branch.Volume) || _seeding.Exists(s => s.Entry.Parent == branch.Volume);
             if (isIdle && branch.Users == 0 && !isRead)
             {
@@ -256,7 +258,7 @@ internal sealed class BranchHost
     private void RequireParent(string volume, int group)
     {
         var parent = _node.CopiesOf(Find(volume)!.Parent)[group];
-        if (parent.Ledger.FindPin(volume) is not { IsHeld: true } pin || parent.Ledger.Applied < pin.GroupEnd)
+        if (parent.Ledger.FindPin(volume) is not { IsHeld: true } pin || parent.Ledger.Store.Applied < pin.GroupEnd)
         {
             Prompt(parent, volume);
         }
@@ -275,13 +277,13 @@ internal sealed class BranchHost
         Note(branch);
         _open.Remove(branch);
         _byVolume.Remove(branch.Volume);
-        Array.ForEach(branch.Groups, g => g.Ledger.DropWriters());
+        Array.ForEach(branch.Groups, g => g.Ledger.Appends.DropWriters());
         Array.ForEach(branch.Groups, g => g.Ledger.Dispose());
         Array.ForEach(branch.Groups, g => g.Pages.Dispose());
     }
 
     private void Note(OpenBranch branch) =>
-        Array.ForEach(branch.Groups, g => _node.BranchDisk.Note(branch.Volume, g.Group, g.Ledger.Scl, g.Ledger.TruncationEpoch));
+        Array.ForEach(branch.Groups, g => _node.BranchDisk.Note(branch.Volume, g.Group, g.Ledger.Scl, g.Ledger.Epochs.TruncationEpoch));
 
     private sealed record OpenBranch(string Volume, string Parent, GroupCopy[] Groups, CancellationTokenSource Life)
     {

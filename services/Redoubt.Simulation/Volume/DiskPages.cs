@@ -9,5 +9,5 @@ namespace Redoubt.Simulation.Volume;
 internal readonly record struct DiskPages(Partitions Held, ulong Flushed, ulong LogStart)
 {
     /// <summary>Reads the store itself, and not what the copy reports.</summary>
-    public static DiskPages Of(GroupCopy copy) => new(copy.Pages.Held, copy.Pages.Seen.Flushed, copy.Ledger.LogStart);
+    public static DiskPages Of(GroupCopy copy) => new(copy.Pages.Held, copy.Pages.Seen.Flushed, copy.Ledger.Chain.LogStart);
 }

@@ -14,7 +14,7 @@ internal static class FaultyClient
     public static void Contradict(GroupCopy copy)
     {
         ulong scl = copy.Ledger.Scl;
-        if (scl < SegmentCore.FirstRecordLsn || !copy.Ledger.IsSettled)
+        if (scl < SegmentCore.FirstRecordLsn || !copy.Ledger.Epochs.IsSettled)
         {
             return;
         }

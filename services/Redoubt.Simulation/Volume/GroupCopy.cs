@@ -120,7 +120,7 @@ internal sealed class GroupCopy
     /// <summary>A page as of a snapshot, with all checks that such a read must pass.</summary>
     public long ReadPinned(string id, int page)
     {
-        var pin = Ledger.BeginPinnedRead(id);
+        var pin = Ledger.Horizon.BeginPinnedRead(id);
         try
         {
             return Pages.Applied >= pin.GroupEnd
@@ -129,7 +129,7 @@ internal sealed class GroupCopy
         }
         finally
         {
-            Ledger.EndPinnedRead(pin.At);
+            Ledger.Horizon.EndPinnedRead(pin.At);
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class GroupCopy
     public async Task<SegmentState> OpenEpochAsync(OpenEpochRequest request, CancellationToken cancellation)
     {
         await _parts.Joining.RequireAsync(cancellation).ConfigureAwait(false);
-        return Ledger.Grant(request.Epoch, request.Writer, request.Generation);
+        return Ledger.Epochs.Grant(request.Epoch, request.Writer, request.Generation);
     }
 
     /// <summary>As <c>Segment.Configure</c>.</summary>
@@ -151,7 +151,7 @@ internal sealed class GroupCopy
     }
 
     /// <summary>As <c>Segment.Truncate</c>.</summary>
-    public SegmentState Truncate(TruncateRequest request) => Ledger.Truncate(
+    public SegmentState Truncate(TruncateRequest request) => Ledger.Epochs.Truncate(
         new TruncationPoint(request.Epoch, request.Above, request.GroupEnd),
         request.History.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)),
         request.Generation);
@@ -174,7 +174,7 @@ internal sealed class GroupCopy
     /// <summary>A page as of a read point, with all checks that a read must pass.</summary>
     public long ReadPage(ulong epoch, int page, ulong readPoint, ulong completeAt)
     {
-        Ledger.BeginRead(epoch, readPoint, completeAt);
+        Ledger.Horizon.BeginRead(epoch, readPoint, completeAt);
         try
         {
             return Pages.Applied >= completeAt
@@ -183,16 +183,16 @@ internal sealed class GroupCopy
         }
         finally
         {
-            Ledger.EndRead(readPoint);
+            Ledger.Horizon.EndRead(readPoint);
         }
     }
 
     /// <summary>What <c>Housekeeper</c> does once a second: horizon, mark, flush, and removing log.</summary>
     public void Upkeep(bool flush, bool trim, bool mark, bool waitsForArchive = true)
     {
-        (Ledger.HasWork ? (Action)Budget.Wake : Budget.BeginIdleIfDue)();
-        Ledger.PersistHorizon();
-        Ledger.KeepDiskMemory(atOnce: false);
+        (Ledger.Status.HasWork ? (Action)Budget.Wake : Budget.BeginIdleIfDue)();
+        Ledger.Horizon.PersistHorizon();
+        Ledger.Rollbacks.KeepDiskMemory(atOnce: false);
         Pages.Collect();
         if (mark)
         {
@@ -205,8 +205,8 @@ internal sealed class GroupCopy
         }
 
         var limit = _retention.Limits();
-        if (trim && Ledger.BeginLogBehind(
-            Ledger.Log.Finished(), Pages.Flushed, end => _archive is null || !waitsForArchive || end <= Ledger.Archived ? limit(end) : long.MaxValue) is var (last, begins))
+        if (trim && Ledger.Trimming.BeginLogBehind(
+            Ledger.Log.Finished(), Pages.Flushed, end => _archive is null || !waitsForArchive || end <= Ledger.Archive.Archived ? limit(end) : long.MaxValue) is var (last, begins))
         {
             Ledger.Log.RemoveUpTo(last, spares: 2);
             _logger.LogTrimmed(Group, new Lsn(begins), (long)Pages.Flushed);
@@ -214,7 +214,7 @@ internal sealed class GroupCopy
     }
 
     /// <summary>Reads some log back, as <c>Scrubber</c> does.</summary>
-    public void Scrub(long budget) => _scrubAt = Ledger.Scrub(_scrubAt, budget).Next;
+    public void Scrub(long budget) => _scrubAt = Ledger.Damage.Scrub(_scrubAt, budget).Next;
 
     /// <summary>Reads all log back.</summary>
     /// <returns>False when something was bad.</returns>
@@ -224,7 +224,7 @@ internal sealed class GroupCopy
         _scrubAt = default;
         do
         {
-            (_scrubAt, _, bool isGoodHere) = Ledger.Scrub(_scrubAt, long.MaxValue);
+            (_scrubAt, _, bool isGoodHere) = Ledger.Damage.Scrub(_scrubAt, long.MaxValue);
             isGood &= isGoodHere;
         }
         while (_scrubAt != default);
@@ -235,7 +235,7 @@ internal sealed class GroupCopy
     public IEnumerable<(ulong Start, ulong Mask, Row Row)> Records(ulong after)
     {
         var records = new List<(ulong, ulong, Row)>();
-        foreach (var run in Ledger.RunsBetween(after, ulong.MaxValue))
+        foreach (var run in Ledger.Chain.RunsBetween(after, ulong.MaxValue))
         {
             if (Ledger.Log.Read(run.At) is not { } bytes)
             {

@@ -84,7 +84,7 @@ internal sealed class LogConnection(
 
         if (node.IsUp && node.Life == _life)
         {
-            copy.Ledger.Leave(this);
+            copy.Ledger.Appends.Leave(this);
         }
 
         _broken.TrySetResult();
@@ -111,7 +111,7 @@ internal sealed class LogConnection(
                 }
 
                 _clock = BinaryPrimitives.ReadUInt64LittleEndian(message.AsSpan(28));
-                copy.Ledger.Hear(
+                copy.Ledger.Appends.Hear(
                     this,
                     BinaryPrimitives.ReadUInt64LittleEndian(message.AsSpan(4)),
                     BinaryPrimitives.ReadUInt64LittleEndian(message.AsSpan(12)),
@@ -144,7 +144,7 @@ internal sealed class LogConnection(
 
         // Before the epoch is looked at, as LogStreamAcks does.
         ulong clock = _clock;
-        var (current, scl, _, generation) = copy.Ledger.Position(this);
+        var (current, scl, _, generation) = copy.Ledger.Appends.Position(this);
         Carry(toNode: false, () => Acknowledged?.Invoke(current, scl, clock, generation));
     }
 

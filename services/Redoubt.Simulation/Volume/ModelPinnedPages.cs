@@ -47,14 +47,14 @@ internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages page
 
     private T Look<T>(string id, Func<SnapshotPin, T> look)
     {
-        var pin = ledger.BeginPinnedRead(id);
+        var pin = ledger.Horizon.BeginPinnedRead(id);
         try
         {
             return pages.Applied >= pin.GroupEnd ? look(pin) : throw new SegmentNotReadyException(NotReadyReason.NotApplied, "not applied");
         }
         finally
         {
-            ledger.EndPinnedRead(pin.At);
+            ledger.Horizon.EndPinnedRead(pin.At);
         }
     }
 }

@@ -40,7 +40,7 @@ internal sealed class PinWatch(StorageNodes processes, bool isPast)
     private static string StateOf(GroupCopy copy, string id, ulong at) => copy.Ledger.FindPin(id) switch
     {
         { IsHeld: true } => "holds the pin",
-        null when copy.Ledger.OldestPinnable <= at => "has not heard of it",
+        null when copy.Ledger.Pins.OldestPinnable <= at => "has not heard of it",
         _ => "lacks its page versions",
     };
 }

@@ -34,7 +34,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
         (_context, _disk, _copyOf) = (context, disk, copyOf);
         Parts = SegmentFactory.Open(new SegmentInputs(context, peers)
         {
-            OpenStore = ledger => new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration) { Parent = context.Parent },
+            OpenStore = ledger => new StoreSlot(context.Folder, Open, _ => { }, () => ledger.Store.Generation) { Parent = context.Parent },
             Rebuild = this,
         });
         (_ledger, _slot, _applier) = (Parts.Ledger, Parts.Slot, Parts.Applier);
@@ -46,7 +46,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     /// <summary>Null in the groups that have none.</summary>
     public CounterReads? Counters => _context.Group == 0 ? Parts.Counters : null;
 
-    public ulong Applied => _ledger.Applied;
+    public ulong Applied => _ledger.Store.Applied;
 
     public ChangeMarks Changed => _applier.Changed;
 
@@ -72,7 +72,8 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
     /// <summary>The cells of the partitions that it holds.</summary>
     public IEnumerable<int> HeldCells =>
-        Enumerable.Range(0, Writer.Pages).Where(cell => _ledger.Pages.Held.Holds(Cells.KeyOf(_context.Router, _context.Group, cell)));
+        Enumerable.Range(0, Writer.Pages)
+            .Where(cell => _ledger.Shards.Pages.Held.Holds(Cells.KeyOf(_context.Router, _context.Group, cell)));
 
     /// <summary>As the same group of a branch sees it.</summary>
     public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier);
@@ -82,7 +83,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     public void Apply()
     {
         _applier.ApplySome();
-        if (_ledger.ApplyFailure is { } failure && !_disk.IsDead)
+        if (_ledger.Store.ApplyFailure is { } failure && !_disk.IsDead)
         {
             throw new SimulationException($"{_context.Name}: {failure}");
         }
@@ -100,7 +101,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
         var damaged = new List<PageKey>();
         var store = Store;
-        _collector.Slice(store, PgVersion.Pg17, horizon, _ledger.RetainedBelow(horizon), _context.Random.Next(1, 100), damaged);
+        _collector.Slice(store, PgVersion.Pg17, horizon, _ledger.Horizon.RetainedBelow(horizon), _context.Random.Next(1, 100), damaged);
         if (damaged.Count > 0)
         {
             throw new SimulationException($"{_context.Name} cannot redo {damaged[0]}");
@@ -154,7 +155,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
         // Half of the time as if a replication slot needed the peers' older log.
         ulong logFrom = plan.LogFrom(copied.Held.Now, applied, slotsNeedLog: _context.Random.Next(2) == 0);
-        _ledger.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom);
+        _ledger.Store.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom);
     }
 
     /// <summary>Flushes, as at an orderly stop.</summary>
@@ -166,7 +167,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
     private OpenPages OnDisk()
     {
-        string folder = StoreFolders.Of(_context.Folder, _ledger.StoreGeneration);
+        string folder = StoreFolders.Of(_context.Folder, _ledger.Store.Generation);
         var store = PageStore.Open(folder, new MemoryRows(_disk, folder, isObserver: true));
         return new OpenPages(store.Held.Now, store.FlushedApplied, HasLeftovers: false);
     }

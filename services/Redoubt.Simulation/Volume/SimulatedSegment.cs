@@ -87,7 +87,7 @@ internal sealed class SimulatedSegment(
         request.Epoch,
         (g, _) =>
         {
-            g.Ledger.EndEpoch(request);
+            g.Ledger.Epochs.EndEpoch(request);
             return Task.FromResult(true);
         },
         CancellationToken.None);
@@ -110,7 +110,7 @@ internal sealed class SimulatedSegment(
 
     private SegmentState Watched(SegmentState state)
     {
-        bool isOutdated = processes.All.Any(node => node.Groups is [var other, ..] && other.Ledger.Configuration is { Next.Count: 0 } now
+        bool isOutdated = processes.All.Any(node => node.Groups is [var other, ..] && other.Ledger.Members.Configuration is { Next.Count: 0 } now
             && now.Generation > state.Membership && now.Members[Copy].Disks[group] != state.Disk);
         processes.Probes.Reach(Goal.ReplacedDiskVoted, state.Vote is not null && isOutdated);
         processes.Probes.Reach(Goal.LearnerAnswered, state is { Vote: null, Configuration: not null });

@@ -48,7 +48,7 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
                 var held = Partitions.None;
                 foreach (var copy in nodes.SelectMany(n => n.Groups).Where(c => c.Group == g))
                 {
-                    var pin = copy.Ledger.Pins.FirstOrDefault(p => p.Id == id);
+                    var pin = copy.Ledger.Pins.All.FirstOrDefault(p => p.Id == id);
                     if (pin is not { DeletedUnixMs: 0 })
                     {
                         return $"{copy.Ledger.State().Segment.Group}: a copy does not know snapshot {name} of {at:X}";
@@ -77,7 +77,7 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
             }
         }
 
-        return nodes.SelectMany(n => n.Groups).SelectMany(g => g.Ledger.Pins).FirstOrDefault(p => _deleted.Contains(p.Id) && p.IsInForce()) is { } back
+        return nodes.SelectMany(n => n.Groups).SelectMany(g => g.Ledger.Pins.All).FirstOrDefault(p => _deleted.Contains(p.Id) && p.IsInForce()) is { } back
             ? $"snapshot {back.Name} was deleted and is there"
             : null;
     }

@@ -135,7 +135,7 @@ internal sealed class StorageNode(
                 new TraceLogger($"{_name} branch {branch.Volume[..4]}", time, trace), processes.AreTight, seat, parent));
         Groups = groups;
         Branches?.Run(_life.Token);
-        trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
+        trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.Chain.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
         foreach (var group in groups)
         {
             _ = group.RunGossipAsync(_life.Token);
@@ -151,7 +151,7 @@ internal sealed class StorageNode(
         get
         {
             var peers = Enumerable.Range(0, shape.Copies).Select(PeerOf).ToArray();
-            Array.ForEach(peers, peer => peer.Follow(Groups[0].Ledger.Configuration));
+            Array.ForEach(peers, peer => peer.Follow(Groups[0].Ledger.Members.Configuration));
             return new SnapshotMaker("volume", shape, peers, time);
         }
     }
@@ -164,7 +164,7 @@ internal sealed class StorageNode(
 
     /// <summary>What its disk holds of a group: as of now, or of when it was last open.</summary>
     public (ulong Scl, ulong TruncationEpoch) Holding(int group, string volume = StorageNodes.Root) =>
-        CopiesOf(volume) is { Count: > 0 } copies ? (copies[group].Ledger.Scl, copies[group].Ledger.TruncationEpoch)
+        CopiesOf(volume) is { Count: > 0 } copies ? (copies[group].Ledger.Scl, copies[group].Ledger.Epochs.TruncationEpoch)
         : volume == StorageNodes.Root ? _held[group] : BranchDisk.Held(volume, group);
 
     /// <summary>What the disk has of the root's first group: as of now, or of when the process ended; null: it is empty.</summary>
@@ -215,7 +215,7 @@ internal sealed class StorageNode(
         Branches?.CloseAll();
         foreach (var group in Groups)
         {
-            group.Ledger.KeepDiskMemory(atOnce: true);
+            group.Ledger.Rollbacks.KeepDiskMemory(atOnce: true);
             group.Ledger.Dispose();
             group.Pages.Dispose();
         }
@@ -265,7 +265,7 @@ internal sealed class StorageNode(
     public bool FlipBit(bool behindMark, string volume = StorageNodes.Root)
     {
         var group = CopiesOf(volume)[random.Next(Groups.Count)];
-        var runs = group.Ledger.RunsBetween(0, ulong.MaxValue);
+        var runs = group.Ledger.Chain.RunsBetween(0, ulong.MaxValue);
         if (runs.Count == 0)
         {
             return false;
@@ -291,7 +291,7 @@ internal sealed class StorageNode(
     {
         group.Ledger.MarkLog(TimeSpan.Zero);
         group.Ledger.MarkLog(TimeSpan.Zero);
-        if (_disk!.IsFull || group.Ledger.RunsBetween(0, ulong.MaxValue) is not [.., var last])
+        if (_disk!.IsFull || group.Ledger.Chain.RunsBetween(0, ulong.MaxValue) is not [.., var last])
         {
             return;
         }
@@ -387,7 +387,7 @@ internal sealed class StorageNode(
     /// <summary>A disk that has only crashed, lagged or rotted must never be taken for an older one.</summary>
     private void NoteDiskId(int group)
     {
-        string id = Groups[group].Ledger.DiskId;
+        string id = Groups[group].Ledger.Members.DiskId;
         if (!WasPutBack && _diskIds[group] is { } before && before != id)
         {
             processes.Violated($"{_name} group {group} has given up the id of a disk that was not put back");

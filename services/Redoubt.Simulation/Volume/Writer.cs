@@ -457,7 +457,7 @@ internal sealed class Writer : IVolumeOpenerEvents, IVolumeOwner
         Task<LogConnection> Connect(StorageNode node, GroupCopy copy, Vote greeted)
         {
             var connection = new LogConnection(_number, Epoch, node, copy, _time, _network, _random, _violated);
-            copy.Ledger.Enter(connection, greeted);
+            copy.Ledger.Appends.Enter(connection, greeted);
             if (_volumeId != StorageNodes.Root)
             {
                 // A stream that the writer never got would keep the branch open.

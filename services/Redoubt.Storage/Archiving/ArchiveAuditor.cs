@@ -126,7 +126,7 @@ internal sealed class ArchiveAuditor(
         {
             hadGaps = true;
             var (last, end) = (before, new GroupPosition(0, to));
-            while (last.To < to && to <= ledger.Durable().GroupEnd && _cutter.Next(last, end) is var (piece, frames))
+            while (last.To < to && to <= ledger.Chain.Durable().GroupEnd && _cutter.Next(last, end) is var (piece, frames))
             {
                 log.Stored(await archive.PutLogAsync(piece, frames, cancellation).ConfigureAwait(false));
                 (last, pieces) = (piece, pieces + 1);

@@ -51,7 +51,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         var evidence = new Evidence(archive);
         bool hasMarker = await ReadMarkerAsync(evidence, cancellation).ConfigureAwait(false);
         await CompareSystemAsync(evidence, cancellation).ConfigureAwait(false);
-        ulong epoch = ledger.TruncationEpoch;
+        ulong epoch = ledger.Epochs.TruncationEpoch;
         var proofs = new Dictionary<int, HistoryProof?>();
         foreach (int group in Groups.Select(other => other.Context.Group))
         {
@@ -108,7 +108,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
 
         // A copy with a longer log proves it, and this one then learns its token.
         Awaited = (group, proof.End);
-        bool waits = verdict == HistoryVerdict.NotYet || (verdict == HistoryVerdict.NoEvidence && log.LogStart > proof.NeedsFrom
+        bool waits = verdict == HistoryVerdict.NotYet || (verdict == HistoryVerdict.NoEvidence && log.Chain.LogStart > proof.NeedsFrom
             && (await peers.StatesAsync(group, cancellation).ConfigureAwait(false))
                 .Exists(other => other.State.Joined && other.State.LogStart <= proof.NeedsFrom));
         return waits ? null : throw Mismatch($"{proof.Explain(verdict)}; {Remedy}");

@@ -119,7 +119,7 @@ internal sealed class BaseArchiver(
         if (context.Group == 0 && log.LastRedo < _firstBase && BitOperations.IsPow2(++_turnsWithoutCheckpoint))
         {
             // Who follows the archive begins at one behind a base, and PostgreSQL's next may be minutes away. In vain it is asked for less and less often.
-            ledger.AskForCheckpoint();
+            ledger.Replicas.AskForCheckpoint();
         }
 
         var pins = Pins();
@@ -142,7 +142,7 @@ internal sealed class BaseArchiver(
             _hasMissed |= isEarly;
             if (!isOfNoUse && (pin.At > Newest || (pin.At == Newest && (_isNewestDamaged || _newest is { ChainFrom: null }))))
             {
-                if (ledger.Archived < pin.GroupEnd)
+                if (ledger.Archive.Archived < pin.GroupEnd)
                 {
                     continue;
                 }
@@ -170,7 +170,7 @@ internal sealed class BaseArchiver(
     /// <summary>What the next base backup may take packs from by their LSNs; null: it reads every page.</summary>
     private BaseManifest? Predecessor => _newest is { ChainFrom: not null } newest && log.BrokenAt <= newest.GroupEnd ? newest : null;
 
-    private SnapshotPin[] Pins() => [.. ledger.Pins.Where(p => p.IsInForce() && p.NeededBy == NeededBy).OrderBy(p => p.At)];
+    private SnapshotPin[] Pins() => [.. ledger.Pins.All.Where(p => p.IsInForce() && p.NeededBy == NeededBy).OrderBy(p => p.At)];
 
     /// <summary>A store that refuses deletes takes nothing from what can be restored: that is logged, and tried again at the next trim.</summary>
     private void Trim(CancellationToken cancellation)
@@ -227,7 +227,7 @@ internal sealed class BaseArchiver(
         long groups = context.Options.Shape.Groups, volume = (_newest?.Pages ?? 0) * PageRedo.PageSize * groups;
 
         // A branch stores only what it has changed, but its base backup may read all that its ancestors have.
-        return new(Newest, ledger.Durable().At, volume, Math.Max(bytes * groups, context.Seat is null ? 0 : volume), rows);
+        return new(Newest, ledger.Chain.Durable().At, volume, Math.Max(bytes * groups, context.Seat is null ? 0 : volume), rows);
     }
 
     /// <summary>The other groups are taken to be like this one. Every base reads all rows, of which the last object may be tiny.</summary>

@@ -26,7 +26,7 @@ internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, 
     public async Task<bool> TryBeginAsync(ulong epoch, HistoryProof own, ulong reach, CancellationToken cancellation)
     {
         _reach = reach;
-        ulong from = own.Reach > 0 ? own.Reach : ledger.Durable().GroupEnd;
+        ulong from = own.Reach > 0 ? own.Reach : ledger.Chain.Durable().GroupEnd;
         return await TryClaimAsync(own.Claims, epoch, from, own.End, cancellation).ConfigureAwait(false);
     }
 
@@ -34,7 +34,7 @@ internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, 
     /// <returns>False: the proof holds no longer, because the claim is lost, or a recovery has cut off WAL that the archive has.</returns>
     public async Task<bool> TryKeepAsync(LogObject last, bool isUploadDue, CancellationToken cancellation)
     {
-        var history = ledger.Truncations;
+        var history = ledger.Epochs.Truncations;
         ulong end = Math.Max(last.To, last.At);
         if (history.Limit(_own!.Epoch) < Math.Max(end, _reach))
         {
@@ -93,7 +93,8 @@ internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, 
             return true;
         }
 
-        var token = ledger.Tokens.Cast<HistoryToken?>().Append(_unstored).FirstOrDefault(t => t?.Epoch == epoch && !t.Value.IsRefusal)
+        var token = ledger.Archive.Tokens.Cast<HistoryToken?>().Append(_unstored)
+            .FirstOrDefault(t => t?.Epoch == epoch && !t.Value.IsRefusal)
             ?? new HistoryToken(epoch, (ulong)context.Random.NextInt64());
         var claim = new ArchiveClaim(context.Group, (listed.LastOrDefault()?.Sequence ?? 0) + 1, epoch, token.Value, from);
 
@@ -106,7 +107,7 @@ internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, 
         // The store comes first, so that an outage of many epochs pushes out no token. A claim without WAL after it proves nothing wrong.
         _unstored = token;
         await claim.WriteAsync(archive, cancellation).ConfigureAwait(false);
-        ledger.KeepTokens([token]);
+        ledger.Archive.KeepTokens([token]);
         if (!await HoldsAsync(cancellation).ConfigureAwait(false) || !await EndsAtAsync(logEnd, cancellation).ConfigureAwait(false))
         {
             return false;

@@ -43,7 +43,7 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
             _waiting = ends.Count < context.Options.Shape.ReadQuorum ? null : new Heartbeat(now, ends.Max(), now + interval);
         }
 
-        if (_waiting is { } heartbeat && ledger.Archived >= heartbeat.LogEnd && await MayWrite(cancellation).ConfigureAwait(false))
+        if (_waiting is { } heartbeat && ledger.Archive.Archived >= heartbeat.LogEnd && await MayWrite(cancellation).ConfigureAwait(false))
         {
             await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
             (_waiting, _due) = (null, heartbeat.Next);
@@ -54,7 +54,7 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     public async Task FinishAsync(CancellationToken cancellation)
     {
         var now = context.Time.GetUtcNow();
-        if (await LogEndsAsync(cancellation).ConfigureAwait(false) is [_, ..] ends && ledger.Archived >= ends.Max()
+        if (await LogEndsAsync(cancellation).ConfigureAwait(false) is [_, ..] ends && ledger.Archive.Archived >= ends.Max()
             && await MayWrite(cancellation).ConfigureAwait(false))
         {
             await new Heartbeat(now, ends.Max(), now).WriteAsync(archive, cancellation).ConfigureAwait(false);
@@ -64,6 +64,8 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     private async Task<List<ulong>> LogEndsAsync(CancellationToken cancellation)
     {
         var others = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
-        return !ledger.Counts ? [] : [ledger.State().Scl, .. others.Where(other => other.State.Joined).Select(other => other.State.Scl)];
+        return !ledger.Members.Counts
+            ? []
+            : [ledger.State().Scl, .. others.Where(other => other.State.Joined).Select(other => other.State.Scl)];
     }
 }

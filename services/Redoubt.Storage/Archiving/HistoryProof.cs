@@ -41,7 +41,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     public string? Damage { get; private set; }
 
     public static bool Knows(SegmentLedger ledger, ArchiveClaim claim) =>
-        ledger.Tokens.Contains(new HistoryToken(claim.Epoch, claim.Token));
+        ledger.Archive.Tokens.Contains(new HistoryToken(claim.Epoch, claim.Token));
 
     /// <summary>Why a verdict refuses the archive, for people.</summary>
     public string Explain(HistoryVerdict verdict) => verdict == HistoryVerdict.Differs
@@ -70,7 +70,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         }
 
         ulong name = BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(end.Name)));
-        if (ledger.Tokens.Any(token => token.IsRefusal && token.Value == name))
+        if (ledger.Archive.Tokens.Any(token => token.IsRefusal && token.Value == name))
         {
             return HistoryVerdict.Differs;
         }
@@ -78,7 +78,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         var verdict = await JudgeAsync(pieces, end, volume, cancellation).ConfigureAwait(false);
         if (verdict == HistoryVerdict.Differs)
         {
-            ledger.KeepTokens([new HistoryToken(ledger.TruncationEpoch, name, IsRefusal: true)]);
+            ledger.Archive.KeepTokens([new HistoryToken(ledger.Epochs.TruncationEpoch, name, IsRefusal: true)]);
         }
 
         return verdict;
@@ -105,7 +105,8 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     private async Task<(List<LogObject> Pieces, LogObject? End)> ListAsync(CancellationToken cancellation)
     {
         var newest = await new ArchiveAudit(archive).NewestAsync(context.Group, cancellation).ConfigureAwait(false);
-        var pieces = await archive.LogAsync(context.Group, ledger.LogStart, cancellation).ToListAsync(cancellation).ConfigureAwait(false);
+        var pieces = await archive.LogAsync(context.Group, ledger.Chain.LogStart, cancellation)
+            .ToListAsync(cancellation).ConfigureAwait(false);
         if (pieces.Count == 0)
         {
             pieces = await archive.LogAsync(context.Group, newest?.GroupEnd ?? 0, cancellation).ToListAsync(cancellation)
@@ -126,7 +127,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         // Releases up to 0.3.0 write without a claim.
         ulong epoch = LogFrames.Split(last ?? default).Select(frame => LogFrame.Checked(frame.Span).Epoch).DefaultIfEmpty().Max();
         bool isVouched = vouched >= Reach && Claims.Exists(claim => claim.Epoch >= epoch), isEndEqual = false;
-        if (last is not null && ledger.Truncations.Limit(epoch) is var limit && limit < pieces[^1].To)
+        if (last is not null && ledger.Epochs.Truncations.Limit(epoch) is var limit && limit < pieces[^1].To)
         {
             // The archive has more of that epoch than the volume: the disks were copied while it ran.
             required = Math.Min(required, limit);
@@ -165,7 +166,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         }
 
         // Another group may have heard of a recovery first.
-        ulong EndOf(ArchiveClaim claim) => volume.Min(group => group.Truncations.Limit(claim.Epoch));
+        ulong EndOf(ArchiveClaim claim) => volume.Min(group => group.Epochs.Truncations.Limit(claim.Epoch));
         ulong vouched = known.Max(claim => unknown.Where(u => u.Sequence >= claim.Sequence).Select(u => u.From).Append(EndOf(claim)).Min());
 
         // An unknown claim of a known epoch is that of a copy which was cut off. One of a later epoch is how another history shows.
@@ -175,8 +176,8 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
 
     private HistoryVerdict Compare(ReadOnlyMemory<byte> frames, ulong from, ulong to)
     {
-        ulong durable = Math.Min(to, ledger.Durable().GroupEnd);
-        if (_cutter.Between(from, to) is not { } own || ledger.LogStart > from || ledger.Scl < to)
+        ulong durable = Math.Min(to, ledger.Chain.Durable().GroupEnd);
+        if (_cutter.Between(from, to) is not { } own || ledger.Chain.LogStart > from || ledger.Scl < to)
         {
             return HistoryVerdict.NotYet;
         }
@@ -193,15 +194,15 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     /// <summary>Of an archive for whose end no claim vouches, and in which no difference was found.</summary>
     private HistoryVerdict JudgeEnd(LogObject end, bool isEndEqual, IReadOnlyList<SegmentLedger> volume)
     {
-        if (ledger.Scl < end.To || volume.Max(group => Math.Max(group.Scl, group.Durable().At)) < end.At)
+        if (ledger.Scl < end.To || volume.Max(group => Math.Max(group.Scl, group.Chain.Durable().At)) < end.At)
         {
             return HistoryVerdict.NotYet;
         }
 
-        if (ledger.LogStart > NeedsFrom)
+        if (ledger.Chain.LogStart > NeedsFrom)
         {
             // This process has seen it archived, so no disk was put back since.
-            return ledger.Archived == end.To && end.To > 0 ? HistoryVerdict.Same : HistoryVerdict.NoEvidence;
+            return ledger.Archive.Archived == end.To && end.To > 0 ? HistoryVerdict.Same : HistoryVerdict.NoEvidence;
         }
 
         if (!isEndEqual && !HasEnd(end))
@@ -220,8 +221,10 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     /// </summary>
     private bool HasEnd(LogObject end)
     {
-        ulong from = ledger.RunsBetween(end.To - Math.Min(end.To, TailBytes), end.To, 1) is [var run, ..] ? run.From : ledger.LogStart;
-        var own = new LogObject(context.Group, from, from, from == ledger.LogStart ? from : 0, 0);
+        ulong from = ledger.Chain.RunsBetween(end.To - Math.Min(end.To, TailBytes), end.To, 1) is [var run, ..]
+            ? run.From
+            : ledger.Chain.LogStart;
+        var own = new LogObject(context.Group, from, from, from == ledger.Chain.LogStart ? from : 0, 0);
         while (own.To < end.To && _cutter.Next(own, new GroupPosition(0, end.To)) is var (next, _))
         {
             own = next;

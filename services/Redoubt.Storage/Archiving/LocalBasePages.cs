@@ -27,7 +27,7 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
         string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, bool followsHydration,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var pin = ledger.BeginPinnedRead(id);
+        var pin = ledger.Horizon.BeginPinnedRead(id);
         var started = new Queue<Task<BasePages>>();
         try
         {
@@ -56,7 +56,7 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
         {
             // No read may outlast the hold on the pin's versions.
             await ((Task)Task.WhenAll(started)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            ledger.EndPinnedRead(pin.At);
+            ledger.Horizon.EndPinnedRead(pin.At);
         }
 
         (PageScan? Scan, KeyRange? Left) List(PageStore store, KeyRange left)
@@ -97,7 +97,7 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
     {
         using var lease = reads.Acquire(pin.GroupEnd);
         var result = read(lease.Store);
-        ledger.RequireHeld(pin);
+        ledger.Horizon.RequireHeld(pin);
         return result;
     }
 }

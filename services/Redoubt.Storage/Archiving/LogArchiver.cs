@@ -49,7 +49,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
 
     /// <summary>True when the copies that come after this one can leave the archive to it.</summary>
     public bool Works => (_isResting || context.Time.GetElapsedTime(Volatile.Read(ref _worked)) < Trust)
-        && !Volatile.Read(ref _lacksLog) && !_isInDoubt && ledger.Counts;
+        && !Volatile.Read(ref _lacksLog) && !_isInDoubt && ledger.Members.Counts;
 
     /// <inheritdoc cref="LogCutter.LastRedo"/>
     public ulong LastRedo => _cutter.LastRedo;
@@ -130,7 +130,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
                 if (isMismatch)
                 {
                     Doubt();
-                    ledger.ForgetArchived();
+                    ledger.Archive.ForgetArchived();
                 }
 
                 Tell(e is ObjectStoreException or ArchiveException ? e.Message : e.ToString(), isMismatch);
@@ -143,7 +143,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     /// <summary>An idle process that has nothing to archive pauses for longer than the others would trust it otherwise.</summary>
     private async Task PauseAsync(TimeSpan usual, CancellationToken cancellation)
     {
-        _isResting = context.Budget.IsIdle && Works && State.Problem is null && ledger.Archived >= ledger.Durable().GroupEnd;
+        _isResting = context.Budget.IsIdle && Works && State.Problem is null && ledger.Archive.Archived >= ledger.Chain.Durable().GroupEnd;
         var whileIdle = !_isResting ? usual : State.IsWriter ? WriterWhileIdle : OthersWhileIdle;
         await context.Budget.PauseAsync(usual, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_isResting)
@@ -180,7 +180,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             return;
         }
 
-        var durable = ledger.Durable();
+        var durable = ledger.Chain.Durable();
         if (durable.At < SegmentCore.FirstRecordLsn)
         {
             return;
@@ -190,7 +190,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         if (!State.IsWriter || !Works)
         {
             State = State with { IsWriter = false };
-            if (!ledger.Counts)
+            if (!ledger.Members.Counts)
             {
                 return;
             }
@@ -207,10 +207,10 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             }
 
             _last = last;
-            ledger.HearArchived(_last.To);
+            ledger.Archive.HearArchived(_last.To);
 
             // An audit may begin at once. Without the new end it would miss a gap, and call the archive restorable.
-            State = State with { IsWriter = true, End = ledger.Archived };
+            State = State with { IsWriter = true, End = ledger.Archive.Archived };
             context.Budget.Wake();
         }
 
@@ -238,7 +238,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             if (await peers.StateAsync(peer, context.Group, cancellation).ConfigureAwait(false) is { Archives: true } state)
             {
                 HistoryToken.Learn(ledger, state);
-                ledger.HearArchived(state.Archived);
+                ledger.Archive.HearArchived(state.Archived);
                 return true;
             }
         }
@@ -250,7 +250,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     /// <returns>Null: another one has it, and goes on, because this one says that it does not work.</returns>
     private async Task<LogObject?> FindLastAsync(GroupPosition durable, CancellationToken cancellation)
     {
-        ulong begins = ledger.LogStart;
+        ulong begins = ledger.Chain.LogStart;
         var last = await EndAsync(begins, cancellation).ConfigureAwait(false) ?? await EndAsync(_last.To, cancellation).ConfigureAwait(false);
         if (!await Ownership.ProveAsync(last?.To, cancellation).ConfigureAwait(false))
         {
@@ -322,8 +322,8 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
 
     private async Task<bool> PutNextAsync(CancellationToken cancellation)
     {
-        var durable = ledger.Durable();
-        if (ledger.LogStart > _last.To)
+        var durable = ledger.Chain.Durable();
+        if (ledger.Chain.LogStart > _last.To)
         {
             // This copy has removed what comes next, or was made anew of another one's pages.
             State = State with { IsWriter = false };
@@ -348,7 +348,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         context.Budget.Wake();
         _last = piece;
         _put = context.Time.GetTimestamp();
-        ledger.HearArchived(piece.To);
+        ledger.Archive.HearArchived(piece.To);
         Look();
         return piece.To < durable.GroupEnd;
     }
@@ -360,7 +360,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     private void Look()
     {
         long now = context.Time.GetTimestamp();
-        ulong durable = ledger.State().GroupVdl, archived = ledger.Archived;
+        ulong durable = ledger.State().GroupVdl, archived = ledger.Archive.Archived;
         if (durable > archived && (_durable.Count == 0 || durable > _durable.Last().End))
         {
             _durable.Enqueue((durable, now));

@@ -22,11 +22,11 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
     public byte[]? Between(ulong from, ulong to)
     {
         var frames = new MemoryStream();
-        foreach (var run in ledger.RunsBetween(from, to))
+        foreach (var run in ledger.Chain.RunsBetween(from, to))
         {
             if (!ledger.Log.TryRead(run.At, ref _buffer, fromMemory: true))
             {
-                ledger.FoundBadFrame(run);
+                ledger.Damage.FoundBadFrame(run);
                 return null;
             }
 
@@ -50,7 +50,7 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
         while (end < durable.GroupEnd && (frames.Length < UsualBytes || (whole < end && frames.Length < MostBytes)))
         {
             // Log that is archived already may be removed meanwhile.
-            var runs = ledger.RunsBetween(end, durable.GroupEnd, 1);
+            var runs = ledger.Chain.RunsBetween(end, durable.GroupEnd, 1);
             if (runs.Count == 0 || runs[0].From > end)
             {
                 return null;
@@ -60,7 +60,7 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
             {
                 if (!ledger.Log.TryRead(run.At, ref _buffer, fromMemory: true))
                 {
-                    ledger.FoundBadFrame(run);
+                    ledger.Damage.FoundBadFrame(run);
                     return null;
                 }
 

@@ -16,18 +16,18 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
     public PgVersion Version => groups[0].Context.Options.PgVersion;
 
     /// <summary>Every group has the records that end above it.</summary>
-    public ulong Start => groups.Max(g => g.Ledger.LogStart);
+    public ulong Start => groups.Max(g => g.Ledger.Chain.LogStart);
 
     /// <summary>Every group is complete and durable up to here.</summary>
-    public ulong End => groups.Min(g => g.Ledger.Durable().At);
+    public ulong End => groups.Min(g => g.Ledger.Chain.Durable().At);
 
     /// <summary>At most <see cref="End"/>, and known without reading a frame.</summary>
-    public ulong Applied => groups.Min(g => g.Ledger.ReadPoint(g.Ledger.Applied).At);
+    public ulong Applied => groups.Min(g => g.Ledger.Chain.ReadPoint(g.Ledger.Store.Applied).At);
 
     /// <summary>The lowest end of a frame above a position; null: none is durable.</summary>
     /// <exception cref="HorizonException">The WAL there is removed.</exception>
     public ulong? FirstFrameEnd(ulong after) => groups
-        .SelectMany(g => g.Ledger.DurableRuns(Math.Max(after, SegmentCore.FirstRecordLsn), bytes: 1, out _))
+        .SelectMany(g => g.Ledger.Chain.DurableRuns(Math.Max(after, SegmentCore.FirstRecordLsn), bytes: 1, out _))
         .Min(run => (ulong?)run.To);
 
     /// <summary>An XID above all that have records at or below a position.</summary>
@@ -69,7 +69,7 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
         var records = new RecordAssembler();
         byte[] buffer = [];
         bool hasBegun = false;
-        while (position < upTo && ledger.DurableRuns(position, BatchBytes, out _) is [_, ..] runs)
+        while (position < upTo && ledger.Chain.DurableRuns(position, BatchBytes, out _) is [_, ..] runs)
         {
             cancellation.ThrowIfCancellationRequested();
             foreach (var run in runs)
@@ -114,18 +114,18 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
         }
 
         // Corruption that was found meanwhile has cut the chain short.
-        return position >= upTo || ledger.Durable().At >= upTo ? null
+        return position >= upTo || ledger.Chain.Durable().At >= upTo ? null
             : throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"{context.Name} lacks the WAL behind {new Lsn(position)}");
     }
 
     private static Exception Unreadable(GroupParts group, LogRun run)
     {
-        if (run.To <= group.Ledger.LogStart)
+        if (run.To <= group.Ledger.Chain.LogStart)
         {
             return new HorizonException($"{group.Context.Name} has just removed the WAL at {new Lsn(run.From)}");
         }
 
-        group.Ledger.FoundBadFrame(run);
+        group.Ledger.Damage.FoundBadFrame(run);
         return new SegmentNotReadyException(NotReadyReason.Incomplete, $"the WAL at {new Lsn(run.From)} is corrupt and being repaired");
     }
 }

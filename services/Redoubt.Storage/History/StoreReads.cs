@@ -21,7 +21,8 @@ internal sealed class StoreReads(IReadOnlyList<GroupParts> groups)
         var reply = new ReadPastReply { Blocks = { new uint[request.Relations.Count] } };
         foreach (var (context, ledger, reads) in groups)
         {
-            var end = ledger.ReadPoint(ledger.Applied) is var applied && applied.At >= request.Lsn ? applied : ledger.Durable();
+            var applied = ledger.Chain.ReadPoint(ledger.Store.Applied);
+            var end = applied.At >= request.Lsn ? applied : ledger.Chain.Durable();
             var at = new ReadAt(ledger.Epoch, request.Lsn, end.At >= request.Lsn ? Math.Min(end.GroupEnd, request.Lsn) : request.Lsn);
             await reads.BeginAsync(at.Epoch, at.ReadPoint, at.CompleteAt, cancellation).ConfigureAwait(false);
             try
@@ -42,7 +43,7 @@ internal sealed class StoreReads(IReadOnlyList<GroupParts> groups)
             }
             finally
             {
-                ledger.EndRead(at.ReadPoint);
+                ledger.Horizon.EndRead(at.ReadPoint);
             }
         }
 

@@ -84,7 +84,8 @@ internal sealed class VolumeHistory
         ulong nextXid = ControlState.Decode(now.Control.Span).NextFullXid, start = _wal.Start;
 
         // Behind a snapshot or a branch, the WAL makes the states that the horizon has passed.
-        ulong oldest = _groups[0].Ledger.Pins.Where(pin => pin.IsInForce() && pin.At >= start).Select(pin => pin.At).Append(Oldest).Min();
+        ulong oldest = _groups[0].Ledger.Pins.All.Where(pin => pin.IsInForce() && pin.At >= start)
+            .Select(pin => pin.At).Append(Oldest).Min();
         return Ask(ulong.MaxValue, now.At, queries => queries.Find(xid, nextXid, oldest), cancellation);
     }
 
@@ -123,7 +124,7 @@ internal sealed class VolumeHistory
     /// <summary>The end of a range, which is then durable here. 0 stands for all that was acknowledged, and so does a higher LSN.</summary>
     private async Task<ulong> EndAsync(ulong upTo, CancellationToken cancellation)
     {
-        if (upTo != 0 && _groups.All(g => g.Ledger is { HasJoined: true, IsAbandoned: false })
+        if (upTo != 0 && _groups.All(g => g.Ledger is { Members.HasJoined: true, Members.IsAbandoned: false })
             && (upTo <= _wal.Applied || upTo <= _wal.End))
         {
             return upTo;
@@ -138,7 +139,7 @@ internal sealed class VolumeHistory
     /// <exception cref="SnapshotException">Too few copies answer.</exception>
     private async Task<Pin[]> NowAsync(CancellationToken cancellation)
     {
-        if (_groups.Any(g => g.Ledger.IsAbandoned))
+        if (_groups.Any(g => g.Ledger.Members.IsAbandoned))
         {
             throw new SegmentNotReadyException(NotReadyReason.Joining, $"{_context.Options.Name} may have the WAL of another history");
         }
@@ -147,7 +148,7 @@ internal sealed class VolumeHistory
         var (epoch, pins) = await _snapshots.PinsOfNowAsync(time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false);
         foreach (var (context, ledger, _) in _groups.Where(g => g.Ledger.Positions().Vdl < pins[0].At))
         {
-            ledger.HearDurable(epoch, new GroupPosition(pins[0].At, pins[context.Group].GroupEnd));
+            ledger.Appends.HearDurable(epoch, new GroupPosition(pins[0].At, pins[context.Group].GroupEnd));
         }
 
         for (long begun = time.GetTimestamp(); _wal.End < pins[0].At;)

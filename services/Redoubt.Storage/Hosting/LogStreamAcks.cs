@@ -68,7 +68,7 @@ internal sealed class LogStreamAcks(Segment segment, AppendSession session, Stre
                 DiskState.Low => LogStream.LowBit,
                 _ => 0,
             };
-            room |= segment.Core.Ledger.LacksPartitions ? LogStream.LacksPagesBit : 0;
+            room |= segment.Core.Ledger.Shards.LacksPartitions ? LogStream.LacksPagesBit : 0;
             LogStream.WriteAck(_ack, scl, applied, epoch, clock, room, segment.Requests, segment.IsFollowed, generation);
             try
             {

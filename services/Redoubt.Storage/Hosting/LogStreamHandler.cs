@@ -27,8 +27,8 @@ internal static class LogStreamHandler
         var reader = new LogStreamReader(channel);
 
         // A compute of release 0.2.0 hears where members are only when it greets.
-        var greeted = hello is { Vote: not null, Run: 0 } ? segment.Core.Ledger.Configuration : null;
-        if (hello.Run == 0 && segment.Core.Ledger.Configuration.IsDivided())
+        var greeted = hello is { Vote: not null, Run: 0 } ? segment.Core.Ledger.Members.Configuration : null;
+        if (hello.Run == 0 && segment.Core.Ledger.Members.Configuration.IsDivided())
         {
             // It would outrun the holders, and ask the wrong copies for pages.
             throw new SegmentNotReadyException(
@@ -43,7 +43,7 @@ internal static class LogStreamHandler
             session.OnWake = acks.Send;
             acks.Send();
             var frames = new List<PendingAppend>();
-            while (reader.Receive() && (greeted is null || !HasMemberMoved(greeted, segment.Core.Ledger.Configuration!, options)))
+            while (reader.Receive() && (greeted is null || !HasMemberMoved(greeted, segment.Core.Ledger.Members.Configuration!, options)))
             {
                 using var batch = segment.Silence.Serve();
                 bool any = false, isAsked = false;

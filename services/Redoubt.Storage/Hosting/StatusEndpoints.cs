@@ -197,7 +197,7 @@ internal static class StatusEndpoints
             DiskVersion = (long?)s.History?.Version,
             Rollback = s.Rollback.Length > 0 ? s.Rollback : null,
             Writer = s.Writer,
-            Shards = segment.Core.Ledger.ReportShards(),
+            Shards = segment.Core.Ledger.Status.ReportShards(),
             WriterSilentMs = (long)segment.Silence.Duration.TotalMilliseconds,
         };
     }

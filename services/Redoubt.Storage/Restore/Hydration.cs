@@ -131,7 +131,7 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
                 if (e is RpcException rpc && rpc.Refusal() == Refusal.NoSnapshot)
                 {
                     // The other copies were done, and the source needs to keep it no longer: they have all of it.
-                    ledger.SuspectStore();
+                    ledger.Store.SuspectStore();
                 }
 
                 Problem = e is RpcException r ? r.Reason() : e.Message;

@@ -34,7 +34,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Everything but the pages of relations. All of it has the snapshot's LSN; pages are images.</summary>
     public async IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var pin = ledger.BeginPinnedRead(request.Pin);
+        var pin = ledger.Horizon.BeginPinnedRead(request.Pin);
         try
         {
             await reads.AwaitAppliedAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
@@ -80,7 +80,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
             }
             while (after is not null);
 
-            ledger.RequireHeld(pin);
+            ledger.Horizon.RequireHeld(pin);
             foreach (var piece in rows.Pieces(ChunkBytes))
             {
                 chunk.Rows = UnsafeByteOperations.UnsafeWrap(piece.Bytes);
@@ -92,14 +92,14 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
         }
         finally
         {
-            ledger.EndPinnedRead(pin.At);
+            ledger.Horizon.EndPinnedRead(pin.At);
         }
     }
 
     /// <summary>Pages at a snapshot.</summary>
     public async Task<GetPagesReply> PagesAsync(GetPinnedPagesRequest request, CancellationToken cancellation)
     {
-        var pin = ledger.BeginPinnedRead(request.Pin);
+        var pin = ledger.Horizon.BeginPinnedRead(request.Pin);
         try
         {
             var keys = reads.ParseKeys(request.Keys.Span);
@@ -110,7 +110,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
         }
         finally
         {
-            ledger.EndPinnedRead(pin.At);
+            ledger.Horizon.EndPinnedRead(pin.At);
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class Applier : IDisposable
     /// waited for: log is durable without it. While the volume rests, twice as much may wait; more ends it.</summary>
     public void AwaitLag(AppendSession session, ulong lag, int atMostMs)
     {
-        ulong waiting = _ledger.ApplyLag;
+        ulong waiting = _ledger.Store.ApplyLag;
         if (waiting <= lag || (waiting <= 2 * lag && _context.Budget.IsResting))
         {
             return;
@@ -82,7 +82,7 @@ internal sealed class Applier : IDisposable
         _hurry();
         _context.IsHeldBack = true;
         long until = Environment.TickCount64 + atMostMs;
-        while (_ledger.ApplyLag > lag && _ledger.ApplyFailure is null && session.Failure is null && Environment.TickCount64 < until
+        while (_ledger.Store.ApplyLag > lag && _ledger.Store.ApplyFailure is null && session.Failure is null && Environment.TickCount64 < until
             && !_context.Budget.IsResting)
         {
             Thread.Sleep(1);
@@ -122,7 +122,7 @@ internal sealed class Applier : IDisposable
                 {
                     if (!_ledger.Log.TryRead(run.At, ref _buffer, fromMemory: true))
                     {
-                        _ledger.FoundBadFrame(run);
+                        _ledger.Damage.FoundBadFrame(run);
                         break;
                     }
 
@@ -187,12 +187,12 @@ internal sealed class Applier : IDisposable
         TaskCompletionSource done;
         lock (_waitersGate)
         {
-            if (_ledger.Applied >= at)
+            if (_ledger.Store.Applied >= at)
             {
                 return;
             }
 
-            if (_ledger.ApplyFailure is { } failure)
+            if (_ledger.Store.ApplyFailure is { } failure)
             {
                 throw new SegmentNotReadyException(NotReadyReason.NotApplied, failure);
             }
@@ -209,7 +209,7 @@ internal sealed class Applier : IDisposable
         catch (TimeoutException)
         {
             throw new SegmentNotReadyException(NotReadyReason.NotApplied,
-                $"{_context.Name} has applied {new Lsn(_ledger.Applied)}, the read needs {new Lsn(at)}");
+                $"{_context.Name} has applied {new Lsn(_ledger.Store.Applied)}, the read needs {new Lsn(at)}");
         }
         finally
         {
@@ -253,19 +253,19 @@ internal sealed class Applier : IDisposable
     private List<LogRun> TakeRuns(out ulong limit)
     {
         limit = 0;
-        if (_ledger.ApplyFailure is not null && Environment.TickCount64 < _retryAt)
+        if (_ledger.Store.ApplyFailure is not null && Environment.TickCount64 < _retryAt)
         {
             return [];
         }
 
         if (_context.Space.Room is not { State: >= DiskState.Tight, Free: < 2L * NodeOptions.WriteBufferBytes })
         {
-            return _ledger.RunsToApply(ApplyBatchBytes, out limit);
+            return _ledger.Store.RunsToApply(ApplyBatchBytes, out limit);
         }
 
         // Log is removed only after its pages are flushed, and full write buffers would not fit: one log file at a time pays for the next.
-        _awaitsFlush = _ledger.Applied > _lease.Store.FlushedApplied + (ulong)_context.Options.LogFileBytes;
-        return _awaitsFlush ? [] : _ledger.RunsToApply(SmallApplyBatchBytes, out limit);
+        _awaitsFlush = _ledger.Store.Applied > _lease.Store.FlushedApplied + (ulong)_context.Options.LogFileBytes;
+        return _awaitsFlush ? [] : _ledger.Store.RunsToApply(SmallApplyBatchBytes, out limit);
     }
 
     private bool ApplyFrame(byte[] bytes, LogRun run, ulong limit, ref ulong last)
@@ -307,23 +307,23 @@ internal sealed class Applier : IDisposable
         }
 
         string failure = $"WAL cannot be applied after {new Lsn(_apply.Applied)}: {e.Message}";
-        _ledger.SuspectStoreAfter(e);
+        _ledger.Store.SuspectStoreAfter(e);
 
         // What the failed batch left in memory must not leak into a later one. What it has written itself counts.
         var old = _apply;
         Volatile.Write(ref _apply, NewBatch());
         old.Dispose();
         AppliedUpTo();
-        _ledger.ApplyFailure = failure;
+        _ledger.Store.ApplyFailure = failure;
     }
 
     private void AppliedUpTo()
     {
-        _ledger.PublishApplied(_lease.Generation, _apply.Applied, _apply.Position);
+        _ledger.Store.PublishApplied(_lease.Generation, _apply.Applied, _apply.Position);
         List<TaskCompletionSource>? done = null;
         lock (_waitersGate)
         {
-            ulong applied = _ledger.Applied;
+            ulong applied = _ledger.Store.Applied;
             for (int i = _waiters.Count - 1; i >= 0; i--)
             {
                 if (_waiters[i].At <= applied)
@@ -362,8 +362,8 @@ internal sealed class Applier : IDisposable
         catch (Exception e) when (!_isOpen && e is StoreCorruptException or SegmentNotReadyException)
         {
             _retryAt = Environment.TickCount64 + 1_000;
-            _ledger.SuspectStoreAfter(e);
-            _ledger.ApplyFailure = e.Message;
+            _ledger.Store.SuspectStoreAfter(e);
+            _ledger.Store.ApplyFailure = e.Message;
             return false;
         }
 
@@ -391,7 +391,7 @@ internal sealed class Applier : IDisposable
     private void CloseFailedStore()
     {
         ulong flushed = CloseStore();
-        _ledger.ApplyFailure = "the page store failed and is reopened";
+        _ledger.Store.ApplyFailure = "the page store failed and is reopened";
         _failure.Works();
         _context.Logger.StoreReopened(_context.Group, new Lsn(flushed));
     }
@@ -401,7 +401,7 @@ internal sealed class Applier : IDisposable
         var closed = _lease;
         _isOpen = false;
         ulong flushed = closed.Store.FlushedApplied;
-        _ledger.PublishApplied(closed.Generation, flushed, flushed);
+        _ledger.Store.PublishApplied(closed.Generation, flushed, flushed);
         closed.Dispose();
         _slot.Reopen(closed.Store);
         return flushed;

@@ -26,7 +26,7 @@ internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, Coun
         }
         finally
         {
-            ledger.EndRead(request.ReadPoint);
+            ledger.Horizon.EndRead(request.ReadPoint);
         }
     }
 
@@ -45,7 +45,7 @@ internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, Coun
         }
         finally
         {
-            ledger.EndRead(request.ReadPoint);
+            ledger.Horizon.EndRead(request.ReadPoint);
         }
     }
 

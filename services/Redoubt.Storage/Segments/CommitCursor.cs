@@ -26,7 +26,7 @@ internal sealed class CommitCursor(SegmentLedger ledger)
     /// <summary>Goes on, within the WAL that is applied.</summary>
     public void Advance(Func<Ending, bool> passes)
     {
-        ulong begins = ledger.LogStart, end = ledger.Applied;
+        ulong begins = ledger.Chain.LogStart, end = ledger.Store.Applied;
         _position = Math.Max(_position, begins);
         Last = Last?.After < begins ? null : Last;
         Next = Next?.After < begins ? null : Next;
@@ -36,7 +36,7 @@ internal sealed class CommitCursor(SegmentLedger ledger)
         {
             if (Next is not { } next)
             {
-                if (_position >= end || ledger.RunsBetween(_position, end, 1) is not [var run, ..])
+                if (_position >= end || ledger.Chain.RunsBetween(_position, end, 1) is not [var run, ..])
                 {
                     return;
                 }
@@ -53,7 +53,7 @@ internal sealed class CommitCursor(SegmentLedger ledger)
             }
 
             (Last, Next) = (next, null);
-            if (strides && _position + Stride < end && ledger.RunsBetween(_position + Stride, end, 1) is [var ahead, ..]
+            if (strides && _position + Stride < end && ledger.Chain.RunsBetween(_position + Stride, end, 1) is [var ahead, ..]
                 && FirstIn(ahead, _position, end) is { } later)
             {
                 // One that is dated earlier says nothing of those between.

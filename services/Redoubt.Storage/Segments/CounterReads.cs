@@ -18,7 +18,7 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
         {
             using var lease = slot.Acquire();
             using var versions = lease.Store.NewIterator();
-            versions.Seek(StoreKeys.Versioned(StoreKeys.Control, [], ledger.LogStart));
+            versions.Seek(StoreKeys.Versioned(StoreKeys.Control, [], ledger.Chain.LogStart));
             return versions.Valid() && versions.GetKeySpan()[0] == StoreKeys.Control ? StoreKeys.LsnOf(versions.GetKeySpan()) : 0;
         }
         catch (Exception e) when (e is StoreCorruptException or SegmentNotReadyException)
@@ -46,7 +46,8 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
     /// <exception cref="SegmentNotReadyException">Some of that WAL is removed or corrupt.</exception>
     public byte[]? At(PageStore store, ulong lsn, ulong groupEnd)
     {
-        if (ledger.Pins.FirstOrDefault(p => p.At == lsn && p.Control.Length > 0 && !Counters.AreStale(p.Control, p.GroupEnd)) is { } pin)
+        if (ledger.Pins.All.FirstOrDefault(p => p.At == lsn && p.Control.Length > 0 && !Counters.AreStale(p.Control, p.GroupEnd))
+            is { } pin)
         {
             return pin.Control;
         }
@@ -57,8 +58,8 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
         }
 
         // In this order: a trim between the two is then seen.
-        var runs = ledger.RunsBetween(version, lsn);
-        ulong begins = ledger.LogStart;
+        var runs = ledger.Chain.RunsBetween(version, lsn);
+        ulong begins = ledger.Chain.LogStart;
         ulong lastRemoved = begins <= lsn ? begins : Math.Min(groupEnd, lsn);
         if (version < lastRemoved)
         {

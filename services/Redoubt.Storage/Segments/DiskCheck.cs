@@ -33,8 +33,8 @@ internal sealed class DiskCheck
         (_context, _ledger, _peers) = (context, ledger, peers);
         if (context.Seat is null)
         {
-            ledger.WithholdVote();
-            peers.Follow(ledger.Configuration);
+            ledger.Rollbacks.WithholdVote();
+            peers.Follow(ledger.Members.Configuration);
             peers.Heard += Overhear;
         }
     }
@@ -48,7 +48,7 @@ internal sealed class DiskCheck
         }
 
         var retry = FirstRetry;
-        while (_ledger.IsUnchecked && !cancellation.IsCancellationRequested)
+        while (_ledger.Members.IsUnchecked && !cancellation.IsCancellationRequested)
         {
             try
             {
@@ -79,10 +79,10 @@ internal sealed class DiskCheck
             return;
         }
 
-        _ledger.CompareDisk(request.Seen, "the issuer");
+        _ledger.Rollbacks.CompareDisk(request.Seen, "the issuer");
         if (request.Vouches)
         {
-            _ledger.AdmitVote();
+            _ledger.Rollbacks.AdmitVote();
         }
     }
 
@@ -113,8 +113,8 @@ internal sealed class DiskCheck
 
     private void Hear(SegmentState peer)
     {
-        _ledger.CompareDisk(peer.Seen, $"disk {peer.Disk}");
-        _ledger.Configure(peer.Configuration);
+        _ledger.Rollbacks.CompareDisk(peer.Seen, $"disk {peer.Disk}");
+        _ledger.Members.Configure(peer.Configuration);
         _peers.Follow(peer.Configuration);
         lock (_gate)
         {
@@ -122,9 +122,9 @@ internal sealed class DiskCheck
         }
 
         AdmitIfChecked();
-        if (_ledger.See(peer))
+        if (_ledger.Rollbacks.See(peer))
         {
-            _ledger.KeepDiskMemory(atOnce: true);
+            _ledger.Rollbacks.KeepDiskMemory(atOnce: true);
         }
     }
 
@@ -138,8 +138,8 @@ internal sealed class DiskCheck
 
         try
         {
-            _ledger.CompareDisk(peer.Seen, $"disk {peer.Disk}");
-            _ledger.See(peer);
+            _ledger.Rollbacks.CompareDisk(peer.Seen, $"disk {peer.Disk}");
+            _ledger.Rollbacks.See(peer);
         }
         catch (IOException e)
         {
@@ -149,7 +149,7 @@ internal sealed class DiskCheck
 
     private void AdmitIfChecked()
     {
-        var (quorum, shape, mine) = (_ledger.Quorum, _context.Options.Shape, _context.Options.Index);
+        var (quorum, shape, mine) = (_ledger.Members.Quorum, _context.Options.Shape, _context.Options.Index);
         bool isChecked;
         lock (_gate)
         {
@@ -161,7 +161,7 @@ internal sealed class DiskCheck
 
         if (isChecked)
         {
-            _ledger.AdmitVote();
+            _ledger.Rollbacks.AdmitVote();
         }
     }
 }

@@ -37,7 +37,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
         }
         finally
         {
-            ledger.EndRead(request.ReadPoint);
+            ledger.Horizon.EndRead(request.ReadPoint);
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
         }
         catch (Exception e) when (e is StoreCorruptException or RocksDbException or ObjectDisposedException or SegmentNotReadyException)
         {
-            ledger.SuspectStoreAfter(e);
+            ledger.Store.SuspectStoreAfter(e);
             context.BackgroundFailed(e.Message);
         }
 

@@ -23,8 +23,8 @@ internal readonly record struct HistoryToken(ulong Epoch, ulong Value, bool IsRe
     {
         if (peer is { Joined: true, ArchiveTokens.Count: > 0 })
         {
-            ulong epoch = ledger.TruncationEpoch;
-            ledger.KeepTokens(
+            ulong epoch = ledger.Epochs.TruncationEpoch;
+            ledger.Archive.KeepTokens(
                 [.. peer.ArchiveTokens.Where(t => t.Epoch <= epoch).Select(t => new HistoryToken(t.Epoch, t.Value, t.Refusal))]);
         }
     }

@@ -82,7 +82,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>True while the page store writes files after which others can go, or is about to.</summary>
     public bool IsMakingRoom()
     {
-        if (ledger.ApplyFailure is not null)
+        if (ledger.Store.ApplyFailure is not null)
         {
             return false;
         }
@@ -91,7 +91,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         return lease.Store.IsWritingFiles || (IsFlushDue(lease.Store) && context.Space.Room.State != DiskState.Full);
     }
 
-    private bool IsFlushDue(PageStore store) => ledger.Applied > store.FlushedApplied + (ulong)retention.FlushAfter;
+    private bool IsFlushDue(PageStore store) => ledger.Store.Applied > store.FlushedApplied + (ulong)retention.FlushAfter;
 
     private void UpkeepOnce()
     {
@@ -101,16 +101,16 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         long storeBytes = slot.Bytes;
         context.Space.NoteStore(context.Options.Volume, context.Group, storeBytes);
         context.Metrics.Store(storeBytes, ledger.State().State == SegmentStates.Repairing);
-        context.Metrics.Pins(ledger.Pins);
+        context.Metrics.Pins(ledger.Pins.All);
 
         // Before anything that fails on a full disk.
         slot.EndIdleReads();
-        ledger.TellPins();
+        ledger.Pins.LogTaken();
         FreeSpaceFirst();
         UpdateWindow();
-        ledger.PersistHorizon();
+        ledger.Horizon.PersistHorizon();
         ledger.MarkLog(MarkWhenIdle);
-        ledger.KeepDiskMemory(atOnce: false);
+        ledger.Rollbacks.KeepDiskMemory(atOnce: false);
         using var lease = slot.Acquire();
         var store = lease.Store;
         var (hits, misses) = store.TakeCacheCounts();
@@ -122,9 +122,9 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
 
         TrimLog(store);
-        if (SlotRetention.Orphans(store, ledger.Pins) is [_, ..] orphans)
+        if (SlotRetention.Orphans(store, ledger.Pins.All) is [_, ..] orphans)
         {
-            ledger.Merge(orphans.Select(pin => pin.Deleted(ledger.NowUnixMs())));
+            ledger.Pins.Merge(orphans.Select(pin => pin.Deleted(ledger.Pins.NowUnixMs())));
         }
 
         // What was merged since the last time may have left garbage; perhaps nothing is written, and so flushed, any more.
@@ -153,7 +153,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             return;
         }
 
-        if (ledger.ApplyFailure is not null)
+        if (ledger.Store.ApplyFailure is not null)
         {
             context.Space.ReleaseForStore();
         }
@@ -186,10 +186,10 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         _rowsSeen = rowsWritten;
         var damaged = new List<PageKey>();
         long cuts = _collector.CutsRemoved;
-        _collector.Settled = context.Window is { IsSuspended: false } ? ledger.Settled : 0;
+        _collector.Settled = context.Window is { IsSuspended: false } ? ledger.Horizon.Settled : 0;
         do
         {
-            long removed = _collector.Slice(lease.Store, context.Options.PgVersion, horizon, ledger.RetainedBelow(horizon), CollectSliceRows, damaged);
+            long removed = _collector.Slice(lease.Store, context.Options.PgVersion, horizon, ledger.Horizon.RetainedBelow(horizon), CollectSliceRows, damaged);
             context.Metrics.Collected(removed);
             _removed += removed;
             _collectRows -= CollectSliceRows;
@@ -244,7 +244,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
         catch (Exception e)
         {
-            ledger.SuspectStoreAfter(e);
+            ledger.Store.SuspectStoreAfter(e);
             applier.StoreFailed(e);
             context.BackgroundFailed(e.Message);
         }
@@ -253,15 +253,15 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Removes files from the front of the log that are applied, flushed, and wanted by no other copy, or beyond the budget.</summary>
     private void TrimLog(PageStore store)
     {
-        if (ledger.Need() == PeerNeed.Pages)
+        if (ledger.Status.Need() == PeerNeed.Pages)
         {
             // The pages that come from a peer will want it.
-            retention.Promise(ledger.LogStart);
+            retention.Promise(ledger.Chain.LogStart);
         }
 
         ledger.Log.KeepSpares(retention.Spares);
-        SlotsNeed = SlotRetention.NeededFrom(store, ledger.LogStart);
-        if (ledger.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(SlotsNeed)) is var (last, begins))
+        SlotsNeed = SlotRetention.NeededFrom(store, ledger.Chain.LogStart);
+        if (ledger.Trimming.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(SlotsNeed)) is var (last, begins))
         {
             // Its pages count against a branch's limit before the log stops counting.
             context.Space.NoteStore(context.Options.Volume, context.Group, store.Bytes);

@@ -18,7 +18,7 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
         {
             try
             {
-                await ledger.Reconfigured.WaitAsync(ledger.AwaitsJoinTarget ? AskAgain : Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
+                await ledger.Reconfigured.WaitAsync(ledger.Members.AwaitsJoinTarget ? AskAgain : Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
                 await TryAsync(cancellation).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -37,7 +37,7 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
     {
         using var patience = new CancellationTokenSource(Patience, context.Time);
         using var caller = cancellation.UnsafeRegister(static p => ((CancellationTokenSource)p!).Cancel(), patience);
-        while (!await TryAsync(patience.Token).ConfigureAwait(false) || !ledger.Counts)
+        while (!await TryAsync(patience.Token).ConfigureAwait(false) || !ledger.Members.Counts)
         {
             try
             {
@@ -45,7 +45,7 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
-                throw ledger.DoesNotCount();
+                throw ledger.Members.DoesNotCount();
             }
         }
     }
@@ -54,7 +54,7 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
     /// <exception cref="ArgumentException">It does not fit the volume.</exception>
     public void Configure(VolumeConfiguration? configuration)
     {
-        ledger.Configure(configuration);
+        ledger.Members.Configure(configuration);
         if (context.Seat is null)
         {
             peers.Follow(configuration);
@@ -68,14 +68,14 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
     /// </summary>
     public async Task<bool> TryAsync(CancellationToken cancellation)
     {
-        if (ledger.IsJoined() is { } joins)
+        if (ledger.Joins.IsJoined() is { } joins)
         {
             return joins;
         }
 
         var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
-        states.ForEach(s => ledger.Configure(s.State.Configuration));
-        var quorum = ledger.Quorum;
+        states.ForEach(s => ledger.Members.Configure(s.State.Configuration));
+        var quorum = ledger.Members.Quorum;
         var members = states.Where(s => s.State.Joined && quorum.SeatOf(s.State.Vote).Counts).ToArray();
         if (!quorum.IsMet(QuorumKind.Blocking, members.Select(s => s.State.Vote)))
         {
@@ -83,15 +83,15 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
         }
 
         var (peer, newest) = members.MaxBy(s => LastTruncation(s.State));
-        ledger.Learn(newest.Truncations, peer.Name, newest.Vdl);
+        ledger.Epochs.Learn(newest.Truncations, peer.Name, newest.Vdl);
         HistoryToken.Learn(ledger, newest);
         if (members.All(s => s.State.Pins == 0))
         {
-            ledger.LearnedPins(quorum.Generation);
+            ledger.Joins.LearnedPins(quorum.Generation);
         }
 
-        return ledger.Join(quorum.Generation, states.Max(s => s.State.Epoch), [.. members.Select(s => (s.State.Held, LastTruncation(s.State)))])
-            || ledger.IsJoined() == true;
+        return ledger.Joins.Join(quorum.Generation, states.Max(s => s.State.Epoch), [.. members.Select(s => (s.State.Held, LastTruncation(s.State)))])
+            || ledger.Joins.IsJoined() == true;
     }
 
     private static ulong LastTruncation(SegmentState state) => state.Truncations.Count == 0 ? 0 : state.Truncations[^1].Epoch;

@@ -19,7 +19,7 @@ internal sealed class LogForPeers(SegmentLedger ledger)
     {
         await Task.Yield();
         ulong from = request.From, to = request.To == 0 ? ulong.MaxValue : request.To;
-        var (epoch, history, runs) = ledger.RunsForPeer(request.Positions && from > 0 ? from - 1 : from, to);
+        var (epoch, history, runs) = ledger.Chain.RunsForPeer(request.Positions && from > 0 ? from - 1 : from, to);
         var chunk = new LogChunk { Epoch = epoch };
         chunk.Truncations.AddRange(history);
         var pending = new MemoryStream();
@@ -29,7 +29,7 @@ internal sealed class LogForPeers(SegmentLedger ledger)
             cancellation.ThrowIfCancellationRequested();
             if (ledger.Log.Read(run.At) is not { } bytes)
             {
-                ledger.FoundBadFrame(run);
+                ledger.Damage.FoundBadFrame(run);
                 break;
             }
 

@@ -23,7 +23,7 @@ internal sealed class LogForReplica : IDisposable
     {
         _ledger = ledger;
         _at = StartOfRecord(from);
-        ledger.AddFollower(_more);
+        ledger.Replicas.AddFollower(_more);
     }
 
     /// <summary>The next entries, in frames made anew; never one above the VDL [I]. Throws as the constructor.</summary>
@@ -37,7 +37,7 @@ internal sealed class LogForReplica : IDisposable
         do
         {
             before = _at;
-            foreach (var run in _ledger.DurableRuns(_at, TailStream.FullPayload, out ulong limit))
+            foreach (var run in _ledger.Chain.DurableRuns(_at, TailStream.FullPayload, out ulong limit))
             {
                 var frame = Cut(run, limit).Span;
                 frame.CopyTo(frames[length..]);
@@ -51,12 +51,12 @@ internal sealed class LogForReplica : IDisposable
     /// <summary>Waits until more has become durable since the last <see cref="Read"/>; false: nothing has, in so many milliseconds.</summary>
     public bool AwaitMore(int timeoutMs) => _more.Wait(timeoutMs);
 
-    public void Dispose() => _ledger.RemoveFollower(_more);
+    public void Dispose() => _ledger.Replicas.RemoveFollower(_more);
 
     /// <summary>A position inside a record that is there in parts becomes its start: a part says nothing without those before it.</summary>
     private ulong StartOfRecord(ulong from)
     {
-        foreach (var run in _ledger.DurableRuns(from, 1, out _))
+        foreach (var run in _ledger.Chain.DurableRuns(from, 1, out _))
         {
             foreach (var entry in FrameOf(run).Entries)
             {
@@ -78,7 +78,7 @@ internal sealed class LogForReplica : IDisposable
             return LogFrame.Checked(_frame);
         }
 
-        _ledger.FoundBadFrame(run);
+        _ledger.Damage.FoundBadFrame(run);
         throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the log at {new Lsn(run.From)} is corrupt and being repaired");
     }
 

@@ -60,10 +60,10 @@ internal sealed class LogRetention(VolumeOptions options, DiskSpace disk, Func<u
     /// <summary>The retention of a segment.</summary>
     public static LogRetention Of(
         SegmentContext context, DiskSpace disk, SegmentLedger ledger, PeerSet peers, bool archives, Func<bool>? isBackedUp = null) =>
-        new(context.Options, disk, () => Math.Min(peers.KnownScl(context.Group), archives ? ledger.Archived : ulong.MaxValue))
+        new(context.Options, disk, () => Math.Min(peers.KnownScl(context.Group), archives ? ledger.Archive.Archived : ulong.MaxValue))
         {
-            HoldersFlushed = () => new Holders(ledger.Configuration, context.Options.Index, peers.LastReport).Flushed(ledger.Pages.Held),
-            Unarchived = () => isBackedUp?.Invoke() == true ? ledger.Archived : ulong.MaxValue,
+            HoldersFlushed = () => new Holders(ledger.Members.Configuration, context.Options.Index, peers.LastReport).Flushed(ledger.Shards.Pages.Held),
+            Unarchived = () => isBackedUp?.Invoke() == true ? ledger.Archive.Archived : ulong.MaxValue,
         };
 
     /// <summary>So much log is there that how far other copies are decides what goes.</summary>

@@ -42,7 +42,7 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
         }
         finally
         {
-            ledger.EndRead(at.ReadPoint);
+            ledger.Horizon.EndRead(at.ReadPoint);
         }
     }
 

@@ -7,6 +7,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Segments.Ledger;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
@@ -58,7 +59,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         }
         finally
         {
-            ledger.EndRead(at.ReadPoint);
+            ledger.Horizon.EndRead(at.ReadPoint);
         }
     }
 
@@ -73,7 +74,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         }
     }
 
-    /// <summary>Reads pages at a snapshot whose read has begun (<see cref="SegmentLedger.BeginPinnedRead"/>).</summary>
+    /// <summary>Reads pages at a snapshot whose read has begun (<see cref="LedgerHorizon.BeginPinnedRead"/>).</summary>
     /// <exception cref="SegmentNotReadyException">The segment is not applied far enough.</exception>
     /// <exception cref="HorizonException">Its versions are not here any more.</exception>
     /// <exception cref="StoreCorruptException">A stored version is damaged and no peer could help.</exception>
@@ -81,7 +82,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
     {
         await AwaitAppliedAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
         await ReadBegunAsync(new ReadAt(ledger.Epoch, pin.At, pin.GroupEnd), keys, pages, found, cancellation).ConfigureAwait(false);
-        ledger.RequireHeld(pin);
+        ledger.Horizon.RequireHeld(pin);
     }
 
     /// <summary>Reads pages after <see cref="BeginAsync"/>, and repairs those that are damaged.</summary>
@@ -124,21 +125,21 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         }
         finally
         {
-            ledger.EndRead(request.ReadPoint);
+            ledger.Horizon.EndRead(request.ReadPoint);
         }
     }
 
-    /// <summary>Everything a read must pass: epoch, completeness, horizon, applied. Afterwards the read point is pinned: <see cref="SegmentLedger.EndRead"/>.</summary>
+    /// <summary>Everything a read must pass: epoch, completeness, horizon, applied. Afterwards the read point is pinned: <see cref="LedgerHorizon.EndRead"/>.</summary>
     public async Task BeginAsync(ulong epoch, ulong readPoint, ulong completeAt, CancellationToken cancellation)
     {
-        ledger.BeginRead(epoch, readPoint, completeAt);
+        ledger.Horizon.BeginRead(epoch, readPoint, completeAt);
         try
         {
             await AwaitAppliedAsync(completeAt, cancellation).ConfigureAwait(false);
         }
         catch
         {
-            ledger.EndRead(readPoint);
+            ledger.Horizon.EndRead(readPoint);
             throw;
         }
     }
@@ -148,14 +149,14 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
     public StoreLease Acquire(ulong completeAt)
     {
         var lease = slot.Acquire();
-        if (ledger.Applied >= completeAt)
+        if (ledger.Store.Applied >= completeAt)
         {
             return lease;
         }
 
         lease.Dispose();
         throw new SegmentNotReadyException(NotReadyReason.NotApplied,
-            $"{context.Name} has opened another page store, applied to {new Lsn(ledger.Applied)}; the read needs {new Lsn(completeAt)}");
+            $"{context.Name} has opened another page store, applied to {new Lsn(ledger.Store.Applied)}; the read needs {new Lsn(completeAt)}");
     }
 
     /// <summary>Reads pages whose rows are known to be bad the usual way, which reports them, and repairs them from a peer, also at pins.</summary>
@@ -195,7 +196,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         {
             await repair.Pins.RepairAtPinsAsync(key).ConfigureAwait(false);
             var (epoch, _, applied, _, _) = ledger.Positions();
-            var (readPoint, completeAt) = ledger.ReadPoint(applied);
+            var (readPoint, completeAt) = ledger.Chain.ReadPoint(applied);
             var at = new ReadAt(epoch, readPoint, completeAt);
             await ReadPagesAsync(at, new[] { key }, new byte[PageRedo.PageSize], new byte[1], CancellationToken.None).ConfigureAwait(false);
         }

@@ -25,7 +25,7 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
     {
         if (!error.IsParents)
         {
-            if (badRow && !error.IsStore && ledger.Pins.FirstOrDefault(p => p.At == at.ReadPoint && p.Holds()) is { } pin)
+            if (badRow && !error.IsStore && ledger.Pins.All.FirstOrDefault(p => p.At == at.ReadPoint && p.Holds()) is { } pin)
             {
                 if (await Pins.Begin(key, pin, error.Message).WaitAsync(cancellation).ConfigureAwait(false) is { } pinned)
                 {
@@ -55,7 +55,7 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
         else
         {
             // A whole block of the store is unreadable: nothing can be put beside it.
-            ledger.SuspectStore();
+            ledger.Store.SuspectStore();
         }
 
         return found;
@@ -67,7 +67,7 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
     /// </summary>
     private async Task<(Peer Peer, bool Found)?> FetchAsync(PageKey key, ReadAt at, Memory<byte> page, CancellationToken cancellation)
     {
-        List<Peer> holders = [.. peers.AssignedAll(ledger.Configuration, Partitions.Of(key))];
+        List<Peer> holders = [.. peers.AssignedAll(ledger.Members.Configuration, Partitions.Of(key))];
         long began = Stopwatch.GetTimestamp();
         while (true)
         {
@@ -95,7 +95,7 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
     {
         using var lease = slot.Acquire();
         ulong applied = lease.Store.ReadApplied();
-        var (readPoint, completeAt) = ledger.ReadPoint(applied);
+        var (readPoint, completeAt) = ledger.Chain.ReadPoint(applied);
         var page = new byte[PageRedo.PageSize];
         if (await AskAsync(peer, key, at with { ReadPoint = readPoint, CompleteAt = completeAt }, page, cancellation).ConfigureAwait(false) == true)
         {

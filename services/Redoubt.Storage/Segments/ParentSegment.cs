@@ -63,7 +63,7 @@ internal sealed class ParentSegment(
     /// <exception cref="SegmentNotReadyException">Not soon: another copy should be asked.</exception>
     public async ValueTask AwaitReadableAsync(CancellationToken cancellation)
     {
-        if (Pin is not { IsHeld: true } pin || ledger.Applied < pin.GroupEnd)
+        if (Pin is not { IsHeld: true } pin || ledger.Store.Applied < pin.GroupEnd)
         {
             await AwaitPinAsync(cancellation).ConfigureAwait(false);
         }
@@ -92,9 +92,9 @@ internal sealed class ParentSegment(
             // After the store is taken: what an earlier one had applied is withdrawn before the next can be.
             var pin = RequirePin();
             var taken = new ParentLease(lease.Store, lease.Generation, pin.At);
-            if (ledger.Applied < pin.GroupEnd)
+            if (ledger.Store.Applied < pin.GroupEnd)
             {
-                throw Refusal($"has applied {new Lsn(ledger.Applied)}, not {new Lsn(pin.GroupEnd)} for the pin");
+                throw Refusal($"has applied {new Lsn(ledger.Store.Applied)}, not {new Lsn(pin.GroupEnd)} for the pin");
             }
 
             RequireHeld(taken);
@@ -111,17 +111,17 @@ internal sealed class ParentSegment(
     {
         // The generation last: it only grows, so what was read before it was said of this store.
         RequirePin();
-        if (ledger.StoreGeneration != lease.Generation)
+        if (ledger.Store.Generation != lease.Generation)
         {
             throw Refusal("has replaced its page store during a read at the pin");
         }
     }
 
-    public void Limit(PageStore branch) => ledger.WithAssignment((_, assigned) => branch.Held.Narrow(Held | assigned));
+    public void Limit(PageStore branch) => ledger.Shards.WithAssignment((_, assigned) => branch.Held.Narrow(Held | assigned));
 
     public void FoundCorruption(PageKey? key, StoreCorruptException error)
     {
-        ledger.SuspectStoreAfter(error);
+        ledger.Store.SuspectStoreAfter(error);
         if (!error.IsStore && key is { } page && Pin is { IsHeld: true } pin)
         {
             repair?.Begin(page, pin, error.Message);
@@ -135,7 +135,7 @@ internal sealed class ParentSegment(
         {
             var waited = context.Time.GetElapsedTime(began);
             var pin = Pin is null && waited < Patience ? null : RequirePin();
-            if (pin is not null && ledger.Applied + ledger.ApplyLag >= pin.GroupEnd)
+            if (pin is not null && ledger.Store.Applied + ledger.Store.ApplyLag >= pin.GroupEnd)
             {
                 await applier.WaitAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
                 return;

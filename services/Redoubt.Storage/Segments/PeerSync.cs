@@ -34,12 +34,12 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         {
             try
             {
-                bool soon = ledger.Need() != PeerNeed.None;
+                bool soon = ledger.Status.Need() != PeerNeed.None;
                 var pause = soon ? TimeSpan.FromMilliseconds(100 + random.Next(100)) : context.Options.Node.GossipEvery * (0.75 + (random.NextDouble() / 2));
                 pause = first && soon ? TimeSpan.Zero : pause;
                 await context.Budget.WaitAsync(ledger.PeersWanted, pause, soon ? pause : pause * IdleSlowdown, cancellation).ConfigureAwait(false);
                 first = false;
-                if (context.Drills.Partitioned || ledger.Need() != PeerNeed.None)
+                if (context.Drills.Partitioned || ledger.Status.Need() != PeerNeed.None)
                 {
                     context.Budget.Wake();
                 }
@@ -57,18 +57,18 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 }
 
                 await joining.TryAsync(cancellation).ConfigureAwait(false);
-                if (ledger.Lags)
+                if (ledger.Status.Lags)
                 {
                     await MakeUpAsync(cancellation).ConfigureAwait(false);
                 }
-                else if (ledger.Need() != PeerNeed.None)
+                else if (ledger.Status.Need() != PeerNeed.None)
                 {
                     if (await IsStuckAsync(cancellation).ConfigureAwait(false))
                     {
                         await CatchUpOnceAsync(cancellation).ConfigureAwait(false);
                     }
                 }
-                else if (context.Seat is null || ledger.HasWriter)
+                else if (context.Seat is null || ledger.Appends.HasWriter)
                 {
                     // A poll opens a branch on the peer, so copies without a writer would keep each other open.
                     await LookAtAsync(peers.All[random.Next(peers.All.Count)], cancellation).ConfigureAwait(false);
@@ -92,15 +92,15 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     /// <exception cref="SegmentNotReadyException">A copy was replaced meanwhile, which may have been the only one with that log.</exception>
     public async Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation)
     {
-        ulong generation = ledger.Generation;
+        ulong generation = ledger.Members.Generation;
         while (true)
         {
-            if (ledger.Generation != generation)
+            if (ledger.Members.Generation != generation)
             {
                 throw new SegmentNotReadyException(NotReadyReason.Incomplete, "the configuration has changed: the end of the WAL must be determined again");
             }
 
-            if (ledger.StateAt(request.Epoch, request.Target) is { } state)
+            if (ledger.Status.StateAt(request.Epoch, request.Target) is { } state)
             {
                 return state;
             }
@@ -116,32 +116,32 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     /// <summary>Takes this copy out when its disk lies again and again and the others are a write quorum without it, and in again when they are not.</summary>
     private async Task<bool> IsOutAsync(CancellationToken cancellation)
     {
-        if (context.Seat is not null || ledger.IsAbandoned || (!context.Trust.IsLost && !ledger.IsQuarantined))
+        if (context.Seat is not null || ledger.Members.IsAbandoned || (!context.Trust.IsLost && !ledger.Members.IsQuarantined))
         {
             // The root decides for the whole disk.
-            return ledger.IsQuarantined;
+            return ledger.Members.IsQuarantined;
         }
 
         var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
 
         // A process that stops hears nobody, which says nothing of the others.
         cancellation.ThrowIfCancellationRequested();
-        states.ForEach(s => ledger.Configure(s.State.Configuration));
-        var quorum = ledger.Quorum;
+        states.ForEach(s => ledger.Members.Configure(s.State.Configuration));
+        var quorum = ledger.Members.Quorum;
         if (states.Exists(s => s.State.Joined && s.State.Membership != quorum.Generation))
         {
             // Votes cannot be counted until the configuration has reached everybody.
-            return ledger.IsQuarantined;
+            return ledger.Members.IsQuarantined;
         }
 
         // Nobody votes yet in a volume of an older release, and its first configuration may need this copy.
         var others = states.Where(s => s.State.Joined && s.State.State != SegmentStates.Failed).Select(s => s.State.Vote).ToList();
         bool canLeave = (quorum.Generation == 0 ? others.Count : quorum.Count(others)) >= quorum.Needed(QuorumKind.Write)
             && HoldersOf(states).CanSpare()
-            && (ledger.IsQuarantined || await AreOthersWholeAsync(states, cancellation).ConfigureAwait(false));
-        if (canLeave != ledger.IsQuarantined)
+            && (ledger.Members.IsQuarantined || await AreOthersWholeAsync(states, cancellation).ConfigureAwait(false));
+        if (canLeave != ledger.Members.IsQuarantined)
         {
-            ledger.Quarantine(canLeave ? context.Trust.Message : null);
+            ledger.Members.Quarantine(canLeave ? context.Trust.Message : null);
         }
 
         return canLeave;
@@ -150,9 +150,9 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     /// <summary>A copy that has left is no source for a rebuild, so the others must have its snapshots, and its shards of the branches.</summary>
     private async Task<bool> AreOthersWholeAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
-        foreach (var shard in ledger.Configuration.IsDivided() ? Partitions.Shards.Where(ledger.Assigned.Covers) : [])
+        foreach (var shard in ledger.Members.Configuration.IsDivided() ? Partitions.Shards.Where(ledger.Shards.Assigned.Covers) : [])
         {
-            if (ledger.AskBranches is { } ask && await ask(shard, cancellation).ConfigureAwait(false) is not null)
+            if (ledger.Shards.AskBranches is { } ask && await ask(shard, cancellation).ConfigureAwait(false) is not null)
             {
                 return false;
             }
@@ -164,14 +164,14 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     /// <summary>Behind, and the writer's stream does not bring what is missing: under load every copy is behind the quorum's for moments.</summary>
     private async Task<bool> IsStuckAsync(CancellationToken cancellation)
     {
-        if (ledger.Need() is PeerNeed.LogAtOnce or PeerNeed.Pages)
+        if (ledger.Status.Need() is PeerNeed.LogAtOnce or PeerNeed.Pages)
         {
             return true;
         }
 
         ulong scl = ledger.Scl;
         await Pause.ForAsync(TimeSpan.FromMilliseconds(300), context.Time, cancellation).ConfigureAwait(false);
-        return ledger.IsBehindAt(scl) && !context.IsHeldBack;
+        return ledger.Chain.IsBehindAt(scl) && !context.IsHeldBack;
     }
 
     /// <summary>A look at one peer when nothing is known to be missing: this copy may be cut off from the writer and not know it. While the log is long all are
@@ -192,18 +192,18 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             return;
         }
 
-        ledger.Configure(state.Configuration);
+        ledger.Members.Configure(state.Configuration);
         if (state.Epoch == 0)
         {
-            ledger.HearFromPeer(null);
+            ledger.Appends.HearFromPeer(null);
             return;
         }
 
-        ledger.Learn(state.Truncations, peer.Name, state.Vdl);
+        ledger.Epochs.Learn(state.Truncations, peer.Name, state.Vdl);
         HistoryToken.Learn(ledger, state);
         if (state.Scl <= ledger.Scl)
         {
-            ledger.HearFromPeer(state);
+            ledger.Appends.HearFromPeer(state);
             return;
         }
 
@@ -215,7 +215,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             await CatchUpOnceAsync(cancellation).ConfigureAwait(false);
         }
 
-        ledger.HearFromPeer(state);
+        ledger.Appends.HearFromPeer(state);
     }
 
     /// <summary>One attempt: <c>BranchSync</c> says so again if the branch still lags.</summary>
@@ -227,7 +227,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
         finally
         {
-            ledger.Lags = false;
+            ledger.Status.Lags = false;
         }
     }
 
@@ -243,21 +243,21 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
             foreach (var (peer, state) in states.OrderBy(s => s.State.Truncations.LastOrDefault()?.Epoch))
             {
-                ledger.Configure(state.Configuration);
+                ledger.Members.Configure(state.Configuration);
                 if (state.Joined)
                 {
-                    ledger.Learn(state.Truncations, peer.Name, state.Vdl);
+                    ledger.Epochs.Learn(state.Truncations, peer.Name, state.Vdl);
                     HistoryToken.Learn(ledger, state);
                 }
             }
 
-            bool mayLackWriter = context.Seat is not null || ledger.IsJoining;
-            if (!ledger.IsSettled && !mayLackWriter)
+            bool mayLackWriter = context.Seat is not null || ledger.Members.IsJoining;
+            if (!ledger.Epochs.IsSettled && !mayLackWriter)
             {
                 return;
             }
 
-            bool rebuild = ledger.Need() == PeerNeed.Pages;
+            bool rebuild = ledger.Status.Need() == PeerNeed.Pages;
             var ahead = states.Where(s => s.State.Scl > ledger.Scl && s.State.Epoch > 0).OrderByDescending(s => s.State.Scl).ToArray();
             var reach = ahead.Where(s => s.State.LogStart <= ledger.Scl).ToArray();
             if (rebuild || (ahead.Length > 0 && reach.Length == 0 && !TrySkipLog(states, ahead.Min(s => s.State.LogStart))))
@@ -268,7 +268,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
             foreach (var (peer, state) in reach)
             {
-                ledger.HearFromPeer(state);
+                ledger.Appends.HearFromPeer(state);
                 if (ledger.Scl < state.Scl)
                 {
                     await CatchUpFromAsync(peer, cancellation).ConfigureAwait(false);
@@ -291,8 +291,8 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     {
         foreach (var (peer, state) in states.Where(s => s.State.Joined))
         {
-            ledger.HearFromPeer(state);
-            if (!ledger.HasJoined && state.Scl <= ledger.Scl && state.Held > ledger.Scl)
+            ledger.Appends.HearFromPeer(state);
+            if (!ledger.Members.HasJoined && state.Scl <= ledger.Scl && state.Held > ledger.Scl)
             {
                 await CatchUpFromAsync(peer, cancellation).ConfigureAwait(false);
             }
@@ -300,7 +300,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
         if (states.Count == peers.All.Count && ledger.Scl is var scl && states.TrueForAll(s => s.State.Scl <= scl))
         {
-            ledger.HearEndOfPeers(scl);
+            ledger.Status.HearEndOfPeers(scl);
         }
     }
 
@@ -321,19 +321,19 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
     }
 
-    private Holders HoldersOf(List<(Peer Peer, SegmentState State)> states) => new(ledger.Configuration, context.Options.Index, states);
+    private Holders HoldersOf(List<(Peer Peer, SegmentState State)> states) => new(ledger.Members.Configuration, context.Options.Index, states);
 
     /// <summary>False: pages have to be copied. A copy that must not skip the log yet waits for a peer that has it.</summary>
     private bool TrySkipLog(List<(Peer Peer, SegmentState State)> states, ulong to) =>
-        HoldersOf(states).AllowLogFrom(to) ? ledger.TryBeginLogAt(to) : ledger.Applied >= to;
+        HoldersOf(states).AllowLogFrom(to) ? ledger.Store.TryBeginLogAt(to) : ledger.Store.Applied >= to;
 
     private async Task RebuildAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
         var holders = HoldersOf(states);
         bool hasArchive = context.IsBackedUp?.Invoke() ?? (holders.HaveArchive || context.Options.Tenant.RepairArchive is not null);
-        if (RebuildSource.Choose(states, ledger.State(), holders, ledger.Assigned, hasArchive,
+        if (RebuildSource.Choose(states, ledger.State(), holders, ledger.Shards.Assigned, hasArchive,
                 copy => _failedSources[copy], rebuilding.BegunFrom()) is not var (source, plan)
-            || !ledger.RebuildFolder.Wait(0, cancellation))
+            || !ledger.Shards.RebuildFolder.Wait(0, cancellation))
         {
             return;
         }
@@ -351,7 +351,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
         finally
         {
-            ledger.RebuildFolder.Release();
+            ledger.Shards.RebuildFolder.Release();
         }
 
         // The log that came while pages were copied.
@@ -365,7 +365,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     {
         var state = await peers.StateAsync(source, context.Group, cancellation).ConfigureAwait(false)
             ?? throw new RpcException(new Status(StatusCode.Unavailable, $"{source.Name} does not report the truncation history of its pages"));
-        ledger.Learn(state.Truncations, source.Name, state.Vdl);
+        ledger.Epochs.Learn(state.Truncations, source.Name, state.Vdl);
         HistoryToken.Learn(ledger, state);
     }
 
@@ -376,7 +376,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             new FetchLogRequest { Segment = peers.Id(context.Group), Epoch = ledger.Epoch, From = ledger.Scl }, cancellationToken: cancellation);
         await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation).ConfigureAwait(false))
         {
-            if (count > 0 && ledger.Need() == PeerNeed.Pages)
+            if (count > 0 && ledger.Status.Need() == PeerNeed.Pages)
             {
                 // Nothing applies this log, and it would take the space of the pages that must come first.
                 break;
@@ -384,7 +384,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
             if (chunk.Truncations.Count > 0)
             {
-                ledger.Learn(chunk.Truncations, peer.Name);
+                ledger.Epochs.Learn(chunk.Truncations, peer.Name);
             }
 
             context.Metrics.Gossiped(chunk.Frame.Length);
@@ -400,7 +400,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
                 var frame = PendingAppend.Parse(rest[..length], writer: null);
                 rest = rest[length..];
-                if (ledger.IsWanted(frame))
+                if (ledger.Chain.IsWanted(frame))
                 {
                     frames.Add(frame);
                 }
@@ -426,7 +426,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
     private void FinishRepairs()
     {
-        foreach (var damage in ledger.TakeRepaired())
+        foreach (var damage in ledger.Damage.TakeRepaired())
         {
             ledger.Log.Fill(damage);
             context.Metrics.Repaired();

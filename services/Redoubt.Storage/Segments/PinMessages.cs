@@ -11,11 +11,11 @@ internal static class PinMessages
 {
     public static SyncPinsReply Answer(SegmentLedger ledger, SyncPinsRequest request)
     {
-        var (reply, vote) = ledger.Voting(() =>
+        var (reply, vote) = ledger.Members.Voting(() =>
         {
-            bool hasJoined = ledger.HasJoined;
-            ulong floor = request.HorizonCanWait ? Math.Min(request.Horizon, ledger.PinsWantedFrom) : request.Horizon;
-            ledger.Merge(request.Pins.Select(SnapshotPin.Of), floor);
+            bool hasJoined = ledger.Members.HasJoined;
+            ulong floor = request.HorizonCanWait ? Math.Min(request.Horizon, ledger.Pins.PinsWantedFrom) : request.Horizon;
+            ledger.Pins.Merge(request.Pins.Select(SnapshotPin.Of), floor);
             var index = ledger.PinIndex;
             var pins = index.Differing(request.Digest).Where(p => !request.SnapshotsOnly || !p.IsOfBranch());
             return new SyncPinsReply
@@ -23,8 +23,8 @@ internal static class PinMessages
                 Joined = hasJoined,
                 Pins = { pins.Select(p => p.ToMessage()) },
                 Digest = index.Digest.Bytes,
-                NowUnixMs = ledger.NowUnixMs(),
-                AbsentPartitions = ledger.Pages.Held.Absent,
+                NowUnixMs = ledger.Pins.NowUnixMs(),
+                AbsentPartitions = ledger.Shards.Pages.Held.Absent,
                 BranchBackups = true,
                 BranchVersions = true,
                 HorizonWithheld = request.Horizon - floor,
@@ -43,11 +43,11 @@ internal static class PinMessages
             throw new ArgumentException("a pin needs an id");
         }
 
-        var (reply, vote) = ledger.Voting(() => BranchVotes.IsVoteOnly(pin, request.Segment?.Volume)
-            ? ledger.VoteOnBranch(pin, request.Generation).ToMessage()
-            : ledger.Put(request.Epoch, pin, request.Generation).ToMessage());
+        var (reply, vote) = ledger.Members.Voting(() => BranchVotes.IsVoteOnly(pin, request.Segment?.Volume)
+            ? ledger.Pins.VoteOnBranch(pin, request.Generation).ToMessage()
+            : ledger.Pins.Put(request.Epoch, pin, request.Generation).ToMessage());
         reply.Vote = vote;
-        reply.AbsentPartitions = ledger.Pages.Held.Absent;
+        reply.AbsentPartitions = ledger.Shards.Pages.Held.Absent;
         return reply;
     }
 
@@ -57,16 +57,16 @@ internal static class PinMessages
     /// <exception cref="SegmentNotReadyException">The log up to there is not here any more, or not yet.</exception>
     public static LocateLsnReply Answer(SegmentLedger ledger, LocateLsnRequest request, CounterReads? counters)
     {
-        var (located, vote) = ledger.Voting(() => ledger.Locate(request.Epoch, request.Lsn));
+        var (located, vote) = ledger.Members.Voting(() => ledger.Chain.Locate(request.Epoch, request.Lsn));
         ulong end = located
             ?? throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the WAL at {new Lsn(request.Lsn)} is not kept any more");
         byte[] control = request.Control ? counters?.At(request.Lsn, end) ?? [] : [];
         return new LocateLsnReply
         {
             GroupEnd = end,
-            RecordEnd = ledger.RecordEndAt(request.Lsn),
-            Oldest = Math.Max(ledger.OldestPinnable, counters?.Earliest() ?? 0),
-            LogStart = ledger.LogStart,
+            RecordEnd = ledger.Chain.RecordEndAt(request.Lsn),
+            Oldest = Math.Max(ledger.Pins.OldestPinnable, counters?.Earliest() ?? 0),
+            LogStart = ledger.Chain.LogStart,
             Vote = vote,
             Control = UnsafeByteOperations.UnsafeWrap(control),
             InsideUpgrade = counters?.AreInsideUpgrade(control, request.Lsn, end) == true,

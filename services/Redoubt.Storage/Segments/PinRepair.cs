@@ -44,7 +44,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
     {
         var reader = new PageReader(context.Options.PgVersion);
         var page = new byte[PageRedo.PageSize];
-        foreach (var pin in ledger.Pins.Where(p => p.Holds()).DistinctBy(p => p.At).OrderBy(p => p.At))
+        foreach (var pin in ledger.Pins.All.Where(p => p.Holds()).DistinctBy(p => p.At).OrderBy(p => p.At))
         {
             if (CorruptionAt(pin, key, reader, page) is { } error && await Begin(key, pin, error).ConfigureAwait(false) is null)
             {
@@ -60,12 +60,12 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
         using var view = new PageView(lease.Store);
         try
         {
-            _ = ledger.Applied >= pin.GroupEnd && reader.Read(view, key, pin.At, page);
+            _ = ledger.Store.Applied >= pin.GroupEnd && reader.Read(view, key, pin.At, page);
             return null;
         }
         catch (StoreCorruptException e)
         {
-            ledger.SuspectStoreAfter(e);
+            ledger.Store.SuspectStoreAfter(e);
             return e.IsParents || e.IsStore ? null : e.Message;
         }
     }
@@ -79,7 +79,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
             context.Logger.CorruptionFound(context.Group, "page store", error);
 
             // The channel to a peer that has just come back fails calls until it reconnects.
-            List<Peer> holders = [.. peers.AssignedAll(ledger.Configuration, Partitions.Of(key))];
+            List<Peer> holders = [.. peers.AssignedAll(ledger.Members.Configuration, Partitions.Of(key))];
             foreach (var (peer, waits) in holders.Select(p => (p, false)).Concat(holders.Select(p => (p, true))))
             {
                 if ((page = await AskAsync(peer, key, pin, waits).ConfigureAwait(false)) is not null)
@@ -91,7 +91,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
         }
         catch (Exception e)
         {
-            ledger.SuspectStoreAfter(e);
+            ledger.Store.SuspectStoreAfter(e);
             context.BackgroundFailed(e.Message);
         }
 
@@ -104,7 +104,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
         using var rewriting = lease.Store.Rewriting.EnterScope();
 
         // Once the pin's versions are collected, the last row below it is an older pin's.
-        bool isHeld = ledger.FindPin(pin.Id) is { } now && now.Holds() && now.At == pin.At && ledger.StoreGeneration == lease.Generation;
+        bool isHeld = ledger.FindPin(pin.Id) is { } now && now.Holds() && now.At == pin.At && ledger.Store.Generation == lease.Generation;
         if (isHeld && lease.Store.ReadApplied() >= pin.GroupEnd && PinnedImage.Put(lease.Store, key, pin.At, page))
         {
             context.Metrics.Repaired();

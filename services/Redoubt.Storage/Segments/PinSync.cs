@@ -28,8 +28,8 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
         {
             try
             {
-                var pause = first ? TimeSpan.Zero : ledger.HasJoined ? Usually * (0.75 + (context.Random.NextDouble() / 2)) : WhenNew;
-                await (isBranch && ledger.HasJoined
+                var pause = first ? TimeSpan.Zero : ledger.Members.HasJoined ? Usually * (0.75 + (context.Random.NextDouble() / 2)) : WhenNew;
+                await (isBranch && ledger.Members.HasJoined
                     ? ledger.PinsWanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation)
                     : context.Budget.WaitAsync(ledger.PinsWanted, pause, WhileIdle + pause, cancellation)).ConfigureAwait(false);
                 first = false;
@@ -50,10 +50,10 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
     /// <summary>One round.</summary>
     public async Task SyncAsync(CancellationToken cancellation)
     {
-        var quorum = ledger.Quorum;
-        var mine = ledger.Vote;
-        ulong horizon = ledger.HorizonAsked;
-        ledger.Merge([], horizon);
+        var quorum = ledger.Members.Quorum;
+        var mine = ledger.Members.Vote;
+        ulong horizon = ledger.Horizon.HorizonAsked;
+        ledger.Pins.Merge([], horizon);
         var before = ledger.PinIndex;
         var request = new SyncPinsRequest { Segment = peers.Id(context.Group), Horizon = horizon, Digest = before.Digest.Bytes };
 
@@ -71,26 +71,26 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
             }
         }
 
-        ledger.Merge(theirs);
+        ledger.Pins.Merge(theirs);
         bool isBlocking = quorum.IsMet(QuorumKind.Blocking, answers.Select(a => a?.Vote).Append(mine));
         if (mine is null)
         {
             if (isBlocking)
             {
-                ledger.LearnedPins(quorum.Generation);
+                ledger.Joins.LearnedPins(quorum.Generation);
             }
         }
         else if (horizon > 0 && isBlocking)
         {
             ulong withheld = answers.Select(a => a?.HorizonWithheld ?? 0).Append(0UL).Order().First(
                 most => quorum.IsMet(QuorumKind.Blocking, answers.Select(a => a?.HorizonWithheld <= most ? a?.Vote : null).Append(mine)));
-            ledger.GrantHorizon(horizon - Math.Min(horizon, withheld));
+            ledger.Horizon.GrantHorizon(horizon - Math.Min(horizon, withheld));
         }
 
         if (mine is not null && count == peers.All.Count)
         {
             // What a copy has left out of its answer is as it was here.
-            ledger.ForgetDeleted([.. theirs, .. before.All]);
+            ledger.Pins.ForgetDeleted([.. theirs, .. before.All]);
         }
 
         await Task.WhenAll(peers.All.Zip(answers, (peer, answer) => TellAsync(peer, before, answer, cancellation))).ConfigureAwait(false);

@@ -49,7 +49,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
         }
         catch (Exception e)
         {
-            ledger.SuspectStoreAfter(e);
+            ledger.Store.SuspectStoreAfter(e);
             context.BackgroundFailed(e.Message);
         }
     }
@@ -68,7 +68,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
         _logBudget = Math.Min(_logBudget, 0) + (_readAllOnce ? PerRound(rate, ledger.Log.Bytes) : Math.Max(rate, FirstLogBytesPerSecond));
         for (bool ended = false; _logBudget > 0 && !ended;)
         {
-            (_logAt, long bytes, _) = ledger.Scrub(_logAt, _logBudget);
+            (_logAt, long bytes, _) = ledger.Damage.Scrub(_logAt, _logBudget);
             context.Metrics.ScrubbedLog(bytes);
             _logBudget -= bytes;
             ended = _logAt == default;

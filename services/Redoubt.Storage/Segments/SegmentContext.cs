@@ -1,9 +1,9 @@
 using Redoubt.Protocol;
-using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
+using Redoubt.Storage.Segments.Ledger;
 
 namespace Redoubt.Storage.Segments;
 
@@ -25,7 +25,7 @@ internal sealed record SegmentContext(
     private volatile bool _isHeldBack;
 
     /// <summary>Of a branch: its place in the root's membership; null: the segment is a root's.</summary>
-    public BranchSeat? Seat { get; init; }
+    public IBranchSeat? Seat { get; init; }
 
     /// <summary>True while this is a branch that is backed up; null: it is a root.</summary>
     public Func<bool>? IsBackedUp { get; init; }

@@ -6,11 +6,11 @@ using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Rollbacks;
+using Redoubt.Storage.Segments.Ledger;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 

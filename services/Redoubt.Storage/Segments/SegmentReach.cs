@@ -14,7 +14,8 @@ internal sealed class SegmentReach(SegmentContext context, SegmentLedger ledger,
     public bool IsBehind => _commits.IsBehind;
 
     /// <summary>The lowest LSN that this segment can pin, as <c>LocateLsn</c> tells it.</summary>
-    public ulong Earliest => Math.Max(Math.Max(ledger.OldestPinnable, ledger.LogStart), context.Group == 0 ? counters.Earliest() : 0);
+    public ulong Earliest =>
+        Math.Max(Math.Max(ledger.Pins.OldestPinnable, ledger.Chain.LogStart), context.Group == 0 ? counters.Earliest() : 0);
 
     /// <summary>For group 0: the volume's earliest point.</summary>
     /// <param name="earliest">The highest <see cref="Earliest"/> of all groups.</param>

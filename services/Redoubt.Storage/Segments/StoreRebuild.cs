@@ -36,7 +36,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
     private string SourceFile => Path.Combine(_folder, "source");
 
     /// <summary>The free bytes with which the last attempt began, if it ran out of space and nothing was applied since; else 0.</summary>
-    public long InsufficientBytes => _shortage is { } shortage && shortage.Applied == ledger.Applied ? shortage.Free : 0;
+    public long InsufficientBytes => _shortage is { } shortage && shortage.Applied == ledger.Store.Applied ? shortage.Free : 0;
 
     public int BegunFrom() => File.Exists(SourceFile) && int.TryParse(File.ReadAllText(SourceFile), CultureInfo.InvariantCulture, out int index) ? index : -1;
 
@@ -49,7 +49,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             throw new StoreCorruptException("the rebuild has run out of space, and is tried again soon");
         }
 
-        ledger.Repairing = $"rebuilding from {source.Name}";
+        ledger.Store.Repairing = $"rebuilding from {source.Name}";
         context.Logger.RebuildBegun(context.Group, source.Name, new Lsn(ledger.Scl));
         long free = context.Space.Room.Free;
         try
@@ -66,7 +66,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             // A disk's horizon never goes back, so the files have all versions above it. Release 0.2.0 does not report it.
             ulong versionsFrom = after is { History: not null } && after.Disk == before?.Disk ? after.Horizon : ulong.MaxValue;
             File.Delete(SourceFile);
-            ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom, versionsFrom);
+            ledger.Store.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom, versionsFrom);
             _shortage = null;
             context.Metrics.Repaired();
             context.Logger.Rebuilt(context.Group, new Lsn(at), source.Name, bytes);
@@ -78,16 +78,16 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         catch (Exception e) when (e is RpcException || (e is SocketException && Directory.EnumerateFiles(_folder).Any(f => f != SourceFile)))
         {
             string why = e is RpcException rpc ? rpc.Reason() : e.Message;
-            ledger.Repairing = $"rebuilding from {source.Name} is interrupted and resumes soon: {why}";
+            ledger.Store.Repairing = $"rebuilding from {source.Name} is interrupted and resumes soon: {why}";
             throw new RpcException(new Status(StatusCode.Unavailable, why, e));
         }
         catch (Exception e) when (e is StoreCorruptException or RocksDbException or IOException or SocketException)
         {
             // Also of a disk that is full: files that the source has merged away since would keep it so.
             StoreFolders.Remove(_folder);
-            _shortage = e is IOException { HResult: NoSpace } or RocksDbException { IsNoSpace: true } ? new Shortage(ledger.Applied, free, context.Time.GetTimestamp()) : null;
+            _shortage = e is IOException { HResult: NoSpace } or RocksDbException { IsNoSpace: true } ? new Shortage(ledger.Store.Applied, free, context.Time.GetTimestamp()) : null;
             string failure = $"rebuilding from {source.Name} failed and starts over: {e.Message}";
-            ledger.Repairing = failure;
+            ledger.Store.Repairing = failure;
             throw new StoreCorruptException(failure);
         }
     }
@@ -156,7 +156,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
                 throw new IOException("the free space that is left is reserved for the cluster", NoSpace);
             }
 
-            if (ledger.Applied == 0)
+            if (ledger.Store.Applied == 0)
             {
                 // No store of its own needs the ballast.
                 context.Space.ReleaseForStore();

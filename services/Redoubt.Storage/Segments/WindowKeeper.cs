@@ -30,14 +30,14 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     public void Update(PageStore store)
     {
         CountDrops(store);
-        ulong indexedFrom = ledger.StartOfNewest(window.MaxFrames);
-        window.Note(context.Group, new WindowUsage(ledger.Log.Finished(), _drops, store.Bytes, ledger.Applied, indexedFrom));
+        ulong indexedFrom = ledger.Chain.StartOfNewest(window.MaxFrames);
+        window.Note(context.Group, new WindowUsage(ledger.Log.Finished(), _drops, store.Bytes, ledger.Store.Applied, indexedFrom));
         if (context.Group != 0)
         {
             return;
         }
 
-        var (cutoff, seen) = (_clock.Cutoff, _clock.See(ledger.Applied));
+        var (cutoff, seen) = (_clock.Cutoff, _clock.See(ledger.Store.Applied));
         _aged.Advance(commit => commit.Time <= cutoff || commit.End <= seen);
         window.Advance(_aged.Last?.End ?? 0, lsn => BatchEndFrom(store, lsn));
 
@@ -47,7 +47,7 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
         Volatile.Write(ref _logFrom, hasCounters ? Math.Min(from, version) : from);
         if (context.Seat is null)
         {
-            var report = Describe(reach.Report(reach.Earliest, ledger.HasJoined));
+            var report = Describe(reach.Report(reach.Earliest, ledger.Members.HasJoined));
             context.Metrics.History(report.Bytes, report.FromTime, report.LimitedBy is not null);
         }
     }
@@ -72,13 +72,13 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     private void CountDrops(PageStore store)
     {
         var (at, pause, applied, flushed) = _dropsCounted;
-        if (context.Time.GetElapsedTime(at) < pause || (applied, flushed) == (ledger.Applied, store.FlushedApplied))
+        if (context.Time.GetElapsedTime(at) < pause || (applied, flushed) == (ledger.Store.Applied, store.FlushedApplied))
         {
             return;
         }
 
         long began = context.Time.GetTimestamp();
-        _dropsCounted = (began, CountDropsEvery, ledger.Applied, store.FlushedApplied);
+        _dropsCounted = (began, CountDropsEvery, ledger.Store.Applied, store.FlushedApplied);
         _drops = DroppedPages.After(store, window.Start);
         _dropsCounted.Pause += context.Time.GetElapsedTime(began) * CountDropsParts;
     }

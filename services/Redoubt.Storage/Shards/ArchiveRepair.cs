@@ -46,7 +46,7 @@ internal sealed class ArchiveRepair(
         }
 
         var starts = await StartsAsync(archive, applied, cancellation).ConfigureAwait(false);
-        var (state, pins) = (ledger.State(), ledger.Pins.Where(pin => pin.IsInForce()).ToList());
+        var (state, pins) = (ledger.State(), ledger.Pins.All.Where(pin => pin.IsInForce()).ToList());
         var plan = RepairPlan.Make(starts, pins.ConvertAll(pin => pin.At), state.Horizon, state.LogStart);
         if (plan.Count == 0)
         {

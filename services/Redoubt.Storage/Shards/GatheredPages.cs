@@ -155,7 +155,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
 
     /// <summary>The wanted shards that other copies have to send.</summary>
     private List<Partitions> Foreign(bool ownOnly, Partitions wanted) =>
-        ownOnly ? [] : [.. Partitions.Shards.Where((wanted - ledger.Pages.Held).Overlaps)];
+        ownOnly ? [] : [.. Partitions.Shards.Where((wanted - ledger.Shards.Pages.Held).Overlaps)];
 
     private async IAsyncEnumerable<BasePages> FetchAsync(
         FetchPinnedPagesRequest request, Partitions shard, [EnumeratorCancellation] CancellationToken cancellation)
@@ -206,7 +206,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
     private async Task<T> AskAsync<T>(Partitions shard, Func<Peer, Task<T>> ask)
     {
         string problem = "";
-        foreach (var peer in peers.AssignedAll(ledger.Configuration, shard).OrderBy(p => peers.LastReport(p.Index) is null))
+        foreach (var peer in peers.AssignedAll(ledger.Members.Configuration, shard).OrderBy(p => peers.LastReport(p.Index) is null))
         {
             try
             {

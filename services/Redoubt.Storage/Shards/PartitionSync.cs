@@ -21,10 +21,11 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
     private readonly PinRecovery _pins = new(context, ledger, peers, widening);
     private Task _work = Task.CompletedTask;
 
-    private bool IsNeeded => ledger.Configuration.IsDivided() || ledger.HasPartitionWork || _pins.IsWanted;
+    private bool IsNeeded => ledger.Members.Configuration.IsDivided() || ledger.Shards.HasPartitionWork || _pins.IsWanted;
 
     /// <summary>A poll opens a branch on the peers, so copies without a writer would keep each other open.</summary>
-    private bool WaitsToTrim => (context.Seat is null || ledger.HasWriter) && (ledger.Assigned & ledger.Pages.Held) != Partitions.All
+    private bool WaitsToTrim => (context.Seat is null || ledger.Appends.HasWriter)
+        && (ledger.Shards.Assigned & ledger.Shards.Pages.Held) != Partitions.All
         && (LogRetention.IsLong(context.Options, ledger.Log.Bytes) || context.Space.Room.State >= DiskState.Low);
 
     /// <summary>Runs until cancelled.</summary>
@@ -45,7 +46,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
 
     private async Task RoundAsync(CancellationToken cancellation)
     {
-        if (!IsNeeded || ledger.IsQuarantined)
+        if (!IsNeeded || ledger.Members.IsQuarantined)
         {
             // A pin may have been deleted while it was being regained.
             widening.Abandon();
@@ -54,7 +55,8 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
 
         bool isFree = _work.IsCompleted;
         var pages = Pages();
-        bool asks = WaitsToTrim || (isFree && (ledger.LacksPartitions || (context.Seat is null && pages.Held != ledger.Assigned)));
+        bool asks = WaitsToTrim
+            || (isFree && (ledger.Shards.LacksPartitions || (context.Seat is null && pages.Held != ledger.Shards.Assigned)));
         var states = asks ? await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false) : [];
         if (!isFree)
         {
@@ -66,18 +68,18 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         {
             _work = SafelyAsync(() => context.Disk.Ahead(() => Shed(cancellation)), cancellation);
         }
-        else if (ledger.LacksPartitions)
+        else if (ledger.Shards.LacksPartitions)
         {
             _work = SafelyAsync(() => widening.RunAsync(states, cancellation), cancellation);
         }
         else if (_pins.IsWanted)
         {
-            ledger.PartitionProblem = keeps;
+            ledger.Shards.PartitionProblem = keeps;
             _work = _pins.IsDue ? SafelyAsync(() => _pins.RunAsync(cancellation), cancellation) : _work;
         }
         else
         {
-            ledger.PartitionProblem = keeps;
+            ledger.Shards.PartitionProblem = keeps;
             widening.Abandon();
         }
     }
@@ -87,7 +89,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
     {
         using var lease = slot.Acquire();
         context.Parent?.Limit(lease.Store);
-        return ledger.Pages;
+        return ledger.Shards.Pages;
     }
 
     /// <summary>Gives up each shard that is not assigned here, once its holders have all that this copy has.</summary>
@@ -101,7 +103,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         foreach (var shard in Partitions.Shards.Where((mine.Pages() - mine.Configuration.AssignedTo(context.Options.Index)).Covers))
         {
             string? why = holders.WhyKeep(shard, mine)
-                ?? (ledger.AskBranches is { } ask ? await ask(shard, cancellation).ConfigureAwait(false) : null);
+                ?? (ledger.Shards.AskBranches is { } ask ? await ask(shard, cancellation).ConfigureAwait(false) : null);
             kept ??= why;
             if (why is null)
             {
@@ -117,7 +119,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         using var lease = slot.Acquire();
 
         // Under a later generation, others may rely on what this copy reports.
-        ledger.WithAssignment((now, _) => lease.Store.Held.Narrow(now == generation ? Partitions.All - shard : Partitions.All));
+        ledger.Shards.WithAssignment((now, _) => lease.Store.Held.Narrow(now == generation ? Partitions.All - shard : Partitions.All));
         context.Logger.PartitionsHeld(lease.Store.Held.Now);
     }
 
@@ -150,7 +152,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         {
             if (!cancellation.IsCancellationRequested)
             {
-                context.BackgroundFailed(ledger.PartitionProblem = $"cannot change to {ledger.Assigned} yet: {e.Message}");
+                context.BackgroundFailed(ledger.Shards.PartitionProblem = $"cannot change to {ledger.Shards.Assigned} yet: {e.Message}");
                 await Pause.ForAsync(context.Options.Node.GossipEvery, context.Time, cancellation)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -33,12 +33,12 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
         try
         {
             // A branch that was opened for this must stay open. A root whose pin is lost for good may become idle.
-            ledger.IsRegainingPins = context.Seat is not null;
+            ledger.Shards.IsRegainingPins = context.Seat is not null;
             var sources = await SourcesAsync(cancellation).ConfigureAwait(false);
             if (sources.Count > 0)
             {
                 var (peer, state) = sources[_attempts / AttemptsForSource % sources.Count];
-                ledger.IsRegainingPins = true;
+                ledger.Shards.IsRegainingPins = true;
                 context.Budget.Wake();
                 _attempts++;
                 await widening.RegainAsync(peer, state, cancellation).ConfigureAwait(false);
@@ -47,7 +47,7 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
         }
         finally
         {
-            (ledger.IsRegainingPins, _triedAt) = (false, context.Time.GetTimestamp());
+            (ledger.Shards.IsRegainingPins, _triedAt) = (false, context.Time.GetTimestamp());
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
     {
         var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
         var mine = ledger.State();
-        var holders = new Holders(ledger.Configuration, context.Options.Index, states);
+        var holders = new Holders(ledger.Members.Configuration, context.Options.Index, states);
         List<(Peer Peer, SegmentState State)> sources = [];
         foreach (var (peer, state) in states.OrderByDescending(s => s.State.PinsHeld).ThenBy(s => s.State.Pages().ShardNumbers().Length))
         {
@@ -82,7 +82,7 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
             List<SnapshotPin> pins = [.. reply.Pins.Select(SnapshotPin.Of)];
 
             // The pin may be deleted already.
-            ledger.Merge(pins);
+            ledger.Pins.Merge(pins);
             return [.. pins.Where(pin => pin.Holds()).Select(pin => (pin.Id, pin.At))];
         }
         catch (RpcException)

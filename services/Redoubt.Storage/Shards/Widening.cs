@@ -33,16 +33,16 @@ internal sealed class Widening(
     public async Task RunAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
         var mine = ledger.State();
-        var missing = (ledger.Assigned & (context.Parent?.Held ?? Partitions.All)) - mine.Pages();
-        if (missing == Partitions.None || ledger.Need() == PeerNeed.Pages || context.Hydration.Own is not null
-            || mine.Applied < SegmentCore.FirstRecordLsn || !ledger.RebuildFolder.Wait(0, cancellation))
+        var missing = (ledger.Shards.Assigned & (context.Parent?.Held ?? Partitions.All)) - mine.Pages();
+        if (missing == Partitions.None || ledger.Status.Need() == PeerNeed.Pages || context.Hydration.Own is not null
+            || mine.Applied < SegmentCore.FirstRecordLsn || !ledger.Shards.RebuildFolder.Wait(0, cancellation))
         {
             return;
         }
 
         try
         {
-            var holders = new Holders(ledger.Configuration, context.Options.Index, states);
+            var holders = new Holders(ledger.Members.Configuration, context.Options.Index, states);
             var lost = Partitions.Where(shard => missing.Covers(shard) && holders.HaveLost(shard, mine));
             if (Choose(states, holders, mine, missing) is { Peer: not null } source)
             {
@@ -50,38 +50,39 @@ internal sealed class Widening(
             }
             else if (lost != Partitions.None && archive.IsPossible)
             {
-                ledger.PartitionProblem = $"restores {lost} from the archive, because no copy has it";
+                ledger.Shards.PartitionProblem = $"restores {lost} from the archive, because no copy has it";
                 await FinishAsync(rebuild.OpenEmpty(), copy => archive.FillAsync(copy, lost, mine.Applied, cancellation), cancellation)
                     .ConfigureAwait(false);
             }
             else
             {
-                ledger.PartitionProblem = lost == Partitions.None ? $"waits for a copy that has {missing}"
+                ledger.Shards.PartitionProblem = lost == Partitions.None ? $"waits for a copy that has {missing}"
                     : context.Seat is not null ? $"no copy has {lost} of this branch; reset or delete it"
                     : $"no copy has {lost}, and no archive is known; bring back a disk of one of its holders, or restore a backup";
             }
         }
         finally
         {
-            ledger.RebuildFolder.Release();
+            ledger.Shards.RebuildFolder.Release();
         }
     }
 
     /// <summary>Takes the store of a peer that has all of this copy's partitions, for the sake of its pins.</summary>
     public async Task RegainAsync(Peer source, SegmentState state, CancellationToken cancellation)
     {
-        if (ledger.Need() == PeerNeed.Pages || context.Hydration.Own is not null || !ledger.RebuildFolder.Wait(0, cancellation))
+        if (ledger.Status.Need() == PeerNeed.Pages || context.Hydration.Own is not null
+            || !ledger.Shards.RebuildFolder.Wait(0, cancellation))
         {
             return;
         }
 
         try
         {
-            await FromPeerAsync(source, state, ledger.Pages.Held, cancellation).ConfigureAwait(false);
+            await FromPeerAsync(source, state, ledger.Shards.Pages.Held, cancellation).ConfigureAwait(false);
         }
         finally
         {
-            ledger.RebuildFolder.Release();
+            ledger.Shards.RebuildFolder.Release();
         }
     }
 
@@ -89,7 +90,7 @@ internal sealed class Widening(
     public void Abandon()
     {
         if (context.Disk.FolderExists(StoreFolders.Rebuild(context.Folder)) && ledger.State().State == SegmentStates.Complete
-            && ledger.RebuildFolder.Wait(0))
+            && ledger.Shards.RebuildFolder.Wait(0))
         {
             try
             {
@@ -97,7 +98,7 @@ internal sealed class Widening(
             }
             finally
             {
-                ledger.RebuildFolder.Release();
+                ledger.Shards.RebuildFolder.Release();
             }
         }
     }
@@ -114,15 +115,16 @@ internal sealed class Widening(
     private async Task FromPeerAsync(Peer source, SegmentState state, Partitions missing, CancellationToken cancellation)
     {
         var room = context.Space.Room;
-        long needed = (long)state.PageStoreBytes + (state.Pages().Covers(ledger.Pages.Held) ? 0 : (long)state.PageStoreBytes);
+        long needed = (long)state.PageStoreBytes + (state.Pages().Covers(ledger.Shards.Pages.Held) ? 0 : (long)state.PageStoreBytes);
         if (context.Space is not BranchSpace && rebuild.BegunFrom() < 0 && room.Free - needed < context.Space.Thresholds(room.Total).Tight)
         {
-            ledger.PartitionProblem = $"needs {needed >> 20} MiB beside its reserve to copy {missing}, and has {room.Free >> 20} MiB free; "
+            ledger.Shards.PartitionProblem =
+                $"needs {needed >> 20} MiB beside its reserve to copy {missing}, and has {room.Free >> 20} MiB free; "
                 + "expand the volume";
             return;
         }
 
-        ledger.PartitionProblem = $"copies {missing & state.Pages()} from {source.Name}";
+        ledger.Shards.PartitionProblem = $"copies {missing & state.Pages()} from {source.Name}";
         PageStore copied;
         try
         {
@@ -161,13 +163,14 @@ internal sealed class Widening(
             var (oldest, keeps) = await prepare(copy).ConfigureAwait(false);
 
             // Only what this copy has applied itself is known to be of its history.
-            await UntilAsync(() => ledger.Applied >= copy.ReadApplied(), "it is behind its source", cancellation).ConfigureAwait(false);
+            await UntilAsync(() => ledger.Store.Applied >= copy.ReadApplied(), "it is behind its source", cancellation)
+                .ConfigureAwait(false);
             var (generation, at, hasOwn) = await context.Disk.Ahead(() => Merge(copy, cancellation)).ConfigureAwait(false);
-            take = () => ledger.TryTakeWidened(generation, at, oldest, pin => keeps(pin) && (pin.IsHeld || !hasOwn));
+            take = () => ledger.Store.TryTakeWidened(generation, at, oldest, pin => keeps(pin) && (pin.IsHeld || !hasOwn));
         }
 
         await UntilAsync(take, "the WAL has moved on, or a replica reads far back", cancellation).ConfigureAwait(false);
-        ledger.PartitionProblem = null;
+        ledger.Shards.PartitionProblem = null;
         context.Logger.PartitionsHeld(copy.Held.Now);
     }
 
@@ -205,7 +208,7 @@ internal sealed class Widening(
         {
             AwaitPages = context.Parent is { } parent ? parent.RequireAllPages : null,
         };
-        foreach (var run in ledger.RunsBetween(batch.Position, to))
+        foreach (var run in ledger.Chain.RunsBetween(batch.Position, to))
         {
             cancellation.ThrowIfCancellationRequested();
             foreach (var entry in LogFrame.Checked(ledger.Log.Read(run.At) ?? throw Gone()).Entries)

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Text;
 using Google.Protobuf;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Snapshots;
 
@@ -61,6 +63,10 @@ internal sealed class PinDigest
         other.Length != Bytes.Length || !other.Span.Slice(OffsetOf(pin), sizeof(ulong)).SequenceEqual(Sums(pin));
 
     private ReadOnlySpan<byte> Sums(SnapshotPin pin) => Bytes.Span.Slice(OffsetOf(pin), sizeof(ulong));
+
+    /// <summary>The digest in a branch's state. It is equal for copies with the same pins in force, in any order.</summary>
+    public static uint OfBranch(IEnumerable<SnapshotPin> pins) =>
+        pins.Where(p => p.IsInForce()).Aggregate(0u, (sum, pin) => unchecked(sum + Crc32C.Compute(Encoding.UTF8.GetBytes(pin.Id))));
 
     private static int OffsetOf(SnapshotPin pin) => (int)(Mix(Of(pin.Id), 0) % Buckets) * sizeof(ulong);
 

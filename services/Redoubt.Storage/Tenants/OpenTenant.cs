@@ -51,7 +51,7 @@ internal sealed class OpenTenant : IDisposable
         LoadKeeper = new LoadKeeper(Load, Branches.Catalog, Root.Peers, Budget, options.Time, logger);
         Root.Maintained += EndRound;
         metrics.Branches(() => Branches.Report);
-        metrics.Shards(() => (Segments[0].Core.Ledger.ReportShards(), LacksData));
+        metrics.Shards(() => (Segments[0].Core.Ledger.Status.ReportShards(), LacksData));
         Disk.RefillBallast();
     }
 

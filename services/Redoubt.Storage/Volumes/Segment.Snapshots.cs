@@ -2,6 +2,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Segments.Ledger;
 using Redoubt.Storage.Shards;
 
 namespace Redoubt.Storage.Volumes;
@@ -16,14 +17,14 @@ internal sealed partial class Segment
     /// <param name="copies">All copies, this process among them.</param>
     public RootBranches NewBranches(IReadOnlyList<Peer> copies) => new(_context, _ledger, copies, _archive?.Volume);
 
-    /// <inheritdoc cref="SegmentLedger.Put"/>
+    /// <inheritdoc cref="LedgerPins.Put"/>
     public Pin PutPin(PutPinRequest request) => PinMessages.Answer(_ledger, request);
 
-    /// <inheritdoc cref="SegmentLedger.Merge"/>
+    /// <inheritdoc cref="LedgerPins.Merge"/>
     public SyncPinsReply SyncPins(SyncPinsRequest request) => PinMessages.Answer(_ledger, request);
 
-    /// <inheritdoc cref="SegmentLedger.RehearsePut"/>
-    public void RehearsePin() => _ledger.RehearsePut();
+    /// <inheritdoc cref="LedgerPins.RehearsePut"/>
+    public void RehearsePin() => _ledger.Pins.RehearsePut();
 
     /// <inheritdoc cref="Hydration.Problem"/>
     public string? HydrationProblem => _context.Hydration.Current?.Problem;

@@ -7,6 +7,7 @@ using Redoubt.Storage.Disks;
 using Redoubt.Storage.History;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Segments.Ledger;
 using Redoubt.Storage.Witness;
 using Redoubt.Wal;
 
@@ -71,7 +72,7 @@ internal sealed partial class Segment : IDisposable
     public StoreSlot Store => _parts.Slot;
 
     /// <summary>Log bytes that may be applied and are not.</summary>
-    public ulong ApplyLag => _ledger.ApplyLag;
+    public ulong ApplyLag => _ledger.Store.ApplyLag;
 
     /// <summary>True when a read waits for the apply.</summary>
     public bool IsApplyAwaited => _parts.Applier.IsAwaited;
@@ -91,7 +92,7 @@ internal sealed partial class Segment : IDisposable
     public bool IsIdle => _context.Budget.IsIdle;
 
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
-    public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _parts.Housekeeper.IsCollecting
+    public bool HasWork => _ledger.Status.HasWork || _context.Hydration.Current is not null || _parts.Housekeeper.IsCollecting
         || Window?.IsBehind == true || (_parts.Scrubber.IsUrgent && _context.Seat is null);
 
     /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
@@ -101,8 +102,8 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="Housekeeper.IsCollecting"/>
     public bool IsCollecting => _parts.Housekeeper.IsCollecting;
 
-    /// <inheritdoc cref="SegmentLedger.HasWriter"/>
-    public bool HasWriter => _ledger.HasWriter;
+    /// <inheritdoc cref="LedgerAppends.HasWriter"/>
+    public bool HasWriter => _ledger.Appends.HasWriter;
 
     /// <summary>True when the last writer that opened a stream is of release 0.2.0 or older, and knows no partitions.</summary>
     public bool HadOlderWriter { get; set; }
@@ -125,7 +126,7 @@ internal sealed partial class Segment : IDisposable
     public AppendSession OpenAppend(ulong epoch, Vote? greeted = null)
     {
         var session = new AppendSession(epoch);
-        _ledger.Enter(session, greeted);
+        _ledger.Appends.Enter(session, greeted);
         HadWriter = true;
         Silence.Heard();
         return session;
@@ -134,18 +135,18 @@ internal sealed partial class Segment : IDisposable
     /// <summary>A writer's stream has ended: the next one may be starting.</summary>
     public void CloseAppend(AppendSession session)
     {
-        _ledger.Leave(session);
+        _ledger.Appends.Leave(session);
         ExpectWriter();
     }
 
     /// <summary>Breaks all writers' streams: a drill, or the process stops.</summary>
-    public void DropSessions() => _ledger.DropWriters();
+    public void DropSessions() => _ledger.Appends.DropWriters();
 
-    /// <inheritdoc cref="SegmentLedger.Hear"/>
-    public void Hear(AppendSession session, ulong vdl, ulong groupVdl, ulong gcHorizon) => _ledger.Hear(session, vdl, groupVdl, gcHorizon);
+    /// <inheritdoc cref="LedgerAppends.Hear"/>
+    public void Hear(AppendSession session, ulong vdl, ulong groupVdl, ulong gcHorizon) => _ledger.Appends.Hear(session, vdl, groupVdl, gcHorizon);
 
-    /// <inheritdoc cref="SegmentLedger.Position"/>
-    public (ulong Epoch, ulong Scl, ulong Applied, ulong Generation) Position(AppendSession session) => _ledger.Position(session);
+    /// <inheritdoc cref="LedgerAppends.Position"/>
+    public (ulong Epoch, ulong Scl, ulong Applied, ulong Generation) Position(AppendSession session) => _ledger.Appends.Position(session);
 
     /// <inheritdoc cref="Applier.AwaitLag"/>
     public void AwaitApply(AppendSession session, ulong lag, int atMostMs) => _parts.Applier.AwaitLag(session, lag, atMostMs);
@@ -157,7 +158,7 @@ internal sealed partial class Segment : IDisposable
     public long HeldForSlots => Log.Finished().Where(f => f.MaxEnd > _parts.Housekeeper.SlotsNeed).Sum(f => (long)f.Size);
 
     /// <summary>Bytes of finished log files that wait for the archive.</summary>
-    public long HeldForArchive => _archive is null ? 0 : Log.Finished().Where(f => f.MaxEnd > _ledger.Archived).Sum(f => (long)f.Size);
+    public long HeldForArchive => _archive is null ? 0 : Log.Finished().Where(f => f.MaxEnd > _ledger.Archive.Archived).Sum(f => (long)f.Size);
 
     /// <summary>Blocks while room is tight: the longer the less there is, and while more log is kept than has to be. What is left of a small volume belongs to the page
     /// store for as long as it merges: a merge that runs out of room frees nothing, and the next one needs more.</summary>
@@ -197,25 +198,25 @@ internal sealed partial class Segment : IDisposable
         }
 
         await _parts.Joining.RequireAsync(cancellation).ConfigureAwait(false);
-        var state = _ledger.Grant(request.Epoch, request.Writer, request.Generation);
+        var state = _ledger.Epochs.Grant(request.Epoch, request.Writer, request.Generation);
         Silence.Heard();
         ExpectWriter();
         return WithStore(state);
     }
 
-    /// <inheritdoc cref="SegmentLedger.Truncate"/>
-    public SegmentState Truncate(TruncateRequest request) => WithStore(_ledger.Truncate(
+    /// <inheritdoc cref="LedgerEpochs.Truncate"/>
+    public SegmentState Truncate(TruncateRequest request) => WithStore(_ledger.Epochs.Truncate(
         new TruncationPoint(request.Epoch, request.Above, request.GroupEnd),
         request.History.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)),
         request.Generation));
 
-    /// <inheritdoc cref="SegmentLedger.EndEpoch"/>
-    public void EndEpoch(EndEpochRequest request) => _ledger.EndEpoch(request);
+    /// <inheritdoc cref="LedgerEpochs.EndEpoch"/>
+    public void EndEpoch(EndEpochRequest request) => _ledger.Epochs.EndEpoch(request);
 
-    /// <inheritdoc cref="SegmentLedger.ConfirmEpoch"/>
+    /// <inheritdoc cref="LedgerEpochs.ConfirmEpoch"/>
     public Vote? ConfirmEpoch(ulong epoch)
     {
-        var vote = _ledger.ConfirmEpoch(epoch);
+        var vote = _ledger.Epochs.ConfirmEpoch(epoch);
         if (vote is not null)
         {
             // It renews the lease, and silence is taken as proof that the lease has run out.
@@ -277,22 +278,22 @@ internal sealed partial class Segment : IDisposable
     public IAsyncEnumerable<LogChunk> FetchLogAsync(FetchLogRequest request, CancellationToken cancellation) =>
         _parts.LogForPeers.ReadAsync(request, cancellation);
 
-    /// <inheritdoc cref="SegmentLedger.Attend"/>
+    /// <inheritdoc cref="LedgerReplicas.Attend"/>
     public AttendReply Attend(AttendRequest request)
     {
-        var reply = _ledger.Attend(request);
+        var reply = _ledger.Replicas.Attend(request);
         reply.State = WithStore(reply.State);
         return reply;
     }
 
-    /// <inheritdoc cref="SegmentLedger.Requests"/>
-    public ReplicaRequests Requests => _ledger.Requests;
+    /// <inheritdoc cref="LedgerReplicas.Requests"/>
+    public ReplicaRequests Requests => _ledger.Replicas.Requests;
 
-    /// <inheritdoc cref="SegmentLedger.IsQuarantined"/>
-    public bool IsQuarantined => _ledger.IsQuarantined && !_ledger.IsAbandoned;
+    /// <inheritdoc cref="LedgerMembership.IsQuarantined"/>
+    public bool IsQuarantined => _ledger.Members.IsQuarantined && !_ledger.Members.IsAbandoned;
 
-    /// <inheritdoc cref="SegmentLedger.IsFollowed"/>
-    public bool IsFollowed => _ledger.IsFollowed;
+    /// <inheritdoc cref="LedgerReplicas.IsFollowed"/>
+    public bool IsFollowed => _ledger.Replicas.IsFollowed;
 
     /// <inheritdoc cref="LogForReplica"/>
     public LogForReplica FollowLog(ulong from) => new(_ledger, from);
@@ -331,7 +332,7 @@ internal sealed partial class Segment : IDisposable
     {
         try
         {
-            _ledger.KeepDiskMemory(atOnce: true);
+            _ledger.Rollbacks.KeepDiskMemory(atOnce: true);
             _ledger.Dispose();
         }
         finally

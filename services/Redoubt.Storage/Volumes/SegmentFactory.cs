@@ -24,7 +24,7 @@ internal static class SegmentFactory
         try
         {
             slot = inputs.OpenStore(ledger);
-            ledger.PeekPages = slot.Peek;
+            ledger.Shards.PeekPages = slot.Peek;
             context.Hydration.Current = Hydration.Of(context, ledger, slot, inputs.Source);
             applier = new Applier(context, ledger, slot, inputs.Hurry);
             return Connect(inputs, ledger, slot, applier);

@@ -106,8 +106,8 @@ internal sealed record VolumeParts
     private StoreSlot OpenStore(SegmentContext context, SegmentLedger ledger)
     {
         long bufferBytes = Math.Max(4 << 20, WriteBufferBytes / Options.Shape.Groups);
-        var slot = new StoreSlot(context.Folder, Cache, bufferBytes, () => ledger.StoreGeneration) { Parent = context.Parent };
-        StoreFolders.RemoveOthers(context.Folder, ledger.StoreGeneration);
+        var slot = new StoreSlot(context.Folder, Cache, bufferBytes, () => ledger.Store.Generation) { Parent = context.Parent };
+        StoreFolders.RemoveOthers(context.Folder, ledger.Store.Generation);
 
         // RocksDB writes a new manifest when it opens, and may merge at once.
         context.Disk.ExpectFile(bytes: 0);
@@ -116,11 +116,11 @@ internal sealed record VolumeParts
         {
             slot.Acquire().Dispose();
         }
-        catch (StoreCorruptException e) when (e.IsStore && ledger.CanMakePagesAnew)
+        catch (StoreCorruptException e) when (e.IsStore && ledger.Store.CanMakePagesAnew)
         {
             context.FoundCorruption();
             Logger.CorruptionFound(context.Group, "page store", e.Message);
-            ledger.BeginNewStore();
+            ledger.Store.BeginNewStore();
             slot.Acquire().Dispose();
         }
 

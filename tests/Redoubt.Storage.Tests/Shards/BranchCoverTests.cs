@@ -18,16 +18,16 @@ public sealed class BranchCoverTests
         await volume.ChangeLayoutAsync(PageLayout.TwoShards);
 
         var ledger = volume.Server(0).Host.Segments[0].Core.Ledger;
-        var other = Partitions.All - ledger.Assigned;
-        Assert.Null(await ledger.AskBranches!(other, TestContext.Current.CancellationToken));
-        int holder = Enumerable.Range(0, 6).First(copy => ledger.Configuration.AssignedTo(copy) == other);
+        var other = Partitions.All - ledger.Shards.Assigned;
+        Assert.Null(await ledger.Shards.AskBranches!(other, TestContext.Current.CancellationToken));
+        int holder = Enumerable.Range(0, 6).First(copy => ledger.Members.Configuration.AssignedTo(copy) == other);
         using var open = await volume.Server(holder).Host.UseAsync(branch.Id, Volumes.VolumeUse.Maintenance, CancellationToken.None);
         using var lease = open.Volume.Segments[0].Store.Acquire();
 
         // The holder must not get the pages back meanwhile.
-        await open.Volume.Segments[0].Core.Ledger.RebuildFolder.WaitAsync(TestContext.Current.CancellationToken);
+        await open.Volume.Segments[0].Core.Ledger.Shards.RebuildFolder.WaitAsync(TestContext.Current.CancellationToken);
         lease.Store.Held.Narrow(Partitions.None);
-        string? why = await ledger.AskBranches(other, TestContext.Current.CancellationToken);
+        string? why = await ledger.Shards.AskBranches(other, TestContext.Current.CancellationToken);
         Assert.EndsWith($"storage-{holder} is not known to have all of branch 'dev'", why, StringComparison.Ordinal);
     }
 }

@@ -55,14 +55,14 @@ public sealed class InventoryTests
         int[] holders = HoldersIn(volume);
         var ledger = await RebuildAsync(parent, holders[0]);
 
-        await ledger.RebuildFolder.WaitAsync(Cancellation);
+        await ledger.Shards.RebuildFolder.WaitAsync(Cancellation);
         await using var branch = await parent.BranchAtAsync("past", past, model);
         var inventory = await UntilAsync(
             volume, i => i.Shortage == $"branch past has 2 current holders (incomplete on storage-{holders[0]})");
         Assert.False(inventory.CanSpare(holders[1]));
         Assert.Equal(copies == 6 ? 2 : null, inventory.Pages?.Describe(PageLayout.TwoShards)!.CurrentHolders);
 
-        ledger.RebuildFolder.Release();
+        ledger.Shards.RebuildFolder.Release();
         inventory = await UntilAsync(volume, i => i.IsWhole);
         Assert.Equal(3, inventory.Find(branch.Id)!.Holders);
         Assert.True(inventory.CanSpare(holders[1]));
@@ -81,7 +81,7 @@ public sealed class InventoryTests
         await volume.ChangeLayoutAsync(PageLayout.TwoShards);
         int[] holders = HoldersIn(volume);
         var ledger = await RebuildAsync(root, holders[0]);
-        await ledger.RebuildFolder.WaitAsync(Cancellation);
+        await ledger.Shards.RebuildFolder.WaitAsync(Cancellation);
         await using var branch = await root.BranchAtAsync("past", past, model);
         await volume.StopAsync(holders[1]);
         await volume.StopAsync(holders[2]);
@@ -90,11 +90,11 @@ public sealed class InventoryTests
         // Their stores are replaced while the only source lacks the pin.
         await volume.StartAsync(holders[1]);
         var second = await RebuildAsync(root, holders[1]);
-        await second.RebuildFolder.WaitAsync(Cancellation);
+        await second.Shards.RebuildFolder.WaitAsync(Cancellation);
         await volume.StartAsync(holders[2]);
         await RebuildAsync(root, holders[2]);
-        second.RebuildFolder.Release();
-        ledger.RebuildFolder.Release();
+        second.Shards.RebuildFolder.Release();
+        ledger.Shards.RebuildFolder.Release();
         var inventory = await UntilAsync(volume, i => i.IsWhole);
         Assert.Equal("branch past is lost: no storage copy has all its pages; reset or delete it", inventory.Shortage);
         Assert.True(inventory.CanSpare(holders[0]));
@@ -151,7 +151,10 @@ public sealed class InventoryTests
     }
 
     private static int[] HoldersIn(TestVolume volume) =>
-        [.. Enumerable.Range(0, volume.Shape.Copies).Where(i => volume.Server(i).Host.Segments[0].Core.Ledger.Assigned.Covers(Shard))];
+    [
+        .. Enumerable.Range(0, volume.Shape.Copies)
+            .Where(i => volume.Server(i).Host.Segments[0].Core.Ledger.Shards.Assigned.Covers(Shard)),
+    ];
 
     /// <summary>Has a copy take a peer's page store, after which it has no versions of the past but those of the peer's pins.</summary>
     private static async Task<SegmentLedger> RebuildAsync(TestBranch of, int copy)
@@ -160,7 +163,7 @@ public sealed class InventoryTests
         await Task.WhenAll(running.Select(other => of.Volume.UntilAppliedAsync(other, of.End)));
         using var lease = await of.Volume.Server(copy).Host.UseAsync(of.Id, VolumeUse.Maintenance, Cancellation);
         var ledger = lease.Volume.Segments[0].Core.Ledger;
-        Assert.True(ledger.SuspectStore());
+        Assert.True(ledger.Store.SuspectStore());
         await TestVolume.Until(
             () => Task.FromResult(ledger.State() is { StoreDamaged: false, State: SegmentStates.Complete }), "the store is rebuilt");
         Assert.Equal(of.End, ledger.State().Horizon);

@@ -146,7 +146,7 @@ public sealed class LayoutTests
                 Keys = Encode(blocks),
             };
             var reading = volume.Volume.Client(copy).GetPagesAsync(request).ResponseAsync;
-            if (ledger.Assigned.Covers(shard))
+            if (ledger.Shards.Assigned.Covers(shard))
             {
                 AssertSame(model, blocks, (await reading).Pages.ToByteArray());
             }

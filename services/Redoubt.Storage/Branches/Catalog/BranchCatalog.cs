@@ -50,13 +50,13 @@ internal sealed class BranchCatalog(SegmentContext context, SegmentLedger ledger
     public async Task RunAsync(CancellationToken cancellation)
     {
         var changed = new WakeUp(context.Time);
-        ledger.PinsChanged += changed.Set;
+        ledger.Pins.PinsChanged += changed.Set;
         IReadOnlyList<SnapshotPin> told = [];
         try
         {
             while (true)
             {
-                SnapshotPin[] pins = [.. ledger.Pins.Where(p => p.Branch is { IsEntry: true })];
+                SnapshotPin[] pins = [.. ledger.Pins.All.Where(p => p.Branch is { IsEntry: true })];
                 if (!pins.SequenceEqual(told, ReferenceEqualityComparer.Instance))
                 {
                     told = pins;
@@ -68,7 +68,7 @@ internal sealed class BranchCatalog(SegmentContext context, SegmentLedger ledger
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            ledger.PinsChanged -= changed.Set;
+            ledger.Pins.PinsChanged -= changed.Set;
         }
     }
 

@@ -38,7 +38,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
                 return await PastOf(request.ParentVolume).AtLsnAsync(request.Lsn, cancellation).ConfigureAwait(false);
             case CreateBranchRequest.AtOneofCase.UnixUs:
                 var time = DateTimeOffset.UnixEpoch.AddTicks(request.UnixUs * TimeSpan.TicksPerMicrosecond);
-                BranchLimits.Require(request.UnixUs / 1000 <= Math.Max(nowUnixMs, ledger.NowUnixMs()), $"{time:u} is in the future");
+                BranchLimits.Require(request.UnixUs / 1000 <= Math.Max(nowUnixMs, ledger.Pins.NowUnixMs()), $"{time:u} is in the future");
                 return await PastOf(request.ParentVolume).AtTimeAsync(time, view.PinOf(request.ParentVolume), cancellation)
                     .ConfigureAwait(false);
             default:
@@ -82,7 +82,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         var poll = SnapshotsOf(entry.Id).Poll;
         for (long begun = context.Time.GetTimestamp(); ledger.FindPin(entry.Id) is not { Branch.IsHidden: true };)
         {
-            poll.Learn(ledger.Configuration);
+            poll.Learn(ledger.Members.Configuration);
             var states = await poll.AskAsync(
                 (peer, id, _) => peer.Client.GetStateAsync(id, CatalogQuorum.Options(cancellation)).ResponseAsync,
                 state => state.Vdl >= entry.Branch!.At && state.Scl >= state.GroupVdl ? state.Vote : null,
@@ -138,7 +138,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
     public SnapshotMaker SnapshotsOf(string volume)
     {
         var snapshots = new SnapshotMaker(volume, context.Options.Shape, copies, context.Time);
-        snapshots.Poll.Learn(ledger.Configuration);
+        snapshots.Poll.Learn(ledger.Members.Configuration);
         return snapshots;
     }
 

@@ -36,7 +36,7 @@ internal sealed class CatalogQuorum
     }
 
     /// <summary>The time that a blocking set of the copies' clocks has reached, so that one wrong clock decides nothing.</summary>
-    public long NowUnixMs => _ledger.NowUnixMs() + Volatile.Read(ref _skewMs);
+    public long NowUnixMs => _ledger.Pins.NowUnixMs() + Volatile.Read(ref _skewMs);
 
     /// <summary>Of the newest configuration that was heard.</summary>
     public ulong Generation => _poll.Generation;
@@ -71,7 +71,7 @@ internal sealed class CatalogQuorum
     /// <summary>One attempt of <see cref="ReadAsync"/>.</summary>
     public async Task<Reading> TryReadAsync(CancellationToken cancellation, bool hearsAll = false)
     {
-        _poll.Learn(_ledger.Configuration);
+        _poll.Learn(_ledger.Members.Configuration);
         string? older = null, withoutBackups = null, withoutVersions = null;
         var answers = await _poll.AskAsync(
             async (peer, id, _) =>
@@ -90,7 +90,7 @@ internal sealed class CatalogQuorum
         long[] clocks = [.. answers.Values.Select(a => a.Value.NowUnixMs).Where(now => now != 0).OrderDescending()];
         if (clocks.Length >= Blocking)
         {
-            Volatile.Write(ref _skewMs, clocks[Blocking - 1] - _ledger.NowUnixMs());
+            Volatile.Write(ref _skewMs, clocks[Blocking - 1] - _ledger.Pins.NowUnixMs());
         }
 
         string? problem = answers.IsQuorum ? null : answers.Problem ?? "new ones have not joined yet";
@@ -108,7 +108,7 @@ internal sealed class CatalogQuorum
     /// <exception cref="SnapshotException">Too few copies answer: it may take effect all the same.</exception>
     public async Task WriteAsync(IReadOnlyCollection<SnapshotPin> pins, string what, CancellationToken cancellation)
     {
-        _poll.Learn(_ledger.Configuration);
+        _poll.Learn(_ledger.Members.Configuration);
         bool hasBackup = pins.Any(p => p.Branch is { IsHidden: false, Backup.Version: > 0 });
         bool hasVersion = pins.Any(p => p.Branch is { PgVersion: not null });
         var answers = await _poll.WriteAsync(
@@ -145,7 +145,7 @@ internal sealed class CatalogQuorum
         // The next read may miss a minority that has voted for it, and the proposal must be continued or given up.
         if (!votes.IsQuorum && votes.Values.Count > 0)
         {
-            _ledger.Merge(votes.Values.Select(v => SnapshotPin.Of(v.Value)));
+            _ledger.Pins.Merge(votes.Values.Select(v => SnapshotPin.Of(v.Value)));
         }
 
         return votes;
@@ -186,7 +186,7 @@ internal sealed class CatalogQuorum
     {
         if (answers.Values.Exists(a => a.Value.Pins.Count > 0))
         {
-            _ledger.Merge(answers.Values.SelectMany(a => a.Value.Pins).Select(SnapshotPin.Of));
+            _ledger.Pins.Merge(answers.Values.SelectMany(a => a.Value.Pins).Select(SnapshotPin.Of));
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed class RootBranches
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(Reaper.RunAsync(cancellation), Catalog.RunAsync(cancellation));
 
     /// <summary>Answers another copy's <see cref="CatalogQuorum.InspectAsync"/>.</summary>
-    public InspectBranchesReply Inspect() => new() { Branches = { Local() }, Vote = _ledger.Vote };
+    public InspectBranchesReply Inspect() => new() { Branches = { Local() }, Vote = _ledger.Members.Vote };
 
     /// <summary>The parent's WAL between a branch's pin and its beginning, as <see cref="ParentLog.ReadAsync"/> gives it.</summary>
     /// <exception cref="WalGoneException">It is gone, and a write quorum of the branch has applied it.</exception>

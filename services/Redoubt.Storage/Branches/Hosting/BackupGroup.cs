@@ -37,13 +37,13 @@ internal sealed class BackupGroup(int group)
 
     /// <summary>The pins of base backups that are under way.</summary>
     public static IEnumerable<SnapshotPin> BasePins(Segment segment) =>
-        segment.Core.Ledger.Pins.Where(p => p.IsInForce() && p.NeededBy == BaseArchiver.NeededBy);
+        segment.Core.Ledger.Pins.All.Where(p => p.IsInForce() && p.NeededBy == BaseArchiver.NeededBy);
 
     /// <summary>True when the archive may lack something of the open branch.</summary>
     public bool IsDue(VolumeHost volume)
     {
         var segment = volume.Segments[group];
-        var durable = segment.Core.Ledger.Durable();
+        var durable = segment.Core.Ledger.Chain.Durable();
         return _completed is not { } completed || segment.HasWriter || durable.At > completed.At || durable.GroupEnd > completed.End
             || BasePins(segment).Any();
     }
@@ -68,8 +68,8 @@ internal sealed class BackupGroup(int group)
         }
 
         var ledger = segment.Core.Ledger;
-        bool isQuiet = !ledger.HasLogWork && !BasePins(segment).Any();
-        var (durable, state) = (ledger.Durable(), segment.Archive!.State);
+        bool isQuiet = !ledger.Status.HasLogWork && !BasePins(segment).Any();
+        var (durable, state) = (ledger.Chain.Durable(), segment.Archive!.State);
         Note(state, volume.Parts.Space.Room);
         bool isComplete = isQuiet && state is { IsWriter: true, Problem: null, Health.IsRestorable: true }
             && state.End >= durable.GroupEnd && state.At >= durable.At && !segment.Archive.LacksLineage;

@@ -168,8 +168,8 @@ internal sealed class BackupJob : IDisposable
     /// <returns>True: nothing is left to do.</returns>
     private async Task<bool> TurnAsync(BranchEntry entry, VolumeHost volume, CancellationToken cancellation)
     {
-        ulong seen = volume.Segments[0].Core.Ledger.Durable().At;
-        bool isQuiet = !volume.Segments.Exists(static s => s.Core.Ledger.HasLogWork);
+        ulong seen = volume.Segments[0].Core.Ledger.Chain.Durable().At;
+        bool isQuiet = !volume.Segments.Exists(static s => s.Core.Ledger.Status.HasLogWork);
         _hasScripts = _hasScripts || HasScripts(entry, volume);
         _awaitsScripts = !_hasScripts;
         if (_awaitsScripts)
@@ -197,7 +197,8 @@ internal sealed class BackupJob : IDisposable
         try
         {
             var (epoch, ends) = await volume.Snapshots.PinsOfNowAsync(_time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false);
-            volume.Segments.ForEach(s => s.Core.Ledger.HearDurable(epoch, new GroupPosition(ends[s.Group].At, ends[s.Group].GroupEnd)));
+            volume.Segments.ForEach(
+                s => s.Core.Ledger.Appends.HearDurable(epoch, new GroupPosition(ends[s.Group].At, ends[s.Group].GroupEnd)));
             _endProblem = "";
             return ends[0].At <= lsn;
         }

@@ -36,7 +36,7 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
         foreach (var segment in volume.Segments.Where(s => LogRetention.IsLong(volume.Options, s.Log.Bytes)))
         {
             // The holders of other partitions flush at about the same time, and the second round hears of it.
-            for (int round = 0; round < (segment.Core.Ledger.Assigned == Partitions.All ? 1 : 2); round++)
+            for (int round = 0; round < (segment.Core.Ledger.Shards.Assigned == Partitions.All ? 1 : 2); round++)
             {
                 await Task.Delay(round * 2 * LookEvery, volume.Options.Time, cancellation).ConfigureAwait(false);
                 await volume.Peers.StatesAsync(segment.Group, cancellation).ConfigureAwait(false);

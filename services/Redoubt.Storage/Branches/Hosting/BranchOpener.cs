@@ -64,7 +64,7 @@ internal sealed class BranchOpener(VolumeFactory volumes, RootBranches catalog, 
             if (segment.Window is not null)
             {
                 // What its last writer said of the horizon is forgotten, and another one may never come.
-                segment.Core.Ledger.ReleaseVersions(after: volume.Options.Node.BranchLinger / 2);
+                segment.Core.Ledger.Horizon.ReleaseVersions(after: volume.Options.Node.BranchLinger / 2);
             }
         }
 

@@ -24,8 +24,8 @@ internal sealed class BranchMembers
         _syncs = [.. roots.Select((root, g) => new BranchSync(root.Context, _groups[g], catalog, peers, TellWanted))];
         foreach (var (group, sync) in _groups.Zip(_syncs))
         {
-            group.Root.SeatChanged += sync.Wake;
-            group.Root.AskBranches = sync.WhyKeepAsync;
+            group.Root.Members.SeatChanged += sync.Wake;
+            group.Root.Shards.AskBranches = sync.WhyKeepAsync;
             catalog.Changed += sync.Wake;
             try
             {
@@ -47,7 +47,7 @@ internal sealed class BranchMembers
         [.. _catalog.Entries.Where(e => Array.Exists(_groups, g => g.IsWanted(e))).Select(e => e.Volume)];
 
     /// <summary>Branches in whose quorums this copy does not count yet, or that it has to repair.</summary>
-    public int Incomplete => _catalog.Entries.Count(e => !Counts(e)) + _groups[0].Root.Pins.Count(IsOlderProposal);
+    public int Incomplete => _catalog.Entries.Count(e => !Counts(e)) + _groups[0].Root.Pins.All.Count(IsOlderProposal);
 
     /// <inheritdoc cref="HoldingReports"/>
     public IEnumerable<HoldingReport> Holdings => HoldingReports.Of(_groups, _catalog);
@@ -67,7 +67,7 @@ internal sealed class BranchMembers
     /// <summary>It may have been confirmed elsewhere, or will be, and this disk is not among its founders.</summary>
     private bool IsOlderProposal(SnapshotPin pin) =>
         pin is { DeletedUnixMs: 0, Branch: { IsEntry: true, Stage: BranchStage.Proposed, IsHidden: false } branch }
-        && Array.Exists(_groups, g => g.Root.Seat.Since > branch.Generation);
+        && Array.Exists(_groups, g => g.Root.Members.Seat.Since > branch.Generation);
 
     private void TellWanted()
     {

@@ -1,4 +1,5 @@
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Segments.Ledger;
 
 namespace Redoubt.Storage.Branches.Members;
 
@@ -6,12 +7,10 @@ namespace Redoubt.Storage.Branches.Members;
 /// <param name="group">The branches of the root's group.</param>
 /// <param name="volume">The branch's.</param>
 /// <param name="made">The generation under which the branch was made.</param>
-internal sealed class BranchSeat(GroupBranches group, string volume, ulong made)
+internal sealed class BranchSeat(GroupBranches group, string volume, ulong made) : IBranchSeat
 {
-    /// <summary>The same group's ledger in the root.</summary>
     public SegmentLedger Root => group.Root;
 
-    /// <summary>As of now. Takes no lock.</summary>
     public BranchVoice Voice() => group.VoiceIn(volume, made);
 
     /// <inheritdoc cref="GroupBranches.Enter"/>
@@ -23,10 +22,9 @@ internal sealed class BranchSeat(GroupBranches group, string volume, ulong made)
     /// <inheritdoc cref="GroupBranches.Join"/>
     public void Join(ulong generation) => group.Join([volume], generation);
 
-    /// <summary>Somebody claims a generation. If it is news, the root asks its own peers.</summary>
     public void HearOf(ulong generation)
     {
-        if (generation > group.Root.Generation)
+        if (generation > group.Root.Members.Generation)
         {
             group.Root.PeersWanted.Set();
         }

@@ -15,10 +15,6 @@ internal static class BranchStates
     /// <summary>The message and its CRC-32C. It is not synced: without it the branch is opened once to find out.</summary>
     private const string FileName = "closed";
 
-    /// <summary>Equal for copies with the same pins in force, in any order.</summary>
-    public static uint DigestOf(IEnumerable<SnapshotPin> pins) =>
-        pins.Where(p => p.IsInForce()).Aggregate(0u, (sum, pin) => unchecked(sum + Crc32C.Compute(Encoding.UTF8.GetBytes(pin.Id))));
-
     /// <summary>True when a peer has something for a copy: a VDL, WAL that is not void, or a truncation that it obeys.</summary>
     public static bool IsBehind(this BranchState mine, BranchState peer) => peer.TruncationEpoch > 0
         && (peer.GroupVdl > mine.GroupVdl

@@ -44,14 +44,14 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
                 if (isDue || isJoining)
                 {
                     bool askAll = isJoining || polledAt is null;
-                    polledAt = group.Root.Seat.Votes ? context.Time.GetTimestamp() : null;
+                    polledAt = group.Root.Members.Seat.Votes ? context.Time.GetTimestamp() : null;
                     isJoining = await RoundAsync(askAll, cancellation).ConfigureAwait(false);
                 }
 
                 var pause = isJoining ? retry : usual * (0.75 + (context.Random.NextDouble() / 2));
                 retry = !isJoining ? FirstRetry : retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
                 var whileIdle = isJoining ? pause : pause * IdleSlowdown;
-                await (catalog.Entries.Count == 0 && group.Root.Standings is null
+                await (catalog.Entries.Count == 0 && group.Root.Members.Standings is null
                     ? _wanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation)
                     : context.Budget.WaitAsync(_wanted, pause, whileIdle, cancellation)).ConfigureAwait(false);
             }
@@ -72,7 +72,7 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
     {
         var mine = catalog.Entries.Select(e => (e.Name, e.Volume, State: group.StateOf(e.Volume))).ToList();
         var request = new BranchStatesRequest { Segment = peers.Id(context.Group), Unjoined = { mine.Select(b => b.Volume) } };
-        foreach (var holder in mine.Count == 0 ? [] : peers.AssignedAll(group.Root.Configuration, shard).ToList())
+        foreach (var holder in mine.Count == 0 ? [] : peers.AssignedAll(group.Root.Members.Configuration, shard).ToList())
         {
             var reply = await AskAsync(holder, request, cancellation).ConfigureAwait(false);
             var (opened, untouched) = (reply?.Opened.ToLookup(s => s.Volume), reply?.Untouched.ToHashSet());
@@ -95,10 +95,10 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
     {
         group.LookAtFolders();
         var entries = catalog.Entries;
-        if (entries.Count > 0 && peers.All.Count > 0 && group.Root.Seat is { Votes: true, Quarantine: "" })
+        if (entries.Count > 0 && peers.All.Count > 0 && group.Root.Members.Seat is { Votes: true, Quarantine: "" })
         {
             // Read before the voices, so that it is not newer than the generation that allows them to join.
-            var quorum = group.Root.Quorum;
+            var quorum = group.Root.Members.Quorum;
             var unjoined = entries.Where(e => group.VoiceIn(e) is { MayJoin: true } voice && voice.Root.Generation == quorum.Generation);
             var request = new BranchStatesRequest { Segment = peers.Id(context.Group), Unjoined = { unjoined.Select(e => e.Volume) } };
             var asked = askAll || request.Unjoined.Count > 0 ? peers.All : [peers.All[context.Random.Next(peers.All.Count)]];

@@ -4,6 +4,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Segments.Ledger;
 
 namespace Redoubt.Storage.Branches.Members;
 
@@ -26,19 +27,19 @@ internal sealed class GroupBranches
     public GroupBranches(SegmentContext context, SegmentLedger root, IBranchCatalog catalog)
     {
         (_context, Root, _catalog) = (context, root, catalog);
-        root.SeatChanged += () =>
+        root.Members.SeatChanged += () =>
         {
             // In a fixed order, so that a simulation's seed is one history.
             foreach (var (_, ledger) in _open.OrderBy(o => o.Key, StringComparer.Ordinal))
             {
-                ledger.FollowRoot();
+                ledger.Members.FollowRoot();
             }
         };
     }
 
     public SegmentLedger Root { get; }
 
-    public BranchVoice VoiceIn(string volume, ulong made) => BranchVoice.Of(Root.Seat, StandingIn(volume), made);
+    public BranchVoice VoiceIn(string volume, ulong made) => BranchVoice.Of(Root.Members.Seat, StandingIn(volume), made);
 
     public BranchVoice VoiceIn(BranchEntry entry) => VoiceIn(entry.Volume, entry.Generation);
 
@@ -47,26 +48,26 @@ internal sealed class GroupBranches
         KnownStateOf(volume) ?? (StandingIn(volume).Folder is null ? Unopened : new BranchState { Volume = volume });
 
     /// <summary>Null: this disk has never opened the branch, or not since a crash.</summary>
-    public BranchState? KnownStateOf(string volume) => _open.GetValueOrDefault(volume)?.Summary()
+    public BranchState? KnownStateOf(string volume) => _open.GetValueOrDefault(volume)?.Status.Summary()
         ?? (StandingIn(volume).Folder is null ? null : _closed.GetValueOrDefault(volume));
 
     /// <summary>Keeps branches from opening and closing. In the middle of that, a branch looks as it does after a crash.</summary>
     public Lock.Scope Freeze() => _doors.EnterScope();
 
-    public bool HasWriter(string volume) => _open.GetValueOrDefault(volume)?.HasWriter == true;
+    public bool HasWriter(string volume) => _open.GetValueOrDefault(volume)?.Appends.HasWriter == true;
 
     /// <summary>True unless the parent of a branch lacks page versions at its pin on this disk.</summary>
     public bool HasPinOf(BranchEntry entry) => entry.Parent == _context.Options.Volume
-        ? Root.KeepsVersionsOf(entry.Volume, entry.PinnedAt)
-        : _open.GetValueOrDefault(entry.Parent)?.KeepsVersionsOf(entry.Volume, entry.PinnedAt)
+        ? Root.Pins.KeepsVersionsOf(entry.Volume, entry.PinnedAt)
+        : _open.GetValueOrDefault(entry.Parent)?.Pins.KeepsVersionsOf(entry.Volume, entry.PinnedAt)
             ?? !StateOf(entry.Parent).LackingPins.Contains(entry.Volume);
 
     /// <summary>True when this disk votes in a branch, and has nothing to repair there.</summary>
     public bool IsComplete(BranchEntry entry) => VoiceIn(entry).Votes && StateOf(entry.Volume) is { Sound: true } state
-        && Partitions.AllBut(state.AbsentPartitions).Covers(Root.Assigned) && (entry.IsTemporary || HasPinOf(entry));
+        && Partitions.AllBut(state.AbsentPartitions).Covers(Root.Shards.Assigned) && (entry.IsTemporary || HasPinOf(entry));
 
     /// <summary>True when a closed branch has to be opened: to join, to catch up, to be repaired, or after a crash.</summary>
-    public bool IsWanted(BranchEntry entry) => !_open.ContainsKey(entry.Volume) && Root.Seat is { Votes: true, Quarantine: "" }
+    public bool IsWanted(BranchEntry entry) => !_open.ContainsKey(entry.Volume) && Root.Members.Seat is { Votes: true, Quarantine: "" }
         && (_behind.ContainsKey(entry.Volume) || StateOf(entry.Volume) is not { Sound: true, LackingPins.Count: 0 }
             || HasOtherPartitions(entry.Volume));
 
@@ -87,7 +88,7 @@ internal sealed class GroupBranches
         BranchStates.Remove(_context.Disk, FolderOf(volume));
         if (StandingIn(volume).Folder != folderId)
         {
-            Root.ChangeStandings(standings =>
+            Root.Members.ChangeStandings(standings =>
             {
                 var standing = StandingIn(volume);
                 standings[volume] = (standing.Folder is null ? standing : Lose(volume)) with { Folder = folderId };
@@ -96,7 +97,7 @@ internal sealed class GroupBranches
         }
 
         _open[volume] = ledger;
-        ledger.FollowRoot();
+        ledger.Members.FollowRoot();
         if (_behind.TryRemove(volume, out _))
         {
             Alert(ledger, lacksLog: true);
@@ -114,8 +115,8 @@ internal sealed class GroupBranches
 
         try
         {
-            var state = _closed[volume] = ledger.Summary();
-            ledger.KeepVdl();
+            var state = _closed[volume] = ledger.Status.Summary();
+            ledger.Appends.KeepVdl();
             BranchStates.Write(_context.Disk, FolderOf(volume), state);
         }
         catch (IOException e)
@@ -131,7 +132,7 @@ internal sealed class GroupBranches
     /// <summary>This disk has all that a blocking set of members held under a generation. Durable when it returns.</summary>
     public void Join(IReadOnlyCollection<string> volumes, ulong generation)
     {
-        Root.ChangeStandings(standings =>
+        Root.Members.ChangeStandings(standings =>
         {
             var news = volumes.Where(v => StandingIn(v).JoinedUnder < generation).ToList();
             news.ForEach(v => standings[v] = StandingIn(v) with { JoinedUnder = generation });
@@ -139,7 +140,7 @@ internal sealed class GroupBranches
         });
         foreach (string volume in volumes)
         {
-            _open.GetValueOrDefault(volume)?.FollowRoot();
+            _open.GetValueOrDefault(volume)?.Members.FollowRoot();
         }
     }
 
@@ -161,7 +162,7 @@ internal sealed class GroupBranches
     /// <summary>Reads the states of closed branches, records lost folders, and forgets branches that are gone with their folders.</summary>
     public void LookAtFolders()
     {
-        foreach (string volume in Root.Standings?.Keys ?? [])
+        foreach (string volume in Root.Members.Standings?.Keys ?? [])
         {
             using var door = _doors.EnterScope();
             if (!_open.ContainsKey(volume))
@@ -172,10 +173,10 @@ internal sealed class GroupBranches
 
         using (_doors.EnterScope())
         {
-            var gone = Root.Standings?.Keys.Where(IsRemoved).ToList() ?? [];
+            var gone = Root.Members.Standings?.Keys.Where(IsRemoved).ToList() ?? [];
             if (gone.Count > 0)
             {
-                Root.ChangeStandings(standings =>
+                Root.Members.ChangeStandings(standings =>
                 {
                     int before = standings.Count;
                     gone.ForEach(volume => standings.Remove(volume));
@@ -195,14 +196,14 @@ internal sealed class GroupBranches
     public BranchStatesReply Answer(BranchStatesRequest request)
     {
         // The vote first: a branch that is still unopened afterwards can never vote under an older generation.
-        var reply = new BranchStatesReply { Vote = Root.IsQuarantined ? null : Root.Vote };
+        var reply = new BranchStatesReply { Vote = Root.Members.IsQuarantined ? null : Root.Members.Vote };
         if (reply.Vote is null)
         {
             return reply;
         }
 
         var unjoined = request.Unjoined.ToHashSet();
-        var seat = Root.Seat;
+        var seat = Root.Members.Seat;
         foreach (var entry in _catalog.Entries)
         {
             var standing = StandingIn(entry.Volume);
@@ -227,9 +228,9 @@ internal sealed class GroupBranches
     private static void Alert(SegmentLedger ledger, bool lacksLog)
     {
         // With a writer every copy is behind for moments, and polls its peers anyway.
-        if (lacksLog && !ledger.HasWriter)
+        if (lacksLog && !ledger.Appends.HasWriter)
         {
-            ledger.Lags = true;
+            ledger.Status.Lags = true;
             ledger.PeersWanted.Set();
         }
 
@@ -237,9 +238,9 @@ internal sealed class GroupBranches
     }
 
     /// <summary>A branch follows once the root has what is assigned. One that has never been opened takes the root's partitions.</summary>
-    private bool HasOtherPartitions(string volume) => StandingIn(volume).Folder is not null && Root.Pages.Held is var root
-        && root.Covers(Root.Assigned) && Partitions.AllBut(StateOf(volume).AbsentPartitions) is var held
-        && !(held.Covers(Root.Assigned) && root.Covers(held));
+    private bool HasOtherPartitions(string volume) => StandingIn(volume).Folder is not null && Root.Shards.Pages.Held is var root
+        && root.Covers(Root.Shards.Assigned) && Partitions.AllBut(StateOf(volume).AbsentPartitions) is var held
+        && !(held.Covers(Root.Shards.Assigned) && root.Covers(held));
 
     private void LookAtFolder(string volume)
     {
@@ -252,7 +253,7 @@ internal sealed class GroupBranches
         if (!_context.Disk.FileExists(Path.Combine(folder, SegmentFile.FileName)))
         {
             _closed.TryRemove(volume, out _);
-            Root.ChangeStandings(standings =>
+            Root.Members.ChangeStandings(standings =>
             {
                 standings[volume] = Lose(volume);
                 return true;
@@ -268,13 +269,13 @@ internal sealed class GroupBranches
     private BranchStanding Lose(string volume)
     {
         _context.Logger.BranchFolderLost(_context.Group, volume);
-        return StandingIn(volume).Lost(Root.Seat);
+        return StandingIn(volume).Lost(Root.Members.Seat);
     }
 
     private bool IsRemoved(string volume) =>
         _catalog.IsGone(volume) && !_open.ContainsKey(volume) && !_context.Disk.FolderExists(FolderOf(volume));
 
-    private BranchStanding StandingIn(string volume) => Root.Standings?.GetValueOrDefault(volume) ?? BranchStanding.None;
+    private BranchStanding StandingIn(string volume) => Root.Members.Standings?.GetValueOrDefault(volume) ?? BranchStanding.None;
 
     private string FolderOf(string volume) => Path.Combine(_context.Options.DataDir, "volumes", volume, $"group-{_context.Group}");
 }

@@ -14,13 +14,13 @@ internal static class HoldingReports
     /// <param name="catalog">The root's branches.</param>
     public static IEnumerable<HoldingReport> Of(GroupBranches[] groups, IBranchCatalog catalog)
     {
-        foreach (var pin in groups[0].Root.Pins.Where(pin => pin.HoldsData()))
+        foreach (var pin in groups[0].Root.Pins.All.Where(pin => pin.HoldsData()))
         {
             if (!pin.IsOfBranch())
             {
                 yield return new HoldingReport(HoldingKinds.Snapshot, pin.Id, pin.Name, new Lsn(pin.At).ToString())
                 {
-                    LacksPin = !Array.TrueForAll(groups, group => group.Root.KeepsVersionsOf(pin.Id, pin.At)),
+                    LacksPin = !Array.TrueForAll(groups, group => group.Root.Pins.KeepsVersionsOf(pin.Id, pin.At)),
                 };
             }
             else if (pin.Branch?.Stage == BranchStage.Confirmed && catalog.Find(pin.Id) is { } entry)

@@ -40,7 +40,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
             try
             {
                 await context.Budget.PauseAsync(context.Options.Node.GossipEvery, WhileIdle, cancellation).ConfigureAwait(false);
-                ulong now = ledger.Applied;
+                ulong now = ledger.Store.Applied;
                 rounds = now == applied && now > 0 && LacksSpace() ? rounds + 1 : 0;
                 applied = now;
                 if (rounds >= StalledRounds)
@@ -59,19 +59,19 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
         }
     }
 
-    private bool LacksSpace() => context.Hydration.Current is null && !ledger.IsQuarantined
+    private bool LacksSpace() => context.Hydration.Current is null && !ledger.Members.IsQuarantined
         && (rebuild.InsufficientBytes > 0 || (context.Space.Room.State == DiskState.Full && ledger.State().State == SegmentStates.Failed));
 
     private async Task TryDiscardAsync(CancellationToken cancellation)
     {
-        int generation = ledger.StoreGeneration;
+        int generation = ledger.Store.Generation;
         var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
         var own = ledger.State();
-        var replacements = Replacements(own, states.Select(s => s.State), ledger.Quorum);
+        var replacements = Replacements(own, states.Select(s => s.State), ledger.Members.Quorum);
 
         // A write quorum may have a single holder of its shard.
-        var holders = new Holders(ledger.Configuration, context.Options.Index, states.FindAll(s => replacements.Contains(s.State)));
-        replacements = [.. replacements.Where(s => s.Pages().Covers(ledger.Assigned))];
+        var holders = new Holders(ledger.Members.Configuration, context.Options.Index, states.FindAll(s => replacements.Contains(s.State)));
+        replacements = [.. replacements.Where(s => s.Pages().Covers(ledger.Shards.Assigned))];
         if (replacements.Count == 0 || !holders.CanSpare() || !holders.CanSparePins(own) || !LacksSpace())
         {
             return;
@@ -80,7 +80,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
         // A rebuild that is tried again and again holds most of the free space at any moment.
         long free = Math.Max(context.Space.Room.Free, rebuild.InsufficientBytes);
         long bytes = slot.Bytes, replacementBytes = (long)replacements.Max(s => s.PageStoreBytes);
-        if (free + bytes - replacementBytes < context.Space.FloorBytes || !ledger.TryDiscardStore(generation))
+        if (free + bytes - replacementBytes < context.Space.FloorBytes || !ledger.Store.TryDiscardStore(generation))
         {
             return;
         }

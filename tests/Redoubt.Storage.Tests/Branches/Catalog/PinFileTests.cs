@@ -12,17 +12,17 @@ public sealed class PinFileTests
     public void A_change_writes_only_what_has_changed_and_the_file_stays_small()
     {
         using var test = new TestLedger();
-        test.Ledger.Merge(Enumerable.Range(1, 1000).Select(Entry));
+        test.Ledger.Pins.Merge(Enumerable.Range(1, 1000).Select(Entry));
         string path = PinsOf(test);
         long length = new FileInfo(path).Length;
         test.OpenWriter(1);
         Assert.Equal(length, new FileInfo(path).Length);
-        test.Ledger.Merge([Entry(1001)]);
+        test.Ledger.Pins.Merge([Entry(1001)]);
         Assert.InRange(new FileInfo(path).Length - length, 1, 200);
 
         for (uint version = 1; version <= 5; version++)
         {
-            test.Ledger.Merge([.. test.Ledger.Pins.Select(p => p with { Branch = p.Branch! with { Version = version } })]);
+            test.Ledger.Pins.Merge([.. test.Ledger.Pins.All.Select(p => p with { Branch = p.Branch! with { Version = version } })]);
         }
 
         Assert.InRange(new FileInfo(PinsOf(test)).Length, length, 4 * length);
@@ -40,9 +40,9 @@ public sealed class PinFileTests
         {
             var disk = new FaultyDisk();
             using var test = new TestLedger(disk: disk);
-            test.Ledger.Merge(Enumerable.Range(1, before).Select(Entry));
+            test.Ledger.Pins.Merge(Enumerable.Range(1, before).Select(Entry));
             disk.StepsLeft = steps;
-            if (Record.Exception(() => test.Ledger.Merge([Entry(2)])) is null)
+            if (Record.Exception(() => test.Ledger.Pins.Merge([Entry(2)])) is null)
             {
                 Assert.InRange(steps, 5, 20);
                 disk.StepsLeft = null;
@@ -53,11 +53,11 @@ public sealed class PinFileTests
 
             // Another change, which fails before its segment file is in place, spoils nothing that the present one names.
             (disk.Failure, disk.StepsLeft) = (null, 3);
-            Assert.Throws<IOException>(() => test.Ledger.Merge([Entry(3)]));
+            Assert.Throws<IOException>(() => test.Ledger.Pins.Merge([Entry(3)]));
             Assert.DoesNotContain(SegmentFile.Read(RealDisk.Instance, test.Folder)!.Pins, p => p.Id == "id3");
 
             (disk.Failure, disk.StepsLeft) = (null, null);
-            test.Ledger.Merge([Entry(4)]);
+            test.Ledger.Pins.Merge([Entry(4)]);
             var expected = Messages(test);
             test.Restart();
             Assert.Equal(expected, Messages(test));
@@ -69,14 +69,14 @@ public sealed class PinFileTests
     public void Damage_is_repaired_by_the_scrub_and_never_read()
     {
         using var test = new TestLedger();
-        test.Ledger.Merge([Entry(1), Entry(2)]);
+        test.Ledger.Pins.Merge([Entry(1), Entry(2)]);
         Flip(PinsOf(test));
         var error = Assert.Throws<LogFormatException>(() => SegmentFile.Read(RealDisk.Instance, test.Folder));
         Assert.Contains(".pins is damaged", error.Message, StringComparison.Ordinal);
-        Assert.False(test.Ledger.Scrub(default, 1).IsGood);
-        Assert.True(test.Ledger.Scrub(default, 1).IsGood);
+        Assert.False(test.Ledger.Damage.Scrub(default, 1).IsGood);
+        Assert.True(test.Ledger.Damage.Scrub(default, 1).IsGood);
         test.Restart();
-        Assert.Equal(2, test.Ledger.Pins.Count);
+        Assert.Equal(2, test.Ledger.Pins.All.Count);
 
         static void Flip(string path)
         {
@@ -114,5 +114,5 @@ public sealed class PinFileTests
 
     private static string PinsOf(TestLedger test) => Assert.Single(Directory.GetFiles(test.Folder, "*.pins"));
 
-    private static Protocol.V1.Pin[] Messages(TestLedger test) => [.. test.Ledger.Pins.Select(p => p.ToMessage())];
+    private static Protocol.V1.Pin[] Messages(TestLedger test) => [.. test.Ledger.Pins.All.Select(p => p.ToMessage())];
 }

@@ -96,7 +96,7 @@ public sealed class UpgradedBranchTests : IDisposable
         await writer.AppendAsync(FirstRecord);
         await writer.CommitAsync();
         var ledger = SegmentsOf(cluster, branch)[0].Core.Ledger;
-        await Wait.UntilAsync("the refusal", () => ledger.ApplyFailure?.Contains("not upgraded", StringComparison.Ordinal) == true);
+        await Wait.UntilAsync("the refusal", () => ledger.Store.ApplyFailure?.Contains("not upgraded", StringComparison.Ordinal) == true);
         Assert.Equal(point, (await volume.StateAsync(0)).Applied);
     }
 
@@ -119,7 +119,7 @@ public sealed class UpgradedBranchTests : IDisposable
         await Wait.UntilAsync("the horizon to move", () => SegmentsOf(cluster, branch).All(segment =>
         {
             segment.Upkeep();
-            return segment.Core.Ledger.OldestPinnable > after;
+            return segment.Core.Ledger.Pins.OldestPinnable > after;
         }));
 
         var early = await cluster.CreateAsync("early", r => (r.ParentVolume, r.Lsn) = (branch.Volume, inside));

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Redoubt.Storage.Branches.Members;
+namespace Redoubt.Storage.Segments.Ledger;
 
 /// <summary>
 /// What a disk must remember of one group of a branch even if the branch's folder is lost. It is kept in the root's segment file, and

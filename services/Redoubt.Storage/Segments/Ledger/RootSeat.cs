@@ -1,6 +1,6 @@
 using Redoubt.Protocol.V1;
 
-namespace Redoubt.Storage.Branches.Members;
+namespace Redoubt.Storage.Segments.Ledger;
 
 /// <summary>How a disk stands in one group of the root. All of it is durable, except the configuration's addresses.</summary>
 /// <param name="Disk">By which configurations name it.</param>

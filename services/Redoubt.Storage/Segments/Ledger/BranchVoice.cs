@@ -1,4 +1,4 @@
-namespace Redoubt.Storage.Branches.Members;
+namespace Redoubt.Storage.Segments.Ledger;
 
 /// <summary>Whether a disk votes in one group of a branch: the rule of docs/decisions/0143.</summary>
 /// <param name="Root">Its seat, whose disk id and generation the vote has.</param>

@@ -1,12 +1,10 @@
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Chain;
-using Redoubt.Wal;
 
-namespace Redoubt.Storage.Segments;
+namespace Redoubt.Storage.Segments.Ledger;
 
-/// <content>What replicas ask: durable log as it comes, versions that are kept for them, something to start from.</content>
-internal sealed partial class SegmentLedger
+/// <summary>What replicas ask for: durable WAL as it comes, page versions, and a checkpoint to start from.</summary>
+internal sealed class LedgerReplicas(LedgerState shared, LedgerHorizon horizon, LedgerStatus status)
 {
     private volatile ushort _checkpointsAsked;
     private volatile byte _snapshotsAsked;
@@ -22,20 +20,20 @@ internal sealed partial class SegmentLedger
     /// <summary>A replica begins to follow the log here; its event is set whenever more has become durable.</summary>
     public void AddFollower(ManualResetEventSlim more)
     {
-        lock (_gate)
+        lock (shared.Gate)
         {
             _followers = [.. _followers, more];
-            WakeWriters();
+            shared.WakeWriters();
         }
     }
 
     /// <summary>Ends what <see cref="AddFollower"/> began.</summary>
     public void RemoveFollower(ManualResetEventSlim more)
     {
-        lock (_gate)
+        lock (shared.Gate)
         {
             _followers = Array.FindAll(_followers, f => f != more);
-            WakeWriters();
+            shared.WakeWriters();
         }
     }
 
@@ -43,25 +41,25 @@ internal sealed partial class SegmentLedger
     public AttendReply Attend(AttendRequest request)
     {
         // The only copy that had heard this from the writer may have gone with it, and the replica's reads wait for that log.
-        if (request.DurableEnd != 0 && Locked(() => HearFromReplicaLocked(request)))
+        if (request.DurableEnd != 0 && shared.Locked(() => HearFromReplicaLocked(request)))
         {
-            _kick();
+            shared.Kick();
         }
 
-        lock (_gate)
+        lock (shared.Gate)
         {
             // Pins of bases and restores go when their work is done.
             bool showsSnapshot = request.Moment != 0
-                && _file.Pins.Exists(p => p.At == request.Moment && p.Holds() && (p.NeededBy.Length == 0 || p.IsOfStream()));
+                && shared.File.Pins.Exists(p => p.At == request.Moment && p.Holds() && (p.NeededBy.Length == 0 || p.IsOfStream()));
             if (request.ReadPoint != 0 && !showsSnapshot)
             {
-                _pins.Hold(request.Replica, request.ReadPoint, request.Xmin);
+                shared.Reads.Hold(request.Replica, request.ReadPoint, request.Xmin);
             }
 
             if (request.WantsStandbySnapshot)
             {
                 _snapshotsAsked++;
-                WakeWriters();
+                shared.WakeWriters();
             }
 
             if (request.WantsCheckpoint)
@@ -69,27 +67,21 @@ internal sealed partial class SegmentLedger
                 AskForCheckpointLocked();
             }
 
-            return new AttendReply { State = StateLocked(), Horizon = showsSnapshot ? Math.Min(OldestReadPoint, request.Moment) : OldestReadPoint };
+            ulong oldest = showsSnapshot ? Math.Min(horizon.OldestReadPoint, request.Moment) : horizon.OldestReadPoint;
+            return new AttendReply { State = status.StateLocked(), Horizon = oldest };
         }
-    }
-
-    private bool HearFromReplicaLocked(AttendRequest request)
-    {
-        ulong before = _core.Vdl;
-        _core.HearVdl(request.DurableEpoch, request.DurableEnd, request.DurableEnd);
-        return _core.Vdl > before;
     }
 
     /// <summary>Has the writer make a checkpoint, if there is one.</summary>
     public void AskForCheckpoint()
     {
-        lock (_gate)
+        lock (shared.Gate)
         {
             AskForCheckpointLocked();
         }
     }
 
-    private void WakeFollowers()
+    internal void WakeFollowers()
     {
         if (!IsFollowed)
         {
@@ -97,31 +89,25 @@ internal sealed partial class SegmentLedger
         }
 
         ManualResetEventSlim[] woken;
-        lock (_gate)
+        lock (shared.Gate)
         {
-            woken = _core.ApplyLimit == _followersKnow ? [] : _followers;
-            _followersKnow = _core.ApplyLimit;
+            woken = shared.Core.ApplyLimit == _followersKnow ? [] : _followers;
+            _followersKnow = shared.Core.ApplyLimit;
         }
 
         Array.ForEach(woken, static more => more.Set());
     }
 
+    private bool HearFromReplicaLocked(AttendRequest request)
+    {
+        ulong before = shared.Core.Vdl;
+        shared.Core.HearVdl(request.DurableEpoch, request.DurableEnd, request.DurableEnd);
+        return shared.Core.Vdl > before;
+    }
+
     private void AskForCheckpointLocked()
     {
         _checkpointsAsked++;
-        WakeWriters();
-    }
-
-    /// <summary>Runs of the chain that end above a position, about so many bytes; entries of them that end above <paramref name="limit"/> are not known to be
-    /// durable.</summary>
-    /// <exception cref="HorizonException">The log from there on is not kept any more.</exception>
-    public List<LogRun> DurableRuns(ulong after, long bytes, out ulong limit)
-    {
-        lock (_gate)
-        {
-            limit = _core.ApplyLimit;
-            return after >= _core.Chain.Base ? limit <= after ? [] : RunsAfter(after, limit, bytes)
-                : throw new HorizonException($"{_context.Name} keeps WAL from {new Lsn(_core.Chain.Base)} on, a replica asks for {new Lsn(after)}");
-        }
+        shared.WakeWriters();
     }
 }

@@ -1,0 +1,249 @@
+using System.Diagnostics;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.LogFiles;
+
+namespace Redoubt.Storage.Segments.Ledger;
+
+/// <summary>The commit path: admits writers, adds durable frames to the chain, and learns the VDL from writers and peers.</summary>
+internal sealed class LedgerAppends(
+    SegmentContext context, LedgerState shared, LedgerDamage damage, LedgerMembership members, LedgerStore store)
+{
+    private long _sclMovedAt;
+
+    /// <summary>True while a writer's stream is open.</summary>
+    public bool HasWriter => shared.Locked(() => shared.Writers.Count > 0);
+
+    internal string? LogFailure { get; private set; }
+
+    internal bool HasHeardOthers { get; private set; } = !shared.HasPeers || context.Seat is not null;
+
+    /// <summary>The generation under which a writer last opened a stream.</summary>
+    internal ulong WrittenUnder { get; private set; }
+
+    /// <summary>Takes a writer's stream in.</summary>
+    /// <exception cref="EpochRefusedException">The writer is fenced.</exception>
+    /// <exception cref="SegmentNotReadyException">
+    /// It has not sent its truncation, or this copy has not joined: then the epoch that it obeys may be a fenced one.
+    /// </exception>
+    /// <exception cref="GenerationRefusedException">This is not the vote that the writer has greeted.</exception>
+    public void Enter(ILogWriter writer, Vote? greeted = null)
+    {
+        lock (shared.Gate)
+        {
+            members.RequireInService();
+            shared.Core.RequireWriter(writer.Epoch);
+            if (!members.Votes)
+            {
+                throw members.DoesNotCount();
+            }
+
+            if (greeted is not null && !greeted.Equals(members.VoteLocked))
+            {
+                throw new GenerationRefusedException($"{context.Name} votes as {members.VoteLocked}, the writer has greeted {greeted}");
+            }
+
+            shared.Writers.ForEach(w => w.IsReplaced = true);
+            shared.Writers.Add(writer);
+            WrittenUnder = members.Generation;
+            if (greeted is not null)
+            {
+                shared.Greeted.Add(writer);
+            }
+
+            writer.Wake();
+        }
+    }
+
+    /// <summary>The stream has ended.</summary>
+    public void Leave(ILogWriter writer)
+    {
+        lock (shared.Gate)
+        {
+            shared.Writers.Remove(writer);
+            shared.Greeted.Remove(writer);
+        }
+    }
+
+    /// <summary>Breaks all writers' streams: a drill, or the process stops.</summary>
+    public void DropWriters()
+    {
+        lock (shared.Gate)
+        {
+            foreach (var writer in shared.Writers)
+            {
+                writer.Fail(new ObjectDisposedException(context.Options.Name));
+            }
+        }
+    }
+
+    /// <summary>What a writer's batch says beside its frame.</summary>
+    public void Hear(ILogWriter writer, ulong vdl, ulong groupVdl, ulong gcHorizon)
+    {
+        bool kick;
+        lock (shared.Gate)
+        {
+            shared.Core.HearVdl(writer.Epoch, vdl, groupVdl);
+            HasHeardOthers = true;
+            if (writer.Epoch == shared.Core.Epochs.Epoch && shared.Core.Epochs.IsSettled && gcHorizon <= Math.Max(shared.Core.Vdl, 1))
+            {
+                shared.Reads.Hear(gcHorizon);
+            }
+
+            kick = shared.Core.ApplyLimit > store.ApplyPosition;
+        }
+
+        if (kick)
+        {
+            shared.Kick();
+        }
+    }
+
+    /// <summary>Takes a position that a write quorum is known to have, when no writer is left to say so.</summary>
+    public void HearDurable(ulong epoch, GroupPosition position)
+    {
+        lock (shared.Gate)
+        {
+            shared.Core.HearVdl(epoch, position.At, position.GroupEnd);
+        }
+
+        shared.PeersWanted.Set();
+        shared.Kick();
+    }
+
+    /// <summary>What a peer says about the group; null: it is reachable and has nothing to say.</summary>
+    public void HearFromPeer(SegmentState? state)
+    {
+        lock (shared.Gate)
+        {
+            HasHeardOthers = true;
+
+            // Without the group's own end the VDL would say that nothing is missing here.
+            if (state is { GroupVdl: not 0 } && shared.Core.MayStayUnsettled)
+            {
+                shared.Core.HearDurable(
+                    state.Truncations.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)), state.Vdl, state.GroupVdl);
+            }
+            else if (state is { GroupVdl: not 0 } && state.Truncations.Any(t => t.Epoch == state.Epoch))
+            {
+                shared.Core.HearVdl(state.Epoch, state.Vdl, state.GroupVdl);
+            }
+        }
+
+        shared.Kick();
+    }
+
+    /// <summary>
+    /// What to tell a writer now. A fenced one learns the newer epoch and nothing that it could take for an acknowledgement.
+    /// </summary>
+    public (ulong Epoch, ulong Scl, ulong Applied, ulong Generation) Position(ILogWriter writer)
+    {
+        lock (shared.Gate)
+        {
+            return shared.Core.Epochs.Epoch > writer.Epoch
+                ? (shared.Core.Epochs.Epoch, 0, 0, members.Generation)
+                : (shared.Core.Epochs.Epoch, shared.Core.Chain.Scl, store.Applied, members.Generation);
+        }
+    }
+
+    /// <inheritdoc cref="ILogSink.Durable"/>
+    public void Append(IReadOnlyList<PendingAppend> frames)
+    {
+        lock (shared.Gate)
+        {
+            ulong before = shared.Core.Chain.Scl;
+            foreach (var frame in frames)
+            {
+                Accept(frame);
+            }
+
+            if (shared.Core.Chain.Scl != before)
+            {
+                _sclMovedAt = Environment.TickCount64;
+            }
+
+            shared.Witness.NoteWrite();
+            shared.WakeWriters();
+        }
+
+        foreach (var frame in frames)
+        {
+            context.Metrics.Acked(Stopwatch.GetElapsedTime(frame.ArrivedAt));
+            if (frame.Refusal is ChainException)
+            {
+                damage.Erase(frame.At);
+            }
+        }
+
+        shared.Kick();
+    }
+
+    /// <inheritdoc cref="ILogSink.Failing"/>
+    public void Failing(Exception? error)
+    {
+        lock (shared.Gate)
+        {
+            if (error is not null && LogFailure is null)
+            {
+                context.Logger.LogFailing(context.Group, error.Message);
+            }
+            else if (error is null)
+            {
+                context.Logger.LogWorking(context.Group);
+            }
+
+            LogFailure = error switch
+            {
+                null => null,
+                _ when context.Space.Room is { State: DiskState.Full } room => room.Message,
+                _ => "the log cannot be written: " + error.Message,
+            };
+        }
+    }
+
+    /// <summary>Of a branch that closes: persists the VDL, which no writer may come to tell again.</summary>
+    public void KeepVdl()
+    {
+        using var change = shared.Changes.EnterScope();
+        if (shared.Locked(() => shared.Core.Vdl) != shared.File.Vdl)
+        {
+            shared.Persist(shared.File);
+        }
+    }
+
+    /// <summary>Under load a copy is behind the quorum for moments all the time; that is not worth telling.</summary>
+    internal bool IsBehindForLong() =>
+        shared.Core.IsBehind && (shared.Core.GroupVdl > shared.Core.Chain.Scl + (1 << 20) || Environment.TickCount64 - _sclMovedAt > 300);
+
+    private void Accept(PendingAppend frame)
+    {
+        var writer = frame.Writer;
+        try
+        {
+            var outcome = writer is null
+                ? shared.Core.OfferFromPeer(frame.Epoch, frame.From, frame.Marks, frame.At)
+                : shared.Core.OfferFromWriter(writer.Epoch, frame.Epoch, frame.From, frame.Marks, frame.At);
+            if (outcome == ChainOffer.OtherEpoch)
+            {
+                SameEntries.Require(shared.Core.Chain, shared.Log, frame);
+            }
+        }
+        catch (EpochRefusedException e)
+        {
+            if (writer is { IsFenced: false })
+            {
+                writer.IsFenced = true;
+                context.Metrics.Fenced();
+                context.Logger.Fenced(context.Group, writer.Epoch, e.Current);
+            }
+        }
+        catch (Exception e) when (e is ChainException or SegmentNotReadyException)
+        {
+            context.Logger.Contradiction(context.Group, frame.Epoch, e.Message);
+            frame.Refusal = e;
+            writer?.Fail(e);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments.Ledger;
+
+/// <summary>The steps by which a disk that a configuration names begins to vote (docs/decisions/0115).</summary>
+internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, LedgerMembership members)
+{
+    private bool HasReachedTarget =>
+        shared.File.JoinTarget != 0 && shared.Core.Chain.Scl >= shared.File.JoinTarget && shared.File.PinsLearned;
+
+    /// <summary>Whether this copy counts in quorums; null: the peers have to be asked.</summary>
+    public bool? IsJoined()
+    {
+        if (context.Seat is { } seat)
+        {
+            return TryJoinBranch(seat);
+        }
+
+        using var change = shared.Changes.EnterScope();
+        lock (shared.Gate)
+        {
+            if (!shared.File.Joined && HasReachedTarget)
+            {
+                shared.Persist(shared.File with { Joined = true });
+                members.NotifyBranches();
+                context.Logger.Joined(context.Group, new Lsn(shared.Core.Chain.Scl));
+            }
+
+            return members.AwaitsJoinTarget ? null : shared.File.Joined;
+        }
+    }
+
+    /// <summary>
+    /// Enough joined peers were heard, whose truncations were learned: this copy counts once it has all log that any of them holds.
+    /// </summary>
+    /// <param name="generation">Of the configuration that they had stored.</param>
+    /// <param name="epoch">The newest that any peer obeys.</param>
+    /// <param name="joined">
+    /// The highest end of what each of them holds, beyond gaps too, with the epoch of the newest truncation that it knows: a newer one has
+    /// cut it, here or soon there.
+    /// </param>
+    /// <returns>True when it counts now. A branch does only after <see cref="IsJoined"/>.</returns>
+    public bool Join(ulong generation, ulong epoch, IReadOnlyList<(ulong Held, ulong Epoch)> joined)
+    {
+        using var change = shared.Changes.EnterScope();
+        lock (shared.Gate)
+        {
+            if (generation != members.Generation || members.Joined || !members.IsNamed)
+            {
+                return members.Joined;
+            }
+
+            if (joined.Any(p => p.Epoch > shared.Core.Epochs.History.LastEpoch))
+            {
+                // What of that epoch's log counts is not known here; a truncation before it, heard of later, would say too little.
+                return false;
+            }
+
+            ulong target = joined.Max(p => Math.Min(p.Held, shared.Core.Epochs.History.Cut(p.Epoch)));
+            var next = epoch > shared.Core.Epochs.Epoch ? shared.Core.Epochs with { Epoch = epoch } : shared.Core.Epochs;
+            bool joins = context.Seat is null && shared.Core.Chain.Scl >= target && shared.File.PinsLearned;
+            shared.Persist(shared.File.With(next) with { JoinTarget = target, Joined = joins });
+            shared.Core.Adopt(next);
+            members.HasTarget = members.JoinGeneration == generation;
+            members.NotifyBranches();
+            if (!joins)
+            {
+                context.Logger.Rejoining(context.Group, new Lsn(target));
+            }
+
+            return joins;
+        }
+    }
+
+    /// <summary>
+    /// A copy without memory has heard of the pins that an earlier one in its place may have taken: so many copies that count have told
+    /// theirs as are in any write quorum of the past.
+    /// </summary>
+    /// <param name="generation">Of the configuration that they had stored.</param>
+    public void LearnedPins(ulong generation)
+    {
+        lock (shared.Changes)
+        {
+            if (!shared.File.PinsLearned && generation == members.Generation)
+            {
+                shared.Persist(shared.File with { PinsLearned = true });
+            }
+        }
+    }
+
+    /// <inheritdoc cref="IsJoined"/>
+    private bool? TryJoinBranch(IBranchSeat seat)
+    {
+        ulong generation;
+        using (shared.Changes.EnterScope())
+        {
+            lock (shared.Gate)
+            {
+                if (members.Joined || !members.IsNamed)
+                {
+                    return members.Joined;
+                }
+
+                generation = members.Generation;
+                if (members.JoinGeneration != generation)
+                {
+                    shared.Persist(shared.File with { JoinTarget = 0, PinsLearned = false });
+                    members.BeginJoin(generation);
+                }
+
+                if (!members.HasTarget || shared.Core.Chain.Scl < shared.File.JoinTarget || !shared.File.PinsLearned)
+                {
+                    return members.HasTarget ? false : null;
+                }
+            }
+        }
+
+        // Outside this ledger's locks: the root's come first.
+        seat.Join(generation);
+        context.Logger.Joined(context.Group, new Lsn(shared.Locked(() => shared.Core.Chain.Scl)));
+        return members.HasJoined;
+    }
+}

@@ -1,0 +1,116 @@
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Rollbacks;
+
+namespace Redoubt.Storage.Segments.Ledger;
+
+/// <summary>Keeps a disk that was rolled back from voting (docs/decisions/0155).</summary>
+internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared, LedgerMembership members)
+{
+    /// <summary>The disk was found to be rolled back, and that could not be stored yet.</summary>
+    private bool _isOlder;
+
+    /// <summary>Of a root that starts: stores the new run, and does not vote until <see cref="AdmitVote"/>.</summary>
+    public void WithholdVote()
+    {
+        lock (shared.Gate)
+        {
+            // A volume of release 33c64ee gets its first configuration from the disks that count.
+            members.IsUnchecked = shared.HasPeers && !shared.IsDiskNew && shared.File is not { Joined: true, Configuration: null };
+            members.NotifyBranches();
+        }
+
+        KeepDiskMemory(atOnce: true);
+    }
+
+    /// <summary>Enough others know nothing better.</summary>
+    public void AdmitVote()
+    {
+        lock (shared.Gate)
+        {
+            if (!members.IsUnchecked || _isOlder)
+            {
+                return;
+            }
+
+            members.IsUnchecked = false;
+            members.NotifyBranches();
+        }
+
+        shared.PinsWanted.Set();
+    }
+
+    /// <summary>If a sighting shows that this disk was put back, it takes a new id, and so is a learner that has a head start.</summary>
+    /// <param name="sightings">Of any disks.</param>
+    /// <param name="witness">Whose they are, for the log.</param>
+    public void CompareDisk(IReadOnlyList<Sighting> sightings, string witness)
+    {
+        if (shared.Locked(Evidence) is null)
+        {
+            return;
+        }
+
+        using var change = shared.Changes.EnterScope();
+        lock (shared.Gate)
+        {
+            if (Evidence() is not { } evidence)
+            {
+                return;
+            }
+
+            var memory = shared.Memory;
+            var kind = members.Votes || memory.Rollback == RollbackKind.NoticedLate ? RollbackKind.NoticedLate : RollbackKind.Noticed;
+            (_isOlder, members.IsUnchecked) = (true, true);
+            try
+            {
+                shared.Persist(shared.File with
+                {
+                    DiskId = context.Random.GetHexString(16, lowercase: true),
+                    Joined = false,
+                    JoinTarget = 0,
+                    PinsLearned = false,
+                    Memory = members.IsAbandoned
+                        ? memory
+                        : memory.With(kind, context.Time) with { WasMember = memory.WasMember || shared.File.Joined },
+                });
+                (_isOlder, members.IsUnchecked) = (false, false);
+                context.Logger.DiskPutBack(context.Group, evidence.Disk, witness, evidence.Version, shared.File.DiskId);
+            }
+            finally
+            {
+                shared.Writers.ForEach(w => w.Fail(members.DoesNotCount()));
+                members.NotifyBranches();
+            }
+        }
+
+        shared.PeersWanted.Set();
+
+        Sighting? Evidence() =>
+            sightings.FirstOrDefault(
+                s => s.Group == context.Group && s.Disk == shared.File.DiskId && s.Contradicts(shared.Witness.History));
+    }
+
+    /// <inheritdoc cref="DiskWitness.See"/>
+    public bool See(SegmentState peer) => shared.Locked(() => members.Configuration is { } known && shared.Witness.See(peer, known));
+
+    /// <summary>Of a root: stores a new version if anything was written, and new sightings. A failure is tried again later.</summary>
+    /// <param name="atOnce">False: about once a second at most.</param>
+    public void KeepDiskMemory(bool atOnce)
+    {
+        using var change = shared.Changes.EnterScope();
+        try
+        {
+            if (shared.OwnWitness is not null && members.Configuration is not null
+                && shared.Locked(() => shared.OwnWitness.TakeDue(atOnce)) is { } isChange)
+            {
+                shared.Persist(shared.File, isChange);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The work that frees space comes after this.
+            shared.Witness.NoteWrite();
+            context.BackgroundFailed(e.Message);
+        }
+    }
+}

@@ -1,0 +1,289 @@
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Segments.Ledger;
+
+/// <summary>Which page store counts, and how much WAL it has applied.</summary>
+internal sealed class LedgerStore(SegmentContext context, LedgerState shared, LedgerChain chain, LedgerPins pinned, LedgerShards shards)
+{
+    private ulong _applied;
+    private ulong _rebuiltAt;
+    private string? _applyFailure;
+    private string? _repairing;
+
+    /// <summary>Which folder <c>pages-N</c> is the page store. Read without the lock, to be compared with what is open.</summary>
+    public int Generation => shared.File.StoreGeneration;
+
+    /// <summary>End of the last record in pages.</summary>
+    public ulong Applied => Volatile.Read(ref _applied);
+
+    /// <summary>Log bytes that may be applied and are not.</summary>
+    public ulong ApplyLag
+    {
+        get
+        {
+            lock (shared.Gate)
+            {
+                return shared.Core.ApplyLimit > ApplyPosition ? shared.Core.ApplyLimit - ApplyPosition : 0;
+            }
+        }
+    }
+
+    /// <summary>Why log cannot be applied; null: it can.</summary>
+    public string? ApplyFailure
+    {
+        get => Volatile.Read(ref _applyFailure);
+        set
+        {
+            lock (shared.Gate)
+            {
+                _applyFailure = value;
+            }
+        }
+    }
+
+    /// <summary>What repair is going on, for people; null: none.</summary>
+    public string? Repairing
+    {
+        get => Volatile.Read(ref _repairing);
+        set
+        {
+            lock (shared.Gate)
+            {
+                _repairing = value;
+            }
+        }
+    }
+
+    /// <summary>Pages can be made anew: from the log, or by copying a peer's where the log begins later.</summary>
+    public bool CanMakePagesAnew => shared.HasPeers || shared.Locked(() => shared.File.BaseEnd == 0);
+
+    internal ulong ApplyPosition { get; private set; }
+
+    internal bool IsDamaged { get; private set; }
+
+    /// <summary>Runs of the chain to apply next: whole runs, about so many bytes.</summary>
+    public List<LogRun> RunsToApply(long bytes, out ulong limit)
+    {
+        lock (shared.Gate)
+        {
+            limit = shared.Core.ApplyLimit;
+
+            // Pages of a peer may be older than the log that is left here: then others have to be copied.
+            return limit <= ApplyPosition || ApplyPosition < shared.Core.Chain.Base ? [] : chain.RunsAfter(ApplyPosition, limit, bytes);
+        }
+    }
+
+    /// <summary>Pages are made up to here. Said of a store that does not count any more, it is not heard.</summary>
+    /// <param name="generation">Of the store.</param>
+    /// <param name="applied">End of the last record in pages.</param>
+    /// <param name="position">End of the last entry taken: beyond <paramref name="applied"/> while a record's parts come.</param>
+    public void PublishApplied(int generation, ulong applied, ulong position)
+    {
+        lock (shared.Gate)
+        {
+            if (generation == shared.File.StoreGeneration)
+            {
+                (_applied, ApplyPosition, _applyFailure) = (applied, position, null);
+            }
+        }
+    }
+
+    /// <summary>Another, empty store counts from now on.</summary>
+    public void BeginNewStore()
+    {
+        using var change = shared.Changes.EnterScope();
+        lock (shared.Gate)
+        {
+            // First: a read takes the store and then asks what is applied, both without the lock.
+            ulong applied = Interlocked.Exchange(ref _applied, 0);
+            try
+            {
+                shared.Persist(shared.File with { StoreGeneration = NextGeneration() });
+                applied = ApplyPosition = 0;
+            }
+            finally
+            {
+                _applied = applied;
+            }
+        }
+    }
+
+    /// <summary>An empty store counts until a peer's is copied. False: the store of this generation has been replaced meanwhile.</summary>
+    public bool TryDiscardStore(int generation)
+    {
+        using (shared.Changes.EnterScope())
+        {
+            if (shared.File.StoreGeneration != generation)
+            {
+                return false;
+            }
+
+            BeginNewStore();
+        }
+
+        SuspectStore();
+        shared.Kick();
+        return true;
+    }
+
+    /// <summary>A store that was copied from a peer counts from now on, with the log behind it.</summary>
+    /// <param name="at">What it has applied; older versions may have been collected where it came from.</param>
+    /// <param name="sourcePins">Pins of the copy that it came from, as they were when all was copied.</param>
+    /// <param name="logFrom">
+    /// Where a peer's log begins, if replication slots or the holders of other partitions need log below <paramref name="at"/>: it is
+    /// fetched from there on.
+    /// </param>
+    /// <param name="versionsFrom">The source's horizon when all was copied, if older versions are wanted.</param>
+    public void TakeRebuilt(
+        ulong at, IReadOnlyCollection<SnapshotPin> sourcePins, ulong logFrom = ulong.MaxValue, ulong versionsFrom = ulong.MaxValue)
+    {
+        ulong oldest = Math.Min(at, versionsFrom);
+        ulong begins = Math.Min(at, logFrom);
+        pinned.Merge(sourcePins);
+        using var change = shared.Changes.EnterScope();
+        lock (shared.Gate)
+        {
+            // Durable before it is said: a position that only memory knows may be taken into a quorum.
+            bool movesOn = begins > shared.Core.Chain.Scl;
+            SwitchStore(at, shared.File with
+            {
+                BaseEnd = movesOn ? begins : shared.Core.Chain.Base,
+                BaseStart = movesOn ? 0 : shared.Core.Chain.BaseStart,
+                Horizon = Math.Max(shared.File.Horizon, oldest),
+                Pins = PinsAfterRebuild(oldest, sourcePins),
+            });
+            shared.Core.Rebase(begins);
+            _rebuiltAt = at;
+            IsDamaged = false;
+            _repairing = null;
+            shared.WakeWriters();
+        }
+
+        shared.Kick();
+    }
+
+    /// <summary>
+    /// Gives up log that was wanted only for replication slots after a rebuild, and that the peers have removed meanwhile.
+    /// </summary>
+    /// <param name="logFrom">Where the oldest log of the peers begins.</param>
+    /// <returns>False when the rebuilt pages do not reach there: they have to be copied.</returns>
+    public bool TryBeginLogAt(ulong logFrom)
+    {
+        using var change = shared.Changes.EnterScope();
+        lock (shared.Gate)
+        {
+            if (logFrom > Math.Min(_rebuiltAt, _applied))
+            {
+                return false;
+            }
+
+            if (logFrom > shared.Core.Chain.Scl)
+            {
+                shared.Persist(shared.File with { BaseEnd = logFrom, BaseStart = 0 });
+                shared.Core.Rebase(logFrom);
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>The page store cannot be trusted: it is copied anew from a peer, when there is one.</summary>
+    /// <returns>True when that was not known.</returns>
+    public bool SuspectStore()
+    {
+        lock (shared.Gate)
+        {
+            if (!shared.HasPeers || IsDamaged)
+            {
+                return false;
+            }
+
+            IsDamaged = true;
+        }
+
+        shared.PeersWanted.Set();
+        return true;
+    }
+
+    /// <summary><see cref="SuspectStore"/>, and says so, when an error says that the store itself is damaged.</summary>
+    public void SuspectStoreAfter(Exception e)
+    {
+        if (StoreCorruptException.SaysStore(e) && SuspectStore())
+        {
+            context.FoundCorruption();
+            context.Logger.CorruptionFound(context.Group, "page store", e.Message);
+        }
+    }
+
+    internal int NextGeneration() => StoreFolders.NextGeneration(context.Disk, context.Folder, shared.File.StoreGeneration);
+
+    /// <summary>The store that counts is empty. The caller holds both locks.</summary>
+    internal void ForgetApplied() => _applied = ApplyPosition = 0;
+
+    /// <summary>The store in the folder <c>rebuild</c> counts in place of one that has fewer partitions. The log stays as it is.</summary>
+    /// <param name="generation">Of the store that it replaces.</param>
+    /// <param name="at">What it has applied.</param>
+    /// <param name="oldest">Below it, the pages that have come have only the versions of pins.</param>
+    /// <param name="keeps">Whether it has the versions of such a pin.</param>
+    /// <returns>False: another store counts, the log behind it has gone, or a read that it could not serve is under way.</returns>
+    public bool TryTakeWidened(int generation, ulong at, ulong oldest, Predicate<SnapshotPin> keeps)
+    {
+        using var change = shared.Changes.EnterScope();
+        lock (shared.Gate)
+        {
+            oldest = Math.Max(oldest, shared.File.Horizon);
+            var pins = shared.File.Pins.ConvertAll(p => p with { IsHeld = p.IsInForce() && (p.At >= oldest || keeps(p)) });
+
+            // A store that brings no missing partition must cost no pin, also none that was taken while it was copied.
+            bool losesPin = !shards.LacksPartitions
+                && shared.File.Pins.Zip(pins).Any(p => p.First.IsHeld && !p.Second.IsHeld && p.First.HoldsData());
+            if (generation != shared.File.StoreGeneration || at < shared.File.BaseEnd || losesPin
+                || shared.Reads.InProgress.Any(read => read < oldest && !pins.Exists(p => p.At == read && p.IsHeld)))
+            {
+                return false;
+            }
+
+            SwitchStore(at, shared.File with { Horizon = oldest, Pins = pins });
+        }
+
+        shared.Kick();
+        return true;
+    }
+
+    /// <summary>
+    /// Which pins a page store that was copied from a peer serves: those that the peer's did, and those that the log behind it makes.
+    /// </summary>
+    private List<SnapshotPin> PinsAfterRebuild(ulong oldest, IReadOnlyCollection<SnapshotPin> source)
+    {
+        var held = source.Where(s => s.Holds()).Select(s => (s.Id, s.At)).ToHashSet();
+        return shared.File.Pins.ConvertAll(p => (p.IsInForce() && (p.At >= oldest || held.Contains((p.Id, p.At)))) == p.IsHeld
+            ? p
+            : p with { IsHeld = !p.IsHeld });
+    }
+
+    /// <summary>
+    /// Under both locks: the store in the folder <c>rebuild</c>, which has applied so far, counts with a new segment file.
+    /// </summary>
+    private void SwitchStore(ulong at, SegmentFile next)
+    {
+        int generation = NextGeneration();
+        StoreFolders.FinishRebuild(context.Disk, context.Folder, generation);
+
+        // As in BeginNewStore: no read may take the new store and then find what the old one had applied.
+        ulong applied = Interlocked.Exchange(ref _applied, Math.Min(_applied, at));
+        try
+        {
+            shared.Persist(next with { StoreGeneration = generation });
+        }
+        catch
+        {
+            _applied = applied;
+            throw;
+        }
+
+        (_applied, ApplyPosition, _applyFailure) = (at, at, null);
+        shared.PartitionsWanted.Set();
+    }
+}
