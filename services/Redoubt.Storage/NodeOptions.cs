@@ -121,6 +121,9 @@ public record NodeOptions
     /// <summary>OTLP collector; null: no traces.</summary>
     public Uri? OtlpEndpoint { get; init; }
 
+    /// <summary>Page stores count hits of the block cache. RocksDB's statistics take half a MiB or more for each store.</summary>
+    internal bool CountsCacheHits { get; init; }
+
     /// <summary>The disk's reserve and the limits on open files are sized for so many root segments under load.</summary>
     internal int ActiveSegments { get; init; } = 1;
 }

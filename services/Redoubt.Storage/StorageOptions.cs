@@ -49,7 +49,7 @@ public sealed record StorageOptions : NodeOptions
     /// <inheritdoc cref="TenantOptions.HistoryCeilingBytes"/>
     public long HistoryCeilingBytes { get; init; }
 
-    internal NodeOptions Node => this with { ActiveSegments = Shape.Groups };
+    internal NodeOptions Node => this with { ActiveSegments = Shape.Groups, CountsCacheHits = true };
 
     /// <summary>The one tenant, whose folder is the node's own.</summary>
     internal TenantOptions Tenant => new()

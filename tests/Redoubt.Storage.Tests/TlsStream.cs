@@ -18,10 +18,12 @@ internal sealed class TlsStream : IDisposable
     public SslStream Stream { get; }
 
     /// <summary>After the handshake; the hello has not been said.</summary>
-    public static TlsStream Connect(TestVolume volume, uint magic, string folder, string? belongsTo = null)
+    public static TlsStream Connect(TestVolume volume, uint magic, string folder, string? belongsTo = null) =>
+        Connect(volume.Server(0).GrpcEndpoint.Port, magic, TlsIdentity.Open(folder, belongsTo ?? volume.Volume));
+
+    public static TlsStream Connect(int port, uint magic, TlsIdentity identity)
     {
-        var identity = TlsIdentity.Open(folder, belongsTo ?? volume.Volume);
-        var socket = RawStream.Connect(volume);
+        var socket = RawStream.Connect(port);
         socket.Send(BitConverter.GetBytes(magic));
         var inner = new WaitingStream(socket);
         var stream = new SslStream(inner);

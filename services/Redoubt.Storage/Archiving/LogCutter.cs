@@ -13,7 +13,7 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
     /// <summary>Beyond this a piece may end inside a record; no record that says when a transaction ended is so long.</summary>
     private const long MostBytes = 64 << 20;
     private readonly LogFrameWriter _writer = new();
-    private byte[] _buffer = new byte[256 << 10];
+    private byte[] _buffer = [];
 
     /// <summary>Where the last checkpoint begins that has come by and with which a standby can begin; 0: none has.</summary>
     public ulong LastRedo { get; private set; }

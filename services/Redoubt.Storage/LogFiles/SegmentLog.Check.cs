@@ -34,12 +34,9 @@ internal sealed partial class SegmentLog
         }
 
         int to = (int)Math.Min(end, at + Math.Clamp(budget, LogFrame.MaxLength + LogEnvelope.Length, CheckBytes));
-        if (_checking.Length < to - at)
-        {
-            _checking = new byte[to - at];
-        }
-
-        var bytes = _checking.AsMemory(0, to - at);
+        byte[] buffer = _checking;
+        _checking = buffer = buffer.Length < to - at ? new byte[to - at] : buffer;
+        var bytes = buffer.AsMemory(0, to - at);
         int read = 0;
         while (read < bytes.Length && file.Handle.Read(bytes.Span[read..], at + read) is > 0 and int n)
         {

@@ -243,7 +243,11 @@ internal sealed partial class SegmentLog : IDisposable
     }
 
     /// <summary>Frees the memory of the newest frames, which are read from the disk from now on.</summary>
-    public void ReleaseMemory() => _recent.Clear();
+    public void ReleaseMemory()
+    {
+        _recent.Clear();
+        _checking = [];
+    }
 
     /// <summary>Files at the front, oldest first, without the one being written: sequence, size, highest entry end.</summary>
     public List<(ulong Sequence, int Size, ulong MaxEnd)> Finished()

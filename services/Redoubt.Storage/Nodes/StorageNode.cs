@@ -28,7 +28,7 @@ internal sealed class StorageNode : IDisposable
 
         // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.
         int openFiles = Math.Clamp(Descriptors.Limit / 8 / options.ActiveSegments, 128, 4096);
-        Cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = openFiles };
+        Cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = openFiles, CountsHits = options.CountsCacheHits };
         Hot = new HotPages(options.BlockCacheBytes / 2, Cache.Yield);
         BranchBuffers = new WriteBuffers(BranchSpace.AllWriteBufferBytes);
         _memory = options.ReturnsMemory

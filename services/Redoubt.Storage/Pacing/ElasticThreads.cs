@@ -29,7 +29,7 @@ internal sealed class ElasticThreads(string name, int nice)
             }
         }
 
-        new Thread(() => Serve(job)) { Name = name, IsBackground = true }.UnsafeStart();
+        new Thread(() => Serve(job)) { Name = name, IsBackground = true }.Start();
         return job.Done.Task;
     }
 

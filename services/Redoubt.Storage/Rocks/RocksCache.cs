@@ -17,6 +17,9 @@ internal sealed class RocksCache : IDisposable
     /// <summary>Each database keeps so many files open. One holds 16 MiB or less, and a read from any other opens it first.</summary>
     public int OpenFiles { get; init; } = 128;
 
+    /// <inheritdoc cref="NodeOptions.CountsCacheHits"/>
+    public bool CountsHits { get; init; } = true;
+
     public nint Handle { get; private set; }
 
     /// <summary>Leaves so many of its bytes to another cache.</summary>

@@ -474,8 +474,12 @@ internal sealed unsafe class RocksDb : IRowStore
         RocksNative.rocksdb_options_set_enable_blob_gc(options, 0);
         RocksNative.rocksdb_options_set_blob_gc_age_cutoff(options, 1);
         RocksNative.rocksdb_options_set_blob_gc_force_threshold(options, LittleGarbage);
-        RocksNative.rocksdb_options_enable_statistics(options);
-        RocksNative.rocksdb_options_set_statistics_level(options, CountersOnly);
+        if (cache.CountsHits)
+        {
+            RocksNative.rocksdb_options_enable_statistics(options);
+            RocksNative.rocksdb_options_set_statistics_level(options, CountersOnly);
+        }
+
         RocksNative.rocksdb_options_set_stats_dump_period_sec(options, 0);
         RocksNative.rocksdb_options_set_stats_persist_period_sec(options, 0);
         RocksNative.rocksdb_options_set_skip_stats_update_on_db_open(options, 1);

@@ -161,6 +161,7 @@ internal sealed class Applier : IDisposable
             if (!_disposed)
             {
                 _apply.ReleaseMemory();
+                _buffer = [];
             }
         }
     }

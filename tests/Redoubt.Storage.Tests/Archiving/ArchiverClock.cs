@@ -2,7 +2,7 @@ namespace Redoubt.Storage.Tests.Archiving;
 
 /// <summary>
 /// Skipped time that decides when the base archiver runs. The archiver reads the date once in every turn that has nothing to do, and
-/// it is the only reader that is a long-running task.
+/// it is the only reader on the scheduler's blocking threads once the tenant is open.
 /// </summary>
 internal sealed class ArchiverClock(SkippedTime time) : TimeProvider
 {
@@ -20,7 +20,7 @@ internal sealed class ArchiverClock(SkippedTime time) : TimeProvider
 
     public override DateTimeOffset GetUtcNow()
     {
-        if (Task.CurrentId is not null && !Thread.CurrentThread.IsThreadPoolThread)
+        if (Thread.CurrentThread.Name == "blocking")
         {
             lock (_gate)
             {

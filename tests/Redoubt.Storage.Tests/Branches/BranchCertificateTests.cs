@@ -121,7 +121,7 @@ public sealed class BranchCertificateTests
     }
 
     /// <summary>Calls any method with a request that names a volume wherever it can, and nothing else.</summary>
-    private static async Task<Refusal?> CallAsync(ChannelBase channel, MethodDescriptor method, string volume)
+    internal static async Task<RpcException?> ErrorOfAsync(ChannelBase channel, MethodDescriptor method, string volume)
     {
         var request = method.InputType.Parser.ParseFrom([]);
         foreach (var field in method.InputType.Fields.InDeclarationOrder().Where(f => f.Name is "segment" or "volume" or "root"))
@@ -142,7 +142,10 @@ public sealed class BranchCertificateTests
         }
         catch (RpcException e)
         {
-            return e.Refusal();
+            return e;
         }
     }
+
+    private static async Task<Refusal?> CallAsync(ChannelBase channel, MethodDescriptor method, string volume) =>
+        (await ErrorOfAsync(channel, method, volume))?.Refusal();
 }
