@@ -57,7 +57,7 @@ static void name_wait(void) { page_wait = pg.WaitEventExtensionNew("PagesFromSto
 
 #define FIND(name) check_symbol(WAIT_NAMES, &pg.name, #name)
 
-__attribute__((constructor)) static void start(void)
+void activity_start(void)
 {
     if (!(FIND(my_wait_event_info) && FIND(MyBEEntry) && FIND(MyProcPort) && FIND(WaitEventExtensionNew) && FIND(DefineCustomBoolVariable)))
         return;

@@ -115,7 +115,7 @@ static void on_startup(void)
 #define FIND(name) check_symbol(ESSENTIAL, &pg.name, #name)
 
 /* No library is loaded yet, so these hooks are the last of their chains. */
-__attribute__((constructor)) static void start(void)
+void checks_start(void)
 {
     if (!(FIND(shmem_request_hook) && FIND(shmem_startup_hook) && FIND(GetConfigOption) && FIND(error_severity))) return;
     *pg.shmem_request_hook = on_request;

@@ -23,7 +23,10 @@ int has_symbol(const char *name);
 /* Whether a parameter of the server has this value; call it in a callback. */
 int has_setting(const char *name, const char *value);
 
-/* For constructors. The server calls back once it has read its configuration, or each time it has made its shared memory. */
+/* Installs the hooks behind the callbacks below. */
+void checks_start(void);
+
+/* Before main(). The server calls back once it has read its configuration, or each time it has made its shared memory. */
 void when_configured(void (*callback)(void));
 void when_memory_is_made(void (*callback)(void));
 

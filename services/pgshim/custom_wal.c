@@ -8,6 +8,7 @@
 #include <stddef.h>
 
 #include "checks.h"
+#include "custom_wal.h"
 #include "patch.h"
 #include "postgres_abi.h"
 
@@ -136,7 +137,7 @@ static uint64_t insert_number(uint8_t rmid, uint8_t info, int64_t value)
 #define REDIRECT(name, replacement) (FIND(name) && check_that(CUSTOM_WAL, redirect_export(pg.name, replacement), "symbol table"))
 
 /* Before any extension is loaded. XLogInsert comes after the others, because it relies on them. */
-__attribute__((constructor)) static void start(void)
+void custom_wal_start(void)
 {
     if (!(FIND(RmgrTable) && FIND(CritSectionCount) && FIND(XLogResetInsertion) && FIND(IsTransactionState) && FIND(errstart)
           && FIND(errcode) && FIND(errmsg) && FIND(errhint) && FIND(errfinish) && REDIRECT(RegisterXactCallback, register_callback)

@@ -268,7 +268,7 @@ static void define_parameter(void)
 
 #define FIND(name) check_symbol(ESSENTIAL, &pg.name, #name)
 
-__attribute__((constructor)) static void start(void)
+void outbound_start(void)
 {
     const char *copy = getenv("REDOUBT_SHIM_COPY"), *port = getenv("REDOUBT_SHIM_PORT"), *list = getenv("REDOUBT_SHIM_OUTBOUND");
     const char *agent = getenv("REDOUBT_SHIM_SOCKET"), *slash = agent ? strrchr(agent, '/') : NULL;

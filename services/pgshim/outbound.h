@@ -2,6 +2,8 @@
 #ifndef PGSHIM_OUTBOUND_H
 #define PGSHIM_OUTBOUND_H
 
+__attribute__((visibility("hidden"))) void outbound_start(void);
+
 /* Whether a copy must not truncate this file. It then sets errno. */
 __attribute__((visibility("hidden"))) int outbound_refuses_overwrite(const char *path);
 

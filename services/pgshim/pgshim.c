@@ -100,9 +100,11 @@
 
 #include "activity.h"
 #include "checks.h"
+#include "custom_wal.h"
 #include "outbound.h"
 #include "overlap.h"
 #include "postgres_abi.h"
+#include "session.h"
 #include "skip.h"
 #include "wal.h"
 
@@ -2226,7 +2228,7 @@ static void check_files(void)
                "layout of pg_control");
 }
 
-__attribute__((constructor)) static void start(void)
+static void start_files(void)
 {
     const char *path = getenv("REDOUBT_SHIM_SOCKET"), *locks = getenv("REDOUBT_SHIM_LOCKS"), *timeout = getenv("REDOUBT_SHIM_TIMEOUT_MS");
     const char *log = getenv("REDOUBT_SHIM_LOG"), *memory = getenv("REDOUBT_SHIM_MEMORY"), *shared = getenv("REDOUBT_SHIM_CACHE");
@@ -2269,4 +2271,15 @@ __attribute__((constructor)) static void start(void)
         for (fd = 0; fd < INHERITED_FDS; fd++) remember(fd, "");
         if (is_tracked(0) && (stream = stream_of(0))) stdin = stream;
     }
+}
+
+/* The only constructor. The server calls the parts back in the order in which they start here. */
+__attribute__((constructor)) static void start(void)
+{
+    activity_start();
+    checks_start();
+    custom_wal_start();
+    outbound_start();
+    start_files();
+    session_start();
 }

@@ -261,4 +261,4 @@ static void define_parameters(void)
                                   ABI_PGC_USERSET, internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_restore, NULL, NULL);
 }
 
-__attribute__((constructor)) static void start(void) { when_configured(define_parameters); }
+void session_start(void) { when_configured(define_parameters); }

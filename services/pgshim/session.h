@@ -136,6 +136,7 @@ int has_builtin(const char *name);
 int is_replaced_builtin(uint32_t function);
 
 /* session.c */
+void session_start(void);
 extern uint64_t last_commit_end;
 /* Adds a line x for each obstacle that takes no query to find. */
 void add_plain_obstacles(struct abi_text *out);
