@@ -32,22 +32,17 @@
 
 static analyze_hook next_analyze_hook;
 static char *state_value, *restore_value, *branch_value;
-static _Bool moves = 1, has_loaded;
-uint64_t last_commit_end;
-
-/* A reader that prunes a page writes WAL too, and must not wait for it. It has no transaction ID. */
-static void after_transaction(int event, void *argument)
-{
-    (void)argument;
-    if (event == ABI_XACT_EVENT_COMMIT && pg.GetTopTransactionIdIfAny()) note_commit_end(last_commit_end = *pg.XactLastCommitEnd);
-}
 
 static void after_analysis(void *parse_state, void *query, void *jumble)
 {
-    if (is_pooled) end_analysis(parse_state);
+    if (is_pooled)
+    {
+        note_compiled_text(parse_state);
+        end_analysis(parse_state);
+    }
     else note_analysis(parse_state);
     if (((struct abi_query *) query)->commandType == ABI_CMD_UTILITY && !strcmp(pg.GetCommandTagName(pg.CreateCommandTag(query)), "LOAD"))
-        has_loaded = 1;
+        has_run_load = 1;
     if (next_analyze_hook) next_analyze_hook(parse_state, query, jumble);
 }
 
@@ -74,15 +69,6 @@ static void add_built_in(struct abi_text *out, struct abi_setting *s)
     case ABI_PGC_ENUM: add_field(out, pg.config_enum_lookup_by_value(s, value->boot_val.number)); break;
     }
 }
-
-/* A SECURITY DEFINER function may have set what neither role of the session could set again. */
-int can_set_again(const struct abi_setting *s)
-{
-    return s->context == ABI_PGC_USERSET || pg.pg_parameter_aclcheck(s->name, pg.GetAuthenticatedUserId(), ABI_ACL_SET) == ABI_ACLCHECK_OK
-        || pg.pg_parameter_aclcheck(s->name, pg.GetOuterUserId(), ABI_ACL_SET) == ABI_ACLCHECK_OK;
-}
-
-int is_of_login(int source) { return source >= ABI_PGC_S_GLOBAL && source <= ABI_PGC_S_CLIENT; }
 
 /* GUC_NO_RESET marks what belongs to one transaction, the seed of random(), and redoubt.session_restore. */
 static void add_setting(struct abi_text *out, struct abi_setting *s)
@@ -116,10 +102,6 @@ static const char state_query[] =
     " WHERE locktype OPERATOR(pg_catalog.=) 'advisory' AND pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())"
     " UNION ALL SELECT 'slot', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()"
     " WHERE temporary AND active_pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())";
-const char temporary_query[] =
-    "SELECT 'temporary'::pg_catalog.text, NULL::pg_catalog.text FROM pg_catalog.pg_depend"
-    " WHERE refclassid OPERATOR(pg_catalog.=) 'pg_catalog.pg_namespace'::pg_catalog.regclass::pg_catalog.oid"
-    " AND refobjid OPERATOR(pg_catalog.=) pg_catalog.pg_my_temp_schema() LIMIT 1";
 
 static int add_rows(struct abi_text *out, const char *query, void **kept)
 {
@@ -142,15 +124,6 @@ static int add_rows(struct abi_text *out, const char *query, void **kept)
         else add_line(out, 'x', name);
     }
     return 1;
-}
-
-void add_plain_obstacles(struct abi_text *out)
-{
-    if (!moves) add_line(out, 'x', "off");
-    if (has_loaded) add_line(out, 'x', "library");
-    if (*pg.replorigin_session_origin) add_line(out, 'x', "origin");
-    if (pg.get_backup_status() != ABI_SESSION_BACKUP_NONE) add_line(out, 'x', "backup");
-    if (session_id) add_memory_obstacles(out);
 }
 
 /* All memory is the caller's context's. An error leaves through here as through any function of PostgreSQL. */
@@ -247,13 +220,13 @@ static void define_parameters(void)
           && start_activity())) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;
     *pg.post_parse_analyze_hook = after_analysis;
-    pg.RegisterXactCallback(after_transaction, NULL);
+    pg.RegisterXactCallback(record_commit_end, NULL);
     start_session_ids();
     start_databases();
     start_unlogged();
     start_memory();
     start_pooling();
-    pg.DefineCustomBoolVariable("redoubt.session_moves", "Lets the gateway move this session to another backend.", NULL, &moves, 1,
+    pg.DefineCustomBoolVariable("redoubt.session_moves", "Lets the gateway move this session to another backend.", NULL, &allows_moves, 1,
                                 ABI_PGC_USERSET, hidden, NULL, NULL, NULL);
     pg.DefineCustomStringVariable("redoubt.session_state", "Shows what the gateway restores when it moves this session.", NULL,
                                   &state_value, "", ABI_PGC_INTERNAL, internal, NULL, NULL, show_state);

@@ -137,7 +137,10 @@ int is_replaced_builtin(uint32_t function);
 
 /* session.c */
 void session_start(void);
-extern uint64_t last_commit_end;
+
+/* session_obstacles.c */
+extern _Bool allows_moves; /* redoubt.session_moves */
+extern _Bool has_run_load; /* the SQL command LOAD */
 /* Adds a line x for each obstacle that takes no query to find. */
 void add_plain_obstacles(struct abi_text *out);
 int can_set_again(const struct abi_setting *);
@@ -145,8 +148,15 @@ int is_of_login(int source);
 extern const char temporary_query[];
 
 /* session_pool.c */
-extern _Bool is_pooled;
 void start_pooling(void);
+
+/* session_pool_api.c */
+extern _Bool is_pooled;
+
+/* session_pool_code.c. Keeps the code that is being compiled from other sessions, if its text may depend on the time. */
+void note_compiled_text(void *parse_state);
+
+/* session_pool_statements.c */
 void end_analysis(void *parse_state);
 
 /* session_pool_modules.c. A function of 0 stands for PL/pgSQL. */
@@ -159,7 +169,10 @@ uint64_t newest_commit_end(void);
 uint64_t *commit_marks(int *count);
 
 /* session_commits.c */
+extern uint64_t last_commit_end;
 int start_commits(void);
+/* A transaction callback. */
+void record_commit_end(int event, void *argument);
 
 /* session_activity.c */
 int start_activity(void);

@@ -24,6 +24,15 @@ static _Bool stays_marked;
 static utility_hook next_utility;
 static access_hook next_access;
 
+uint64_t last_commit_end;
+
+/* A reader that prunes a page writes WAL too, and must not wait for it. It has no transaction ID. */
+void record_commit_end(int event, void *argument)
+{
+    (void)argument;
+    if (event == ABI_XACT_EVENT_COMMIT && pg.GetTopTransactionIdIfAny()) note_commit_end(last_commit_end = *pg.XactLastCommitEnd);
+}
+
 static void mark(void)
 {
     if (own || !(marks = commit_marks(&mark_count))) return;

@@ -16,8 +16,6 @@
 #define MAX_HANDOVER_BYTES (64 << 20)
 #define MAX_PARAMETERS 64
 
-_Bool is_pooled;
-
 static struct abi_comm_methods *plain, methods;
 static utility_hook next_utility;
 static void *locks, *portals;

@@ -133,8 +133,6 @@ void deallocate_unbound(void);
 void begin_code(void);
 /* What a text means may change now. */
 void outdate_code(void);
-/* What is being compiled is right only for this session. */
-void keep_code_private(void);
 /* "Newer": the session has logged in after the backend began, and after the last handover that said so. */
 void take_code(int is_other_session, int has_other_settings, int is_newer);
 int is_worn_out(void);

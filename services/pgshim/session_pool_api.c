@@ -7,6 +7,7 @@
 #define MAX_KEPT_BYTES (64 << 10)
 
 struct pool_api px;
+_Bool is_pooled;
 
 static ptrdiff_t name_offset;
 static uint64_t secret[2];

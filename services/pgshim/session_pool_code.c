@@ -41,7 +41,13 @@ static void drop_functions(void)
 
 int is_worn_out(void) { return must_retire; }
 
-void keep_code_private(void) { is_private = 1; }
+void note_compiled_text(void *parse_state)
+{
+    const char *text = ((struct abi_parse_state *) parse_state)->p_sourcetext;
+
+    /* A function's plan has no definition that would tell its time. */
+    if (text && text != *pg.debug_query_string && may_depend_on_time(text)) is_private = 1;
+}
 
 /* Tells the caches that depend on a catalog that all of it has changed. */
 static void flush(enum cache cache)

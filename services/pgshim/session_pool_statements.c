@@ -104,10 +104,6 @@ static void leave_analysis(void)
 
 void end_analysis(void *parse_state)
 {
-    const char *text = ((struct abi_parse_state *) parse_state)->p_sourcetext;
-
-    /* A function's plan has no definition that would tell its time. */
-    if (text && text != *pg.debug_query_string && may_depend_on_time(text)) keep_code_private();
     if (parse_state != analysis.parse_state) return;
     if (analysis.note) analysis.note->is_deferred = 0;
     leave_analysis();
