@@ -50,7 +50,7 @@
  *   REDOUBT_SHIM_CACHE       file shared with the agent (struct cache_page); missing: the disk is never full and nothing is evicted
  *   REDOUBT_SHIM_USAGE       file shared with the agent (struct usage_ring); missing: the use of pages is not reported
  *   REDOUBT_SHIM_MARKS       file shared with a replica's agent (struct marks in skip.h); missing: every record is replayed
- *   REDOUBT_SHIM_WAL_SOCKET  unix socket at which a reader's agent gives WAL to decoders (wal.c); missing: they read the log files
+ *   REDOUBT_SHIM_WAL_SOCKET  unix socket at which a reader's agent gives WAL to decoders (decoder.c); missing: they read the log files
  *   REDOUBT_SHIM_WAL_FROM    LSN, in decimal, from which on the log files of that reader are the volume's
  *   REDOUBT_SHIM_MEMORY      folder of the agent for POSIX shared memory, which goes with it; missing: where libc puts it
  *   REDOUBT_SHIM_NO_ROOM     what error messages say for ENOSPC while storage lets no relation grow; missing: what libc says
@@ -98,15 +98,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "activity.h"
-#include "checks.h"
-#include "custom_wal.h"
-#include "outbound.h"
-#include "overlap.h"
-#include "postgres_abi.h"
-#include "session.h"
-#include "skip.h"
-#include "wal.h"
+#include "base/checks.h"
+#include "base/postgres_abi.h"
+#include "libc/outbound.h"
+#include "pages/activity.h"
+#include "pages/skip.h"
+#include "sessions/session.h"
+#include "wal/custom_wal.h"
+#include "wal/decoder.h"
+#include "wal/overlap.h"
 
 /* The shim runs in images that are older than the one it is compiled on: glibc 2.34 gave dlsym, and 2.33 fstat, a new version. */
 #if defined(__x86_64__)

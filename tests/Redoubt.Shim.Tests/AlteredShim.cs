@@ -8,7 +8,7 @@ internal static class AlteredShim
     public static async Task<string> CompileAsync(TestPostgres server, params (string Right, string Wrong)[] changes)
     {
         string source = Path.Combine(RepositoryLayout.Root, "services", "pgshim");
-        string text = await File.ReadAllTextAsync(Path.Combine(source, "postgres_abi.h"));
+        string text = await File.ReadAllTextAsync(Path.Combine(source, "base", "postgres_abi.h"));
         foreach (var (right, wrong) in changes)
         {
             Assert.Contains(right, text, StringComparison.Ordinal);
@@ -18,8 +18,8 @@ internal static class AlteredShim
         // Its include guard keeps the real header out.
         string header = Path.Combine(server.Folder, "wrong.h"), shim = Path.Combine(server.Folder, "wrong.so");
         await File.WriteAllTextAsync(header, text);
-        var built = await Tool.RunAsync(
-            "cc", ["-fPIC", "-shared", "-D_GNU_SOURCE=", "-include", header, "-o", shim, .. Directory.GetFiles(source, "*.c"), "-ldl"]);
+        string[] files = Directory.GetFiles(source, "*.c", SearchOption.AllDirectories);
+        var built = await Tool.RunAsync("cc", ["-fPIC", "-shared", "-D_GNU_SOURCE=", "-include", header, "-o", shim, .. files, "-ldl"]);
         Assert.True(built.ExitCode == 0, built.Error);
         return shim;
     }

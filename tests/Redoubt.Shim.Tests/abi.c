@@ -1,4 +1,4 @@
-/* Compiles only if services/pgshim/postgres_abi.h agrees with PostgreSQL's headers. Without those headers there is nothing to compare. */
+/* Compiles only if services/pgshim/base/postgres_abi.h agrees with PostgreSQL's headers. Without them there is nothing to compare. */
 #if __has_include("postgres.h")
 #include "postgres.h"
 

@@ -29,7 +29,7 @@ internal sealed partial class LocalFiles(string root)
     /// <summary>The data directory.</summary>
     public string Root => root;
 
-    /// <summary>True where pgshim takes the spill files of logical decoding for temporary files (wal.c).</summary>
+    /// <summary>True where pgshim takes the spill files of logical decoding for temporary files (decoder.c).</summary>
     public bool MovesDecodedChanges { get; init; }
 
     /// <summary>Bytes on the disk, at the last look.</summary>

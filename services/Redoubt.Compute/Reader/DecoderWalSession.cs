@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>Answers one backend's requests for the volume's WAL (pgshim's wal.c) from storage. Ascending ones are quick.</summary>
+/// <summary>Answers a backend's requests for the volume's WAL (pgshim's decoder.c) from storage. Ascending ones are fast.</summary>
 /// <param name="socket">The backend's connection.</param>
 /// <param name="control">Version, timeline and system.</param>
 /// <param name="restart">The slot's restart LSN: storage need not have the WAL before it, and no decoder looks at that.</param>
@@ -15,7 +15,7 @@ namespace Redoubt.Compute.Reader;
 internal sealed class DecoderWalSession(
     Socket socket, ControlState control, Lsn restart, Func<Lsn, LogTail> follow, int timeoutMs, ILogger logger) : IDisposable
 {
-    private const int Most = 256 << 10; // wal.c
+    private const int Most = 256 << 10; // decoder.c
     private const int Header = sizeof(int);
     private const int PauseMs = 100;
 

@@ -12,7 +12,8 @@ public static class PgShim
             return Path.Combine(Installation.Programs, "pgshim", "pgshim.so");
         }
 
-        string[] sources = [.. Directory.GetFiles(Path.Combine(RepositoryLayout.Root, "services", "pgshim")).Order(StringComparer.Ordinal)];
+        string folder = Path.Combine(RepositoryLayout.Root, "services", "pgshim");
+        string[] sources = [.. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
         string target = Path.Combine(RepositoryLayout.Home, "lib", "pgshim.so");
         if (File.Exists(target) && File.GetLastWriteTimeUtc(target) >= sources.Max(File.GetLastWriteTimeUtc))
         {

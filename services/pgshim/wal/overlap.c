@@ -15,9 +15,9 @@
 #include <sys/mman.h>
 #include <time.h>
 
-#include "checks.h"
+#include "../base/checks.h"
+#include "../base/postgres_abi.h"
 #include "overlap.h"
-#include "postgres_abi.h"
 
 #define MAX_INDIVIDUAL_LOCKS 256
 #define FIND(name) check_symbol(COMMIT_OVERLAP, &pg.name, #name)

@@ -6,9 +6,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "../base/checks.h"
+#include "../base/postgres_abi.h"
 #include "activity.h"
-#include "checks.h"
-#include "postgres_abi.h"
 
 /* PostgreSQL's variables and functions, by their own names. */
 static struct

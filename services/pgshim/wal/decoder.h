@@ -1,6 +1,6 @@
-/* Between pgshim.c and wal.c. Nothing here is exported. */
-#ifndef PGSHIM_WAL_H
-#define PGSHIM_WAL_H
+/* Between pgshim.c and decoder.c. Nothing here is exported. */
+#ifndef PGSHIM_DECODER_H
+#define PGSHIM_DECODER_H
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

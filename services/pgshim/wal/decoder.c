@@ -16,8 +16,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "skip.h"
-#include "wal.h"
+#include "../pages/skip.h"
+#include "decoder.h"
 
 #define PAGE 8192
 #define MOST (256 << 10)        /* DecoderWalSession.cs */

@@ -30,9 +30,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "checks.h"
+#include "../base/checks.h"
+#include "../base/postgres_abi.h"
 #include "outbound.h"
-#include "postgres_abi.h"
 
 /* As in pgshim.c: older images lack the newer version. */
 #if defined(__x86_64__)

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "patch.h"
+#include "../base/patch.h"
 #include "session.h"
 
 #define MAX_REPLACED 64

@@ -4,8 +4,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "checks.h"
-#include "postgres_abi.h"
+#include "../base/checks.h"
+#include "../base/postgres_abi.h"
 
 #pragma GCC visibility push(hidden)
 

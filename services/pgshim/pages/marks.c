@@ -13,7 +13,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "postgres_abi.h"
+#include "../base/postgres_abi.h"
 #include "skip.h"
 
 #define MARKS_MAGIC 0x4B4D4452u

@@ -7,10 +7,10 @@
  */
 #include <stddef.h>
 
-#include "checks.h"
+#include "../base/checks.h"
+#include "../base/patch.h"
+#include "../base/postgres_abi.h"
 #include "custom_wal.h"
-#include "patch.h"
-#include "postgres_abi.h"
 
 typedef void (*transaction_callback)(int event, void *argument);
 

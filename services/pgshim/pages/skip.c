@@ -24,8 +24,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "checks.h"
-#include "postgres_abi.h"
+#include "../base/checks.h"
+#include "../base/postgres_abi.h"
 #include "skip.h"
 
 #define MAX_GAP 128             /* pages between the end of a file and a new page that is skipped */
