@@ -5,7 +5,7 @@ namespace Redoubt.Wal;
 
 /// <summary>
 /// A small file of PostgreSQL's of which its log knows nothing, and which must outlive the compute all the same: pgshim puts it into a record
-/// <c>XLOG_NOOP</c>, which PostgreSQL skips (pgshim.c, <c>struct kept_file</c>).
+/// <c>XLOG_NOOP</c>, which PostgreSQL skips (kept_files.c, <c>struct kept_file</c>).
 /// </summary>
 public static class KeptFile
 {

@@ -190,7 +190,7 @@ CHECK((size_t) SHMEM_ATTACH_UNKNOWN_SIZE == ABI_SHMEM_ATTACH_UNKNOWN_SIZE);
 FIELD(abi_backend_status, PgBackendStatus, st_procpid); IS(MyBEEntry, PgBackendStatus *); IS(my_wait_event_info, uint32 *);
 IS(WaitEventExtensionNew, uint32 (const char *));
 
-/* pgshim.c and checks.c */
+/* pgshim.c, checks.c, process.c, kept_files.c, usage.c, clients.c */
 SIZE(abi_buffer, BufferDescPadded); FIELD(abi_buffer, BufferDesc, tag); FIELD(abi_buffer, BufferDesc, buf_id); VALUE(BM_VALID);
 CHECK(offsetof(struct abi_buffer, state) == offsetof(BufferDesc, state));
 CHECK(ABI_BUF_STATE_GET_USAGECOUNT(0x12345678) == BUF_STATE_GET_USAGECOUNT(0x12345678));

@@ -5,7 +5,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Cache;
 
 /// <summary>
-/// The memory shared with pgshim about the local disk (<c>struct cache_page</c> in pgshim.c): how many bytes the data directory may still take, and of every
+/// The memory shared with pgshim about the local disk (<c>struct cache_page</c> in files/cache.h): how many bytes the data directory may still take, and of every
 /// chunk of a file when it was last used and how often pages of it were evicted.
 /// </summary>
 /// <remarks>Chunks share entries by a hash. A shared entry makes a chunk look used more lately, and a read be made again: never anything wrong.</remarks>

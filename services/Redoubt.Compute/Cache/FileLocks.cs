@@ -23,7 +23,7 @@ public sealed unsafe class FileLocks : IDisposable
         _mask = (ulong)(length / SlotLength) - 1;
     }
 
-    /// <summary><c>mix</c> of pgshim.c.</summary>
+    /// <summary><c>mix</c> of pgshim's system.h.</summary>
     public static ulong Mix(ulong h)
     {
         h = (h ^ (h >> 33)) * 0xff51afd7ed558ccdUL;
@@ -95,7 +95,7 @@ public sealed unsafe class FileLocks : IDisposable
         _file.Dispose();
     }
 
-    /// <summary><c>keep_range_of_dead</c> of pgshim.c.</summary>
+    /// <summary><c>keep_range_of_dead</c> of pgshim's locks.c.</summary>
     private static void KeepRangeOfDead(ulong* slot) => (slot[5], slot[6], slot[4]) = (slot[2], slot[3], slot[4] == 0 ? slot[1] : InterruptedWrites.AnyFile);
 
     private uint* Word(ulong inode) => (uint*)(_memory + (long)(Mix(inode) & _mask) * SlotLength);

@@ -11,7 +11,7 @@ internal sealed class InterruptedWrites(IReadOnlyList<(ulong Inode, long Offset,
 
     private const int SlotLength = 64;
 
-    /// <summary>What a lock table says whose processes are dead: each slot that is taken, and of what (pgshim.c, <c>lock_range</c>).</summary>
+    /// <summary>What a lock table says whose processes are dead: each slot that is taken, and of what (pgshim's locks.h, <c>note_write_range</c>).</summary>
     public static InterruptedWrites Of(ReadOnlySpan<byte> locks)
     {
         var ranges = new List<(ulong, long, long)>();

@@ -57,7 +57,7 @@ internal sealed partial class LocalFiles(string root)
     /// <summary>Bytes of a file on the disk; 0: there is none.</summary>
     public static long AllocatedOf(string path) => State(path).Allocated;
 
-    /// <summary><c>is_scratch_path</c> of pgshim.c: <c>base/pgsql_tmp/…</c>, <c>base/5/t3_16400</c>, and the same in a tablespace.</summary>
+    /// <summary><c>is_scratch_path</c> of pgshim's paths.c: <c>base/pgsql_tmp/…</c>, <c>base/5/t3_16400</c>, and the same in a tablespace.</summary>
     internal static bool IsTemporary(string path)
     {
         int name = path.LastIndexOf('/') + 1;

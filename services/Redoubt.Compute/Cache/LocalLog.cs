@@ -8,7 +8,7 @@ namespace Redoubt.Compute.Cache;
 /// Gives up PostgreSQL's own log when room is short: storage has it. PostgreSQL itself does so only after a checkpoint, which it cannot finish while its log finds no room.
 /// </summary>
 /// <remarks>A file keeps its first page, by which PostgreSQL knows it, and what prepared transactions wrote, which PostgreSQL reads there until a checkpoint has put it into
-/// files of its own. Reads of the rest fail (<c>cache_page.log_gone</c> in pgshim.c). The evictor's thread calls it.</remarks>
+/// files of its own. Reads of the rest fail (<c>cache_page.log_gone</c> in pgshim's cache.h). The evictor's thread calls it.</remarks>
 /// <param name="root">The data directory.</param>
 /// <param name="page">Shared with pgshim.</param>
 /// <param name="locks">Shared with pgshim.</param>

@@ -28,7 +28,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     private const int MostLeft = 4;
     private const int SpareFiles = 10_000;
     private static readonly EnumerationOptions NotThroughLinks = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
-    private const string EarlierLog = "pg_wal/.earlier"; // pgshim.c
+    private const string EarlierLog = "pg_wal/.earlier"; // pgshim's log_reads.c
     private const string EmptiedMark = ".emptied";
     private const uint ReplicationStateMagic = 0x1257DADE; // origin.c
 
@@ -178,7 +178,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         MakeRoom(data.Forks.Count + data.Files.Count + data.Prepared.Count);
         foreach (uint oid in data.Tablespaces)
         {
-            MakeFolder(Path.Combine(root, "pg_tblspc", oid.ToString(CultureInfo.InvariantCulture), RelPath.TablespaceVersionFolder(version))); // pgshim.c says why here
+            MakeFolder(Path.Combine(root, "pg_tblspc", oid.ToString(CultureInfo.InvariantCulture), RelPath.TablespaceVersionFolder(version))); // pgshim's tablespaces.c says why here
         }
 
         byte[] versionFile = [.. ((int)version).ToString(CultureInfo.InvariantCulture).Select(c => (byte)c), (byte)'\n'];

@@ -5,7 +5,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Shipping;
 
 /// <summary>
-/// The page of memory shared with pgshim (<c>struct log_page</c> in pgshim.c): PostgreSQL's processes count their writes of the log in it, the agent
+/// The page of memory shared with pgshim (<c>struct log_page</c> in files/log_page.h): PostgreSQL's processes count their writes of the log in it, the agent
 /// says which of them are durable, and until when clients may be answered.
 /// </summary>
 /// <remarks>All counts are modulo 2³². A process that writes the log wakes the agent only when it sleeps; the agent wakes syncs only when one may sleep.</remarks>

@@ -1,6 +1,6 @@
 namespace Redoubt.Compute.Warming;
 
-/// <summary>What an entry of the <see cref="UsageRing"/> says (<c>USAGE_…</c> in pgshim.c).</summary>
+/// <summary>What an entry of the <see cref="UsageRing"/> says (<c>USAGE_…</c> in pgshim's usage.c).</summary>
 internal enum UsageKind : byte
 {
     /// <summary>A client read a page out of order.</summary>

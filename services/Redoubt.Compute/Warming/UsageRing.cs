@@ -4,7 +4,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Warming;
 
 /// <summary>
-/// The memory in which pgshim reports the use of pages (<c>struct usage_ring</c> in pgshim.c). Writers never wait: entries that are not
+/// The memory in which pgshim reports the use of pages (<c>struct usage_ring</c> in usage.c). Writers never wait: entries that are not
 /// taken in time are overwritten, and the rest is a sample. One reader.
 /// </summary>
 internal sealed unsafe class UsageRing(string path) : IDisposable

@@ -5,20 +5,13 @@
  * The agent reads both kinds of message from standard error (ServerOutput.cs), and shows them in its status.
  */
 #define _GNU_SOURCE
-#include <dlfcn.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "checks.h"
+#include "dlsym.h"
 #include "postgres_abi.h"
-
-/* As in pgshim.c: older images lack the newer version. */
-#if defined(__x86_64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
-#elif defined(__aarch64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.17");
-#endif
 
 #define MAX_CALLBACKS 8
 

@@ -8,7 +8,7 @@
 
 #include "patch.h"
 
-/* As in pgshim.c: older images lack the newer version. */
+/* As in dlsym.h: older images lack the newer version. */
 #if defined(__x86_64__)
 __asm__(".symver dladdr1, dladdr1@GLIBC_2.3.3");
 #elif defined(__aarch64__)

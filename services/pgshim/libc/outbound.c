@@ -14,7 +14,6 @@
  *   REDOUBT_SHIM_OUTBOUND  the exceptions, which a backend passes to the programs that it starts
  */
 #define _GNU_SOURCE
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -31,15 +30,9 @@
 #include <unistd.h>
 
 #include "../base/checks.h"
+#include "../base/dlsym.h"
 #include "../base/postgres_abi.h"
 #include "outbound.h"
-
-/* As in pgshim.c: older images lack the newer version. */
-#if defined(__x86_64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
-#elif defined(__aarch64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.17");
-#endif
 
 #define FOR " for "
 #define SEPARATORS ", "

@@ -1,4 +1,4 @@
-/* Between pgshim.c and outbound.c. Nothing here is exported. */
+/* Isolates a branch or a restored copy from other servers. Nothing here is exported. */
 #ifndef PGSHIM_OUTBOUND_H
 #define PGSHIM_OUTBOUND_H
 

@@ -4,14 +4,7 @@
  * Pages share marks by a hash. A shared mark is a later record, at which the page is the same. Each protection group has its own marks,
  * because the agent must name the end of one of the group's records when it reads.
  */
-#define _GNU_SOURCE
-#include <errno.h>
-#include <fcntl.h>
-#include <string.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
-#include <unistd.h>
+#include "../base/system.h"
 
 #include "../base/postgres_abi.h"
 #include "skip.h"
@@ -25,14 +18,14 @@ void marks_map(const char *path)
 {
     struct stat st;
     int fd = (int) syscall(SYS_openat, AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
-    if (fd < 0 || syscall(SYS_fstat, fd, &st) != 0) shim_die("cannot open REDOUBT_SHIM_MARKS", path);
+    if (fd < 0 || syscall(SYS_fstat, fd, &st) != 0) die("cannot open REDOUBT_SHIM_MARKS", path);
     marks = mmap(NULL, (size_t) st.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (marks == MAP_FAILED) shim_die("cannot map", path);
+    if (marks == MAP_FAILED) die("cannot map", path);
     if (marks->magic != MARKS_MAGIC || marks->version != 1 || !marks->groups || !marks->slots
         || sizeof *marks + (size_t) marks->groups * marks->slots * sizeof (uint64_t) > (size_t) st.st_size)
     {
         errno = EPROTO;
-        shim_die("not made by this agent:", path);
+        die("not made by this agent:", path);
     }
     syscall(SYS_close, fd);
 }
@@ -49,7 +42,7 @@ uint32_t marks_group(uint32_t relation, uint32_t block)
 
 static uint64_t *mark_of(uint32_t relation, uint32_t block)
 {
-    size_t slot = shim_mix((uint64_t) relation << 32 | block) & (marks->slots - 1);
+    size_t slot = mix((uint64_t) relation << 32 | block) & (marks->slots - 1);
     return &marks->mark[(size_t) marks_group(relation, block) * marks->slots + slot];
 }
 

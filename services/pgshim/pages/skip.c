@@ -14,18 +14,11 @@
  *
  * Everything else goes to PostgreSQL's redo, which fetches what it lacks. No reader ever waits for the replay.
  */
-#define _GNU_SOURCE
-#undef _FORTIFY_SOURCE
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
-#include <unistd.h>
+#include "../base/system.h"
 
 #include "../base/checks.h"
 #include "../base/postgres_abi.h"
+#include "../files/locks.h"
 #include "skip.h"
 
 #define MAX_GAP 128             /* pages between the end of a file and a new page that is skipped */
@@ -159,12 +152,12 @@ static int add_lock(void **set, int *count, void *lock)
 static void grow_by_holes(int fd, off_t end)
 {
     struct stat st;
-    if (syscall(SYS_fstat, fd, &st) != 0) shim_die("cannot extend", "a relation");
+    if (syscall(SYS_fstat, fd, &st) != 0) die("cannot extend", "a relation");
     if (end <= st.st_size) return;
     if (syscall(SYS_ftruncate, fd, end) != 0
         || (syscall(SYS_fallocate, fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, st.st_size, end - st.st_size) != 0
             && errno != EOPNOTSUPP))
-        shim_die("cannot extend", "a relation");
+        die("cannot extend", "a relation");
 }
 
 /*
@@ -176,7 +169,7 @@ static int try_mark(struct target *t, int count, uint64_t lsn)
     void *files[ABI_MAX_BLOCKS], *mappings[ABI_MAX_BLOCKS];
     int file_count = 0, mapping_count = 0, absent = 1, grown = 0;
     for (int i = 0; i < count; i++)
-        if (add_lock(files, &file_count, shim_lock_of(t[i].st.st_ino))) shim_lock(files[file_count - 1]);
+        if (add_lock(files, &file_count, lock_of_inode(t[i].st.st_ino))) lock_file(files[file_count - 1]);
     for (int i = 0; absent && i < count; i++) absent = is_hole(&t[i]);
     for (int i = 0; absent && i < count; i++)
     {
@@ -190,7 +183,7 @@ static int try_mark(struct target *t, int count, uint64_t lsn)
         if (end > t[i].st.st_size) grow_by_holes(t[i].fd, end), grown = 1;
     }
     while (mapping_count > 0) pg.LWLockRelease(mappings[--mapping_count]);
-    while (file_count > 0) shim_unlock(files[--file_count]);
+    while (file_count > 0) unlock_file(files[--file_count]);
 
     /* Recovery remembers the length of a relation. */
     if (grown) pg.smgrrelease(pg.smgropen(t->tag.rlocator, ABI_INVALID_PROC_NUMBER));

@@ -1,4 +1,4 @@
-/* Between pgshim.c and the files that let a replica skip records (skip.c, marks.c). Nothing here is exported. */
+/* Lets a replica skip records (skip.c, marks.c). Nothing here is exported. */
 #ifndef PGSHIM_SKIP_H
 #define PGSHIM_SKIP_H
 #include <stddef.h>
@@ -6,13 +6,6 @@
 #include <sys/types.h>
 
 #pragma GCC visibility push(hidden)
-
-/* pgshim.c */
-uint64_t shim_mix(uint64_t h);
-uint32_t *shim_lock_of(uint64_t inode);
-void shim_lock(uint32_t *word);
-void shim_unlock(uint32_t *word);
-void shim_die(const char *what, const char *name);
 
 /* marks.c: for each page, the end of the last record that was skipped for it. Shared with the agent (SkipMarks.cs). */
 struct marks

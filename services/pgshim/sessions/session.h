@@ -162,12 +162,6 @@ void end_analysis(void *parse_state);
 /* session_pool_modules.c. A function of 0 stands for PL/pgSQL. */
 void note_module(uint32_t function, const char *path);
 
-/* pgshim.c: the end of the newest commit of any process, which the agent reads too */
-void note_commit_end(uint64_t end);
-uint64_t newest_commit_end(void);
-/* NULL without an agent. */
-uint64_t *commit_marks(int *count);
-
 /* session_commits.c */
 extern uint64_t last_commit_end;
 int start_commits(void);

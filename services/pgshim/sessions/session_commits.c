@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "../files/log_page.h"
 #include "session.h"
 
 /* PostgreSQL's variables and functions that only this file uses, by their own names. */

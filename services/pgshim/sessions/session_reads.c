@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "../files/log_page.h"
 #include "session_pool.h"
 
 #define TYPE 'z'

@@ -5,21 +5,16 @@
  * Protocol, little-endian: { u64 LSN } -> { u32 length, so many bytes of WAL from the start of that LSN's page }. The bytes reach beyond
  * the LSN; a length of 0 says that storage does not have them. Durable WAL never changes, so the last answer serves further reads.
  */
-#define _GNU_SOURCE
-#undef _FORTIFY_SOURCE
-#include <errno.h>
+#include "../base/system.h"
+
 #include <poll.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/un.h>
-#include <unistd.h>
 
-#include "../pages/skip.h"
+#include "../files/paths.h"
 #include "decoder.h"
 
-#define PAGE 8192
 #define MOST (256 << 10)        /* DecoderWalSession.cs */
 
 uint64_t wal_local_from;
@@ -33,17 +28,12 @@ static uint32_t answer_length;
 void wal_start(const char *socket, const char *from)
 {
     if (!socket || !*socket || !from) return;
-    if (strlen(socket) >= sizeof address.sun_path) { errno = ENAMETOOLONG; shim_die("REDOUBT_SHIM_WAL_SOCKET", socket); }
+    if (strlen(socket) >= sizeof address.sun_path) { errno = ENAMETOOLONG; die("REDOUBT_SHIM_WAL_SOCKET", socket); }
     strcpy(address.sun_path, socket);
 
     /* Not strtoull: glibc 2.38 gave it a new version, which older images lack. */
     for (; *from >= '0' && *from <= '9'; from++) wal_local_from = wal_local_from * 10 + (uint64_t) (*from - '0');
-}
-
-int wal_is_spill_path(const char *relative)
-{
-    size_t n = strlen(relative);
-    return wal_local_from && !strncmp(relative, "pg_replslot/", 12) && !strcmp(relative + n - 6, ".spill");
+    if (wal_local_from) track_spill_files();
 }
 
 static int receive(void *buf, size_t count, int timeout_ms)

@@ -1,4 +1,4 @@
-/* Between pgshim.c and decoder.c. Nothing here is exported. */
+/* The WAL that a change stream's decoder reads. Nothing here is exported. */
 #ifndef PGSHIM_DECODER_H
 #define PGSHIM_DECODER_H
 #include <stddef.h>
@@ -14,9 +14,6 @@ void wal_start(const char *socket, const char *from);
 
 /* Reads the volume's WAL at an LSN from the agent: at least one byte, or -1 with errno. */
 ssize_t wal_read(void *buf, size_t count, uint64_t at, int timeout_ms);
-
-/* True for a spill file of logical decoding in a change stream's decoder, which may move to storage as a temporary file does. */
-int wal_is_spill_path(const char *relative);
 
 #pragma GCC visibility pop
 

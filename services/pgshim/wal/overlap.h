@@ -1,4 +1,4 @@
-/* Between pgshim.c and overlap.c. Nothing here is exported. */
+/* Between flush.c and overlap.c. Nothing here is exported. */
 #ifndef PGSHIM_OVERLAP_H
 #define PGSHIM_OVERLAP_H
 #include <stddef.h>

@@ -6,7 +6,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Pages.Shim;
 
-/// <summary>The connection of one PostgreSQL process. The head of pgshim.c describes the protocol.</summary>
+/// <summary>The connection of one PostgreSQL process. The head of pgshim's fetch.c describes the protocol.</summary>
 internal sealed class ShimConnection(Socket socket)
 {
     /// <summary>Bytes of a reply before its pages.</summary>

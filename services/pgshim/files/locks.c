@@ -1,0 +1,74 @@
+/* See locks.h. */
+#include "locks.h"
+
+#include <signal.h>
+
+#define WAITERS 0x80000000u
+
+char *lock_slots;
+uint64_t lock_slot_mask;
+
+/* The next run of PostgreSQL must still learn which pages the dead owner may have torn. */
+static void keep_range_of_dead(uint32_t *word)
+{
+    volatile uint64_t *slot = (volatile uint64_t *) word;
+    slot[5] = slot[2], slot[6] = slot[3], slot[4] = slot[4] ? UINT64_MAX : slot[1];
+}
+
+static void lock_slow(uint32_t *word, uint32_t me)
+{
+    for (;;)
+    {
+        struct timespec wait = { 0, 100 * 1000000 };
+        uint32_t seen = __atomic_load_n(word, __ATOMIC_RELAXED);
+        if (seen == 0)
+        {
+            /* Others may wait too: keep the flag, at worst one needless wake. */
+            if (__atomic_compare_exchange_n(word, &seen, me | WAITERS, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED)) return;
+            continue;
+        }
+        if (!(seen & WAITERS) && !__atomic_compare_exchange_n(word, &seen, seen | WAITERS, 0, __ATOMIC_RELAXED, __ATOMIC_RELAXED))
+            continue;
+        seen |= WAITERS;
+        if (syscall(SYS_futex, word, FUTEX_WAIT, seen, &wait, NULL, 0) != 0 && errno == ETIMEDOUT
+            && kill((pid_t) (seen & ~WAITERS), 0) != 0 && errno == ESRCH
+            && __atomic_compare_exchange_n(word, &seen, me | WAITERS, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
+        {
+            keep_range_of_dead(word);
+            return;
+        }
+    }
+}
+
+void lock_file(uint32_t *word)
+{
+    uint32_t me = (uint32_t) getpid(), expected = 0;
+    for (int spin = 0; spin < 64; spin++, expected = 0)
+        if (__atomic_compare_exchange_n(word, &expected, me, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED)) return;
+    lock_slow(word, me);
+}
+
+void unlock_file(uint32_t *word)
+{
+    int saved = errno;
+    if (__atomic_exchange_n(word, 0, __ATOMIC_RELEASE) & WAITERS) syscall(SYS_futex, word, FUTEX_WAKE, 1, NULL, NULL, 0);
+    errno = saved;
+}
+
+void map_locks(const char *locks)
+{
+    size_t length = 1024 * LOCK_SLOT_BYTES;
+    int fd = -1;
+    if (locks && *locks)
+    {
+        struct stat st;
+        if ((fd = sys_openat(AT_FDCWD, locks, O_RDWR | O_CLOEXEC, 0)) < 0 || sys_fstat(fd, &st) != 0)
+            die("cannot open REDOUBT_SHIM_LOCKS", locks);
+        for (length = LOCK_SLOT_BYTES; length * 2 <= (size_t) st.st_size;) length *= 2;
+        if (st.st_size < LOCK_SLOT_BYTES) { errno = EINVAL; die("REDOUBT_SHIM_LOCKS is empty:", locks); }
+    }
+    lock_slots = mmap(NULL, length, PROT_READ | PROT_WRITE, fd >= 0 ? MAP_SHARED : MAP_SHARED | MAP_ANONYMOUS, fd, 0);
+    if (lock_slots == MAP_FAILED) die("cannot map", "the lock table");
+    if (fd >= 0) sys_close(fd);
+    lock_slot_mask = length / LOCK_SLOT_BYTES - 1;
+}

@@ -1,0 +1,47 @@
+/* Classifies files by their names. Except in the first two functions, a path is relative to the data directory. */
+#ifndef PGSHIM_PATHS_H
+#define PGSHIM_PATHS_H
+#include "../base/system.h"
+
+#pragma GCC visibility push(hidden)
+
+#define MAX_PATH_LEN 128 /* parallel hash joins in a tablespace have the longest */
+#define LOG_FILE_SIZE 16777216
+
+/* Both return a path relative to the data directory, or NULL for a file outside it. */
+const char *relative_path(const char *path);
+const char *path_of(int fd, char *path, size_t room);
+
+/* Returns the path if it names a relation file or an SLRU file, whose holes are pages in storage; otherwise NULL. */
+const char *tracked_path(const char *path);
+
+/* A temporary file or relation: base/pgsql_tmp/…, base/5/t3_16400, or the same in a tablespace. */
+int is_scratch_path(const char *path);
+
+/* A spill file of logical decoding, which may move to storage as a temporary file does. Always false before track_spill_files. */
+int is_spill_path(const char *path);
+void track_spill_files(void);
+
+/* The LSN of the first byte of a WAL file, or 0 for any other file. No WAL file begins at 0. */
+uint64_t log_file_start(const char *path);
+
+/* Parses n upper-case digits; returns whether there are that many. */
+int parse_hex(const char *p, int n, uint64_t *value);
+
+/* Returns NULL if there is no digit. */
+static inline const char *skip_digits(const char *p)
+{
+    if (*p < '0' || *p > '9') return NULL;
+    while (*p >= '0' && *p <= '9') p++;
+    return p;
+}
+
+static inline int ends_with(const char *p, const char *end)
+{
+    size_t n = strlen(p), m = strlen(end);
+    return n >= m && !strcmp(p + n - m, end);
+}
+
+#pragma GCC visibility pop
+
+#endif

@@ -1,0 +1,59 @@
+/* libc's calls that open, duplicate and close descriptors. They keep the table of descriptors.h current. */
+#include "../base/system.h"
+
+#include <stdarg.h>
+
+#include "../base/environment.h"
+#include "../files/descriptors.h"
+#include "../sessions/clients.h"
+#include "../wal/log_reads.h"
+#include "outbound.h"
+
+#define MODE_OF(flags) mode_t mode = 0; \
+    if ((flags) & (O_CREAT | __O_TMPFILE)) { va_list args; va_start(args, flags); mode = (mode_t) va_arg(args, int); va_end(args); }
+#ifndef __O_TMPFILE
+#define __O_TMPFILE 020000000
+#endif
+
+static int open_file(const char *path, int flags, mode_t mode)
+{
+    if ((flags & O_TRUNC) && outbound_refuses_overwrite(path)) return -1;
+    int fd = sys_openat(AT_FDCWD, path, flags, mode);
+    if (fd < 0 && errno == ENOENT && is_active) fd = open_earlier_log(path, flags, mode);
+    return track_file(fd, path);
+}
+
+EXPORT int open(const char *path, int flags, ...) { MODE_OF(flags) return open_file(path, flags, mode); }
+EXPORT int open64(const char *path, int flags, ...) { MODE_OF(flags) return open_file(path, flags, mode); }
+EXPORT int __open_2(const char *path, int flags) { return open_file(path, flags, 0); }
+EXPORT int __open64_2(const char *path, int flags) { return open_file(path, flags, 0); }
+
+/* PostgreSQL names no file relative to a folder other than its working directory. */
+static int open_at(int dir, const char *path, int flags, mode_t mode)
+{
+    int fd = sys_openat(dir, path, flags, mode);
+    return track_file(fd, dir == AT_FDCWD || path[0] == '/' ? path : "");
+}
+
+EXPORT int openat(int dir, const char *path, int flags, ...) { MODE_OF(flags) return open_at(dir, path, flags, mode); }
+EXPORT int openat64(int dir, const char *path, int flags, ...) { MODE_OF(flags) return open_at(dir, path, flags, mode); }
+EXPORT int __openat_2(int dir, const char *path, int flags) { return open_at(dir, path, flags, 0); }
+EXPORT int __openat64_2(int dir, const char *path, int flags) { return open_at(dir, path, flags, 0); }
+EXPORT int creat(const char *path, mode_t mode) { return open_at(AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC, mode); }
+EXPORT int creat64(const char *path, mode_t mode) { return open_at(AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC, mode); }
+
+EXPORT int dup(int fd) { return track_duplicate(fd, (int) syscall(SYS_dup, fd)); }
+EXPORT int dup3(int from, int to, int flags) { return track_duplicate(from, (int) syscall(SYS_dup3, from, to, flags)); }
+
+EXPORT int dup2(int from, int to)
+{
+    if (from == to) return fcntl(from, F_GETFD) < 0 ? -1 : to;
+    return track_duplicate(from, (int) syscall(SYS_dup3, from, to, 0));
+}
+
+EXPORT int close(int fd)
+{
+    untrack_file(fd);
+    if (fd == client_fd) client_fd = -1;
+    return sys_close(fd);
+}

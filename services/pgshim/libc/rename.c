@@ -1,0 +1,34 @@
+/* rename and unlink, with which PostgreSQL saves and drops replication slots, and begins a timeline. */
+#include "../base/environment.h"
+#include "../files/log_page.h"
+#include "../files/paths.h"
+#include "../wal/kept_files.h"
+
+/*
+ * A standby must not promote itself (pg_promote(), pg_ctl promote), because its writes would be only on its own disk. Such a promotion
+ * begins a new timeline, and Redoubt's WAL has only the first.
+ */
+static void stay_standby(const char *to)
+{
+    uint64_t timeline;
+    if (log_page || !log_file_start(to) || !parse_hex(to + 7, 8, &timeline) || timeline == 1) return;
+    dprintf(2, "pgshim: PostgreSQL was told to promote itself; a replica becomes the primary by `redoubt failover` or "
+            "`kubectl redoubt promote`, and this one restarts now\n");
+    _exit(1);
+}
+
+EXPORT int rename(const char *from, const char *to)
+{
+    int result;
+    if (is_active && to[0] == 'p') stay_standby(to);
+    result = (int) syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+    if (result == 0 && is_active && to[0] == 'p') keep_renamed(from, to);
+    return result;
+}
+
+EXPORT int unlink(const char *path)
+{
+    int result = (int) syscall(SYS_unlinkat, AT_FDCWD, path, 0);
+    if (result == 0 && is_active) keep_unlinked(path);
+    return result;
+}

@@ -1,0 +1,17 @@
+/* Reads of a descriptor for which has_pages() holds. */
+#ifndef PGSHIM_READS_H
+#define PGSHIM_READS_H
+#include "../base/system.h"
+
+#pragma GCC visibility push(hidden)
+
+/* Each behaves like the function of libc in its name. */
+ssize_t pages_preadv(int fd, const struct iovec *iov, int n, off_t off);
+ssize_t pages_read(int fd, void *buf, size_t count);
+
+/* For POSIX_FADV_WILLNEED. Returns false if the range does not begin in a hole, so that the advice is for the kernel. Preserves errno. */
+int prefetch_hole(int fd, off_t off, off_t length);
+
+#pragma GCC visibility pop
+
+#endif

@@ -1,0 +1,100 @@
+/*
+ * The commit path: a write of WAL wakes the agent, and a sync waits for the write quorum.
+ *
+ * A write raises log_page.written_end, then increments log_page.writes, then wakes the agent. The agent answers with log_page.durable: the
+ * newest count of writes whose complete records are all on a write quorum. A sync waits until that reaches the count it found at its start.
+ *
+ * A sync never fails, because PostgreSQL would panic. It never returns early: not for a signal, and not if the agent is gone or fenced.
+ */
+#include "flush.h"
+
+#include "../base/process.h"
+#include "../files/cache.h"
+#include "../files/descriptors.h"
+#include "../files/log_page.h"
+#include "overlap.h"
+
+/* Retries on a full disk, because an error would end the server. */
+static ssize_t write_with_retries(int fd, const struct iovec *iov, int n, off_t off, size_t length)
+{
+    /* Let the agent evict older WAL first. The last free space is for the other writes that must not fail. */
+    if (cache && __atomic_load_n(&cache->room, __ATOMIC_RELAXED) < -__atomic_load_n(&cache->low, __ATOMIC_RELAXED))
+        wait_for_room(now_ms() + INTERRUPT_POLL_MS, __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST));
+    for (;;)
+    {
+        ssize_t done = sys_pwritev(fd, iov, n, off);
+        if (!cache || (done < 0 ? errno != ENOSPC : (size_t) done == length)) return done;
+        wait_for_room(INT64_MAX, 0);
+    }
+}
+
+/* Notifies the agent of a write of [off, off + done). */
+static ssize_t log_written(int fd, off_t off, ssize_t done)
+{
+    uint64_t start, end, seen;
+    int saved = errno;
+    if (done <= 0 || !log_page) return done;
+    memcpy(&start, fd_paths[fd], sizeof start);
+    end = start + (uint64_t) off + (uint64_t) done;
+    seen = __atomic_load_n(&log_page->written_end, __ATOMIC_RELAXED);
+    while (seen < end && !__atomic_compare_exchange_n(&log_page->written_end, &seen, end, 0, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) { }
+    __atomic_add_fetch(&log_page->writes, 1, __ATOMIC_SEQ_CST);
+    if (__atomic_load_n(&log_page->agent_sleeps, __ATOMIC_SEQ_CST) && __atomic_exchange_n(&log_page->agent_sleeps, 0, __ATOMIC_SEQ_CST))
+        syscall(SYS_futex, &log_page->writes, FUTEX_WAKE, 1, NULL, NULL, 0);
+    errno = saved;
+    return done;
+}
+
+ssize_t log_write(int fd, const struct iovec *iov, int n, off_t off)
+{
+    uint64_t start;
+    struct iovec rest = n == 1 ? *iov : (struct iovec) { NULL, 0 };
+    size_t length = length_of(iov, n), skipped;
+    ssize_t done;
+    memcpy(&start, fd_paths[fd], sizeof start);
+    skipped = overlap_skip(start + (uint64_t) off, length, n);
+    if (skipped == length) return (ssize_t) length;
+    rest.iov_base = (char *) rest.iov_base + skipped, rest.iov_len -= skipped, off += (off_t) skipped, length -= skipped;
+    take_room(length);
+    if ((done = log_written(fd, off, write_with_retries(fd, skipped ? &rest : iov, n, off, length))) <= 0) return done;
+    if ((size_t) done == length) overlap_written();
+    return done + (ssize_t) skipped;
+}
+
+static void await_durable(uint32_t target)
+{
+    struct timespec until;
+    int saved = errno, sleeps = 0;
+    for (;;)
+    {
+        uint32_t durable = __atomic_load_n(&log_page->durable, __ATOMIC_SEQ_CST);
+        if ((int32_t) (durable - target) >= 0) break;
+        /* Register before reading the word again, so that the agent sees a sleeper if it changes the word after that read. */
+        if (!sleeps) { __atomic_add_fetch(&log_page->sleepers, 1, __ATOMIC_SEQ_CST); sleeps = 1; continue; }
+        clock_gettime(CLOCK_MONOTONIC, &until);
+        until.tv_sec++;
+        /* The agent wakes the bits of the counts that have become durable. */
+        if (syscall(SYS_futex, &log_page->durable, FUTEX_WAIT_BITSET, durable, &until, NULL, 1u << target % 32) != 0 && errno == ETIMEDOUT)
+            leave_if_orphaned();
+    }
+    if (sleeps) __atomic_sub_fetch(&log_page->sleepers, 1, __ATOMIC_SEQ_CST);
+    errno = saved;
+}
+
+int log_sync(void)
+{
+    if (log_page) await_durable(__atomic_load_n(&log_page->writes, __ATOMIC_SEQ_CST));
+    return 0;
+}
+
+int log_flush_sync(void)
+{
+    uint32_t target;
+    uint64_t end;
+    if (!log_page || !__atomic_load_n(&log_page->overlaps, __ATOMIC_RELAXED)) return log_sync();
+    target = __atomic_load_n(&log_page->writes, __ATOMIC_SEQ_CST);
+    end = overlap_release(__atomic_load_n(&log_page->written_end, __ATOMIC_RELAXED));
+    await_durable(target);
+    if (end) overlap_resume(end, log_sync);
+    return 0;
+}
