@@ -9,6 +9,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Http;
 using Redoubt.Compute.Inspection;
 using Redoubt.Compute.Life;
+using Redoubt.Compute.Primary;
 using Redoubt.Compute.Reader;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Life;
+using Redoubt.Compute.Primary;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Status;
 using Redoubt.History.Past;

@@ -2,6 +2,7 @@ using Redoubt.Compute.Branches;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
+using Redoubt.Compute.Life;
 using Redoubt.Compute.Physical;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
@@ -14,7 +15,7 @@ using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Life;
+namespace Redoubt.Compute.Primary;
 
 /// <summary>
 /// The primary's agent: opens the volume, lives with PostgreSQL on it, and when PostgreSQL dies starts over at a new epoch, as it does after a sleep. Ends on request, when

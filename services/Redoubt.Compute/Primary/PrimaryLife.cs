@@ -7,6 +7,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Imports;
+using Redoubt.Compute.Life;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Serving;
 using Redoubt.Compute.Physical;
@@ -26,7 +27,7 @@ using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Life;
+namespace Redoubt.Compute.Primary;
 
 /// <summary>
 /// One life of PostgreSQL on an opened volume: import when it is new, bootstrap, run, and end. Whatever happens, nothing that was not on a write quorum
