@@ -227,17 +227,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             }
 
             metrics.Lives.Inc();
-
-            LifeEnd end;
-            long livedMs;
-            DroppedWal? lost;
-            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, _scripts, _physical, _upgrade, sleeper, clock, _quiet, serverLog))
-            {
-                end = await life.RunAsync(promoted, stop).ConfigureAwait(false);
-                livedMs = life.ReadyAt == 0 ? 0 : Environment.TickCount64 - life.ReadyAt;
-                (_life, lost) = (null, life.LostWal);
-            }
-
+            var (end, livedMs, lost) = await RunOnceAsync(NewRun(sleeper, clock), volume, segments, promoted, stop).ConfigureAwait(false);
             if (end == LifeEnd.Slept)
             {
                 quickDeaths = 0;
@@ -274,6 +264,27 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
         return 0;
     }
+
+    /// <summary>Nothing refers to the run afterwards, so a sleeping agent does not hold its memory.</summary>
+    private async Task<(LifeEnd End, long LivedMs, DroppedWal? Lost)> RunOnceAsync(
+        RunContext run, OpenedVolume opened, GrpcSegment[] segments, PromotedVolume? promoted, CancellationToken stop)
+    {
+        var volume = new RunVolume(run, opened, segments, promoted);
+        await using var life = _life = new PrimaryLife(run, volume);
+        var end = await life.RunAsync(stop).ConfigureAwait(false);
+        _life = null;
+        return (end, run.ReadyAt == 0 ? 0 : Environment.TickCount64 - run.ReadyAt, volume.Writer.LostWal);
+    }
+
+    private RunContext NewRun(Sleeper sleeper, StageClock clock) => new(options, account, metrics, status)
+    {
+        Settings = _settings,
+        Sleeper = sleeper,
+        Pending = new PendingWork(_hold, _scripts, _physical, _upgrade),
+        Clock = clock,
+        Logger = _quiet,
+        ServerLog = serverLog,
+    };
 
     /// <summary>Only the first run may continue a promotion's epoch. Null: the volume must be opened.</summary>
     private async Task<PromotedVolume?> TakePromotedAsync(WriterId me, CancellationToken stop)

@@ -1,0 +1,227 @@
+using Redoubt.Compute.Architectures;
+using Redoubt.Compute.Cache;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Copies;
+using Redoubt.Compute.Life;
+using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Shipping;
+using Redoubt.Control.Status;
+using Redoubt.Processes;
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Primary;
+
+/// <summary>Makes the data directory match the end of the volume. It reuses the directory of a clean stop, or builds a new one.</summary>
+internal sealed class Bootstrap(RunContext run, RunVolume volume)
+{
+    private readonly ComputeOptions _options = run.Options;
+    private readonly DataDirectory _directory = run.Directory;
+    private readonly ArchitectureGuard _architecture = new(run.Options);
+
+    /// <summary>Fills a new volume with the result of initdb.</summary>
+    public async Task CreateClusterAsync(CancellationToken stop)
+    {
+        run.Status.Set(ProcessStates.Importing, "creating a new cluster with initdb");
+        run.Logger.Importing();
+        string data = await new InitDb(_options, run.Account).RunAsync(stop).ConfigureAwait(false);
+        byte[] controlFile = await File.ReadAllBytesAsync(Path.Combine(data, "global/pg_control"), stop).ConfigureAwait(false);
+        await run.Settings.SettleNewAsync(controlFile, stop).ConfigureAwait(false);
+        run.Clock.End("initdb");
+        run.Status.Set(ProcessStates.Importing, "shipping the new cluster to storage");
+        var importer = new Importer(volume.Writer, _options.PgVersion, volume.Router);
+        _architecture.AddTo(importer);
+        await importer.ImportAsync(data, stop).ConfigureAwait(false);
+        _directory.Discard(Path.GetDirectoryName(data)!);
+        run.Clock.End("import");
+    }
+
+    /// <returns>Null when the volume has an unfinished physical import, or needs an upgrade.</returns>
+    public async Task<BootstrapResult?> RunAsync(CancellationToken stop)
+    {
+        run.Status.Set(ProcessStates.Recovering, "building the data directory");
+
+        // Leftover processes record their writes in shared memory, so they must be gone before it is read.
+        ProcessTree.WaitUntilGone(run.IsWake ? [] : ProcessTree.BeginKillIn(_options.PgData));
+        var pages = new PagePath(run, volume);
+        volume.Writer.FixReadFloor();
+        var reader = new BootstrapReader(pages.Targets, _options.Shape.Groups, pages.Fetcher, run.Logger);
+        var reading = reader.ReadAsync(stop);
+
+        // Storage disks that were restored can be in the epoch of a crashed run, and lack WAL that its cached pages contain.
+        run.Files.Prepare(LogPage.AllowsEnd(run.Files.LogPage, volume.Opened.End.Vdl) ? volume.Opened.EpochBefore : 0);
+        var cleanStop = run.CleanStop.Take();
+        string? formerDirectory = cleanStop is null ? _directory.Recreate() : null;
+
+        var data = await reading.ConfigureAwait(false);
+        run.Clock.End("read");
+        if (run.Pending.Physical.IsUnfinished(data) || run.Pending.Upgrade.FindsOldVersion(data))
+        {
+            return null;
+        }
+
+        var control = ControlAtEnd(data);
+        await _architecture.CheckAsync(data, pages.Fetcher, run.Logger, stop).ConfigureAwait(false);
+        run.Files.Prepared = PreparedLoad.Of(data);
+        run.Files.IsolatedCopy = _options.Inspects
+            ? Guid.Parse(_options.Volume)
+            : IsolationRecord.IsolatedCopy(_options.CopyId, _options.Branch is not null, data.Files);
+
+        // These describe the volume as it was found. The agent's own records change both data and control.
+        RelFileLocator[] unlogged = [.. data.Forks.Where(f => f.Key.Fork == Fork.Init && f.Value == 0).Select(f => f.Key.Rel)];
+        var statistics = KeptStatistics.Find(data.Files, control.LastRecordStart);
+        var facts = new LogFacts(control, data.Forks.Keys);
+        var router = new RecordRouter(_options.PgVersion, volume.Router, control, facts);
+        var stored = new StoredState(reader, data, control, new AgentRecords(_options, volume.Writer, router, control, run.Logger));
+
+        StartingLog log;
+        bool isResumed = false;
+        if (cleanStop is { } logBegan && _directory.ReadControl() is { } controlFile && control.IsCleanEnd(controlFile))
+        {
+            run.Files.Routine.OmitsStart = run.IsWake;
+            isResumed = run.Sleeper.IsUnchanged;
+            if (!isResumed)
+            {
+                HoleProbe.Require(_options.PgData);
+                await run.Settings.SettleAsync(controlFile, stop).ConfigureAwait(false);
+            }
+
+            log = await ReuseDirectoryAsync(stored, logBegan, stop).ConfigureAwait(false);
+            run.Logger.GoingOn(control.Lsn);
+            run.Clock.End("bootstrap");
+        }
+        else
+        {
+            formerDirectory ??= _directory.Recreate();
+            log = await BuildDirectoryAsync(stored, pages.Fetcher, stop).ConfigureAwait(false);
+            RestoreStatistics(statistics);
+            run.Logger.Bootstrapped(data.Forks.Count, log.First, run.Clock.End("bootstrap"));
+        }
+
+        run.Status.Architecture = _architecture.Written;
+        return new BootstrapResult(control, router, facts, log, pages.Serve(facts, formerDirectory, stop))
+        {
+            Unlogged = unlogged,
+            IsResumed = isResumed,
+        };
+    }
+
+    private ControlState ControlAtEnd(BootstrapData data)
+    {
+        var control = ControlState.Decode(data.Control.Span);
+        if (volume.Opened.IsNew)
+        {
+            return control;
+        }
+
+        var end = volume.Opened.End;
+        if (_options.Shape.Groups > 1 && control.Lsn.Value < end.Vdl && Counters.Cover(control, end.GroupEnds[0]))
+        {
+            // The last records are other groups': they did not move the counters.
+            control.MoveTo(new Lsn(end.Vdl), new Lsn(end.LastStart));
+        }
+
+        if (control.Lsn.Value != end.Vdl)
+        {
+            throw new InvalidOperationException($"storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}");
+        }
+
+        return control;
+    }
+
+    private async Task<StartingLog> ReuseDirectoryAsync(StoredState stored, Lsn logBegan, CancellationToken stop)
+    {
+        var (reader, data, control, records) = stored;
+        await Task.Run(() => _directory.CompleteUnlogged(data, () => reader.ReadInitForks(data)), stop).ConfigureAwait(false);
+        foreach (var record in RecordsAtStart(data, control))
+        {
+            await records.AppendAsync(_directory, [record], Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
+        }
+
+        Lsn first = _directory.LogBegins(logBegan, control.Lsn, control.Timeline);
+        var log = new StartingLog(first, control.LastRecordStart, control.Lsn);
+        var earlier = OpenEarlierLog(control, first, first);
+        if (!run.IsWake)
+        {
+            // A promoted replica began to follow the WAL in the middle of a page.
+            await earlier.FillPageAsync(stop).ConfigureAwait(false);
+        }
+
+        return log with { Earlier = earlier, NeededBySlots = SlotsAtStart.Put(data.Files, _directory, first) };
+    }
+
+    /// <summary>Every page of the new directory is a hole, and its WAL is a shutdown checkpoint that the agent makes.</summary>
+    private async Task<StartingLog> BuildDirectoryAsync(StoredState stored, PageFetcher fetcher, CancellationToken stop)
+    {
+        var (reader, data, control, records) = stored;
+        await records.EndDeadTransactionsAsync(data, fetcher, stop).ConfigureAwait(false);
+        await records.DropLostSlotsAsync(data, volume.StoredLog(), stop).ConfigureAwait(false);
+        foreach (var record in RecordsAtStart(data, control))
+        {
+            records.ShipNext(record);
+        }
+
+        var initForks = await Task.Run(() => reader.ReadInitForks(data), stop).ConfigureAwait(false);
+        _directory.Write(data, initForks);
+        var checkpoint = control.MakeShutdownCheckpoint(_options.PgVersion, DateTimeOffset.UtcNow);
+        _directory.WriteControl(control, checkpoint);
+        var log = new StartingLog(checkpoint.Start, checkpoint.Start, checkpoint.End);
+        if (!volume.Opened.IsNew)
+        {
+            var earlier = OpenEarlierLog(control, checkpoint.Start, control.Lsn);
+            await earlier.FillPageAsync(stop).ConfigureAwait(false);
+            log = log with { Earlier = earlier, NeededBySlots = SlotsAtStart.Put(data.Files, _directory, checkpoint.Start) };
+        }
+
+        await run.Settings.SettleAsync(control.MakeControlFile(_options.PgVersion, checkpoint), stop).ConfigureAwait(false);
+        records.Ship(new MadeRecord(checkpoint.Start, checkpoint.End, checkpoint.Record));
+        return log;
+    }
+
+    private void RestoreStatistics(IReadOnlyList<(string Path, byte[] Contents)> statistics)
+    {
+        // With its parent's counters a branch would vacuum, and so copy, tables that it has not changed.
+        if (_options.Branch is not null && run.Pending.Hold.IsFirstStart)
+        {
+            return;
+        }
+
+        foreach (var (path, contents) in statistics)
+        {
+            _directory.WriteFile(path, contents);
+        }
+    }
+
+    /// <summary>Each must be applied before the next is asked for.</summary>
+    private IEnumerable<MadeRecord> RecordsAtStart(BootstrapData data, ControlState control)
+    {
+        if (_architecture.Advance(data, control) is { } architecture)
+        {
+            yield return architecture;
+        }
+
+        if (IsolationRecord.Begin(_options, data.Files, control) is { } isolated)
+        {
+            yield return isolated;
+        }
+
+        if (run.Pending.Hold.Advance(data, control) is { } held)
+        {
+            yield return held;
+        }
+
+        if (run.Pending.Scripts.Advance(data.Files, control) is { } ran)
+        {
+            yield return ran;
+        }
+    }
+
+    private LogBeforeBootstrap OpenEarlierLog(ControlState control, Lsn first, Lsn end)
+    {
+        var earlier = new LogBeforeBootstrap(volume.StoredLog(), control, first, end, _directory, run.Logger);
+        run.Teardown.AddAwaited(TeardownStep.EarlierLog, earlier.DisposeAsync);
+        return earlier;
+    }
+
+    private sealed record StoredState(BootstrapReader Reader, BootstrapData Data, ControlState Control, AgentRecords Records);
+}
