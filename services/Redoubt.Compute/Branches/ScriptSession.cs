@@ -3,7 +3,9 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Redoubt.Compute.Postgres;
+using Redoubt.Postgres.Wire;
 using static Redoubt.Compute.Postgres.FrontendProtocol;
+using static Redoubt.Postgres.Wire.FrontendMessages;
 
 namespace Redoubt.Compute.Branches;
 
@@ -14,8 +16,8 @@ namespace Redoubt.Compute.Branches;
 internal sealed class ScriptSession : IDisposable
 {
     private const int CopyChunkBytes = 64 << 10;
-    private static readonly byte[] Sync = Message('S', []);
-    private static readonly byte[] BindAndExecute = [.. Message('B', new byte[8]), .. Message('E', new byte[5])];
+    private static readonly byte[] Sync = Frame('S', []);
+    private static readonly byte[] BindAndExecute = [.. Frame('B', new byte[8]), .. Frame('E', new byte[5])];
     private readonly byte[] _buffer = new byte[64 << 10];
     private readonly NetworkStream _output;
     private readonly BufferedStream _input;
@@ -47,7 +49,7 @@ internal sealed class ScriptSession : IDisposable
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="Npgsql.PostgresException">It fails.</exception>
     public Task RunAsync(string sql, string? copyData, CancellationToken cancellation) =>
-        ExchangeAsync([.. Message('P', [0, .. Encoding.UTF8.GetBytes(sql), 0, 0, 0]), .. BindAndExecute, .. Sync], copyData, cancellation);
+        ExchangeAsync([.. Frame('P', [0, .. Encoding.UTF8.GetBytes(sql), 0, 0, 0]), .. BindAndExecute, .. Sync], copyData, cancellation);
 
     public Task RunAsync(string sql, CancellationToken cancellation) => RunAsync(sql, copyData: null, cancellation);
 
@@ -63,7 +65,7 @@ internal sealed class ScriptSession : IDisposable
         {
             await _input.ReadExactlyAsync(header, cancellation).ConfigureAwait(false);
             int length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - sizeof(int);
-            string body = await ReadBodyAsync(length, isWanted: (char)header[0] is 'E' or 'Z', cancellation).ConfigureAwait(false);
+            byte[] body = await ReadBodyAsync(length, isWanted: (char)header[0] is 'E' or 'Z', cancellation).ConfigureAwait(false);
             switch ((char)header[0])
             {
                 case 'G':
@@ -71,38 +73,39 @@ internal sealed class ScriptSession : IDisposable
                     copying = SendCopyAsync(copyData, cancellation);
                     break;
                 case 'E':
-                    throw Error(body, int.TryParse(Field(body, 'P'), CultureInfo.InvariantCulture, out int position) ? position : 0);
+                    string? field = ErrorResponse.Field(body, 'P');
+                    throw Error(body, int.TryParse(field, CultureInfo.InvariantCulture, out int position) ? position : 0);
                 case 'Z':
                     await copying.ConfigureAwait(false);
-                    IsInTransaction = body == "T";
+                    IsInTransaction = body is [(byte)'T', ..];
                     return;
             }
         }
     }
 
-    /// <returns>As much of its beginning as fits the buffer, if it is wanted.</returns>
-    private async Task<string> ReadBodyAsync(int length, bool isWanted, CancellationToken cancellation)
+    /// <returns>As much of its beginning as fits the buffer, if it is wanted. An added zero ends a field that was cut.</returns>
+    private async Task<byte[]> ReadBodyAsync(int length, bool isWanted, CancellationToken cancellation)
     {
-        string? text = null;
+        byte[]? kept = null;
         for (int count; length > 0; length -= count)
         {
             count = Math.Min(length, _buffer.Length);
             await _input.ReadExactlyAsync(_buffer.AsMemory(0, count), cancellation).ConfigureAwait(false);
-            text ??= isWanted ? Encoding.UTF8.GetString(_buffer, 0, count) : "";
+            kept ??= isWanted ? [.. _buffer.AsSpan(0, count), 0] : [];
         }
 
-        return text ?? "";
+        return kept ?? [];
     }
 
     private async Task SendCopyAsync(string? data, CancellationToken cancellation)
     {
         foreach (byte[] chunk in Encoding.UTF8.GetBytes(data ?? "").Chunk(CopyChunkBytes))
         {
-            await _output.WriteAsync(Message('d', chunk), cancellation).ConfigureAwait(false);
+            await _output.WriteAsync(Frame('d', chunk), cancellation).ConfigureAwait(false);
         }
 
         // PostgreSQL has ignored the first Sync, because it came during the copy.
-        byte[] end = [.. data is null ? Message('f', "the script has no data for it\0"u8) : Message('c', []), .. Sync];
+        byte[] end = [.. data is null ? Frame('f', "the script has no data for it\0"u8) : Frame('c', []), .. Sync];
         await _output.WriteAsync(end, cancellation).ConfigureAwait(false);
     }
 }

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Text;
 using Redoubt.Compute.Postgres;
+using Redoubt.Postgres.Wire;
 using static Redoubt.Compute.Postgres.FrontendProtocol;
+using static Redoubt.Postgres.Wire.FrontendMessages;
 
 namespace Redoubt.Compute.Gateways;
 
@@ -10,7 +12,7 @@ namespace Redoubt.Compute.Gateways;
 internal sealed class SimpleSession : IDisposable
 {
     private const int MaxMessageBytes = 1 << 20;
-    private static readonly byte[] Terminate = [(byte)'X', 0, 0, 0, 4];
+    private static readonly byte[] Terminate = Frame('X', []);
     private readonly NetworkStream _stream;
     private readonly BufferedStream _input;
 
@@ -67,10 +69,10 @@ internal sealed class SimpleSession : IDisposable
                     results.Add([]);
                     break;
                 case 'D':
-                    results[^1].Add(Row(body, TextEncoding));
+                    results[^1].Add(DataRow.Read(body, TextEncoding));
                     break;
                 case 'E':
-                    throw Error(Encoding.UTF8.GetString(body));
+                    throw Error(body);
                 case 'Z':
                     return results;
             }

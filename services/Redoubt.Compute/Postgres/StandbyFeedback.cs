@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Net.Sockets;
-using System.Text;
+using Redoubt.Postgres.Wire;
 using static Redoubt.Compute.Postgres.FrontendProtocol;
+using static Redoubt.Postgres.Wire.FrontendMessages;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -43,13 +44,9 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
                 .ConfigureAwait(false);
 
             // Hot Standby feedback message: time, xmin and its epoch, catalog_xmin and its epoch.
-            var message = new byte[1 + 4 + 25];
-            message[0] = (byte)'d';
-            BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), message.Length - 1);
-            message[5] = (byte)'h';
-            BinaryPrimitives.WriteInt64BigEndian(message.AsSpan(6), (DateTime.UtcNow - PostgresEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
-            BinaryPrimitives.WriteUInt32BigEndian(message.AsSpan(14), (uint)xmin);
-            BinaryPrimitives.WriteUInt32BigEndian(message.AsSpan(18), (uint)(xmin >> 32));
+            long now = (DateTime.UtcNow - PostgresEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+            byte[] message = new MessageBuilder('d').Byte('h').Int64(now)
+                .Int32((int)xmin).Int32((int)(xmin >> 32)).Int32(0).Int32(0).ToArray();
             await _stream.WriteAsync(message, cancellationToken).ConfigureAwait(false);
         }
         catch
@@ -72,7 +69,7 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
         await stream.WriteAsync(hello, cancellationToken).ConfigureAwait(false);
         await ReadUntilAsync(stream, 'Z', cancellationToken).ConfigureAwait(false);
         await stream.WriteAsync(Query("IDENTIFY_SYSTEM"), cancellationToken).ConfigureAwait(false);
-        string? from = Row(await ReadUntilAsync(stream, 'D', cancellationToken).ConfigureAwait(false))[2]; // xlogpos
+        string? from = DataRow.Read(await ReadUntilAsync(stream, 'D', cancellationToken).ConfigureAwait(false))[2]; // xlogpos
         await ReadUntilAsync(stream, 'Z', cancellationToken).ConfigureAwait(false);
         await stream.WriteAsync(Query($"START_REPLICATION PHYSICAL {from}"), cancellationToken).ConfigureAwait(false);
         await ReadUntilAsync(stream, 'W', cancellationToken).ConfigureAwait(false);
@@ -91,7 +88,7 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
             await stream.ReadExactlyAsync(body, cancellationToken).ConfigureAwait(false);
             if (header[0] == 'E')
             {
-                throw new PostgresException(Field(Encoding.UTF8.GetString(body), 'M') ?? "PostgreSQL refuses");
+                throw new PostgresException(ErrorResponse.Field(body, 'M') ?? "PostgreSQL refuses");
             }
 
             if (header[0] == kind)

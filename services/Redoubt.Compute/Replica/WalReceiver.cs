@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using Redoubt.Postgres.Wire;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Wal;
 
@@ -12,7 +13,6 @@ internal sealed class WalReceiver(StreamChannel channel)
     /// <summary>Bytes in one message: MAX_SEND_SIZE, walsender.c.</summary>
     public const int MostLogAtOnce = 128 << 10;
 
-    private const int ProtocolVersion = 196608;
     private const int MaxMessage = 16 << 10;
     private const int HeaderLength = 1 + 4;
     private const int LogHeaderLength = HeaderLength + 25;
@@ -31,7 +31,7 @@ internal sealed class WalReceiver(StreamChannel channel)
         {
             channel.ReceiveExactly(_in.AsSpan(0, 4));
             channel.ReceiveExactly(_in.AsSpan(0, BodyLength(_in, least: 4)));
-            if (BinaryPrimitives.ReadInt32BigEndian(_in) == ProtocolVersion)
+            if (BinaryPrimitives.ReadInt32BigEndian(_in) == RequestCodes.Protocol30)
             {
                 break;
             }

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Redoubt.Compute.Configuration;
+using Redoubt.Postgres.Wire;
 using Redoubt.Protocol.Sockets;
 
 namespace Redoubt.Compute.Sleep;
@@ -17,9 +17,6 @@ namespace Redoubt.Compute.Sleep;
 /// <param name="logger">Told when the port cannot be had.</param>
 internal sealed class SleepingPort(ComputeOptions options, Func<string?> gateway, ILogger logger) : IDisposable
 {
-    private const int SslRequest = 80877103; // libpq/pqcomm.h
-    private const int GssRequest = 80877104;
-    private const int CancelRequest = 80877102;
     private const int MaxStartupBytes = 10_000; // MAX_STARTUP_PACKET_LENGTH
     private const int MaxConnections = 32;
     private const byte TlsHandshake = 0x16;
@@ -97,12 +94,12 @@ internal sealed class SleepingPort(ComputeOptions options, Func<string?> gateway
             stream = new NetworkStream(socket);
             byte[] first = new byte[1];
             await socket.ReceiveAsync(first, SocketFlags.Peek, timeout.Token).ConfigureAwait(false);
-            int code = first[0] == TlsHandshake ? SslRequest : await ReadPacketAsync(stream, timeout.Token).ConfigureAwait(false);
+            int code = first[0] == TlsHandshake ? RequestCodes.Ssl : await ReadPacketAsync(stream, timeout.Token).ConfigureAwait(false);
 
             // A driver believes an error only after the encryption that it asked for.
-            for (int requests = 0; code is SslRequest or GssRequest && requests < 2 && stream is not SslStream; requests++)
+            for (int asked = 0; code is RequestCodes.Ssl or RequestCodes.GssEncryption && asked < 2 && stream is not SslStream; asked++)
             {
-                bool encrypts = code == SslRequest && options.ServerTlsDir is not null;
+                bool encrypts = code == RequestCodes.Ssl && options.ServerTlsDir is not null;
                 if (first[0] != TlsHandshake)
                 {
                     await stream.WriteAsync(new[] { (byte)(encrypts ? 'S' : 'N') }, timeout.Token).ConfigureAwait(false);
@@ -117,7 +114,7 @@ internal sealed class SleepingPort(ComputeOptions options, Func<string?> gateway
                 code = await ReadPacketAsync(stream, timeout.Token).ConfigureAwait(false);
             }
 
-            if (code != CancelRequest)
+            if (code != RequestCodes.Cancel)
             {
                 await stream.WriteAsync(Error(), timeout.Token).ConfigureAwait(false);
             }
@@ -155,10 +152,7 @@ internal sealed class SleepingPort(ComputeOptions options, Func<string?> gateway
 
     private byte[] Error()
     {
-        string where = gateway() is { Length: > 0 } address ? $" at {address.Replace('\0', ' ')}" : "";
-        string fields = $"SFATAL\0VFATAL\0C57P03\0Mthe database is sleeping; connect through its gateway{where} to wake it\0\0";
-        byte[] message = [(byte)'E', .. new byte[4], .. Encoding.UTF8.GetBytes(fields)];
-        BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), message.Length - 1);
-        return message;
+        string where = gateway() is { Length: > 0 } address ? $" at {address}" : "";
+        return ErrorResponse.Fatal(SqlStates.CannotConnectNow, $"the database is sleeping; connect through its gateway{where} to wake it");
     }
 }

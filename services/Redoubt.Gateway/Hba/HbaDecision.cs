@@ -1,5 +1,6 @@
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Hba;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Hosting;
 

@@ -7,6 +7,7 @@ using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 using Redoubt.Protocol.Sockets;
 
 namespace Redoubt.Gateway.Hosting;

@@ -1,6 +1,7 @@
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Login;
 

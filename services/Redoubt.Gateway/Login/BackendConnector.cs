@@ -4,6 +4,7 @@ using Redoubt.Gateway.Hba;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Login;
 

@@ -4,6 +4,7 @@ using System.Net;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Routing;
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Values;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 using Redoubt.Protocol;
 
 namespace Redoubt.Gateway.Routing;

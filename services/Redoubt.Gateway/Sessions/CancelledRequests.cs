@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using Redoubt.Gateway.Relay;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions;
 

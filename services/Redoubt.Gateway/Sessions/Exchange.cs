@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Redoubt.Gateway.Sessions.State;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions;
 

@@ -1,7 +1,7 @@
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Sessions.Pooling;
 using Redoubt.Gateway.Sessions.Reads;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions;
 

@@ -5,7 +5,7 @@ using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Sessions.Pooling;
 using Redoubt.Gateway.Sessions.State;
 using Redoubt.Gateway.Startup;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions;
 

@@ -6,6 +6,7 @@ using Redoubt.Gateway.Sessions.Reads;
 using Redoubt.Gateway.Sessions.State;
 using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions;
 

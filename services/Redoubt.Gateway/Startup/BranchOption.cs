@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Redoubt.Control.Values;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Startup;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Startup;
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Unicode;
 using Redoubt.Control.Values;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Startup;
 

@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Relay;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Wire;
 

@@ -1,3 +1,5 @@
+using Redoubt.Postgres.Wire;
+
 namespace Redoubt.Gateway.Wire;
 
 /// <summary>The gateway or PostgreSQL refuses a connection; the client gets <see cref="Response"/>.</summary>

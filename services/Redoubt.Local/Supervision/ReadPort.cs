@@ -3,9 +3,9 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using Redoubt.Local.Children;
 using Redoubt.Local.Toolchain;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Local.Supervision;
 
@@ -15,9 +15,6 @@ namespace Redoubt.Local.Supervision;
 /// </summary>
 internal sealed class ReadPort : IAsyncDisposable
 {
-    private const int CancelRequest = 80877102; // pqcomm.h
-    private const int TlsRequest = 80877103;
-    private const int GssRequest = 80877104;
     private const int MostStartup = 10_000;     // MAX_STARTUP_PACKET_LENGTH
     private const int CopyBytes = 32 << 10;
     private static readonly TimeSpan StartupPatience = TimeSpan.FromSeconds(60);
@@ -106,7 +103,7 @@ internal sealed class ReadPort : IAsyncDisposable
                     return;
                 }
 
-                if (BinaryPrimitives.ReadInt32BigEndian(startup.AsSpan(4)) == CancelRequest)
+                if (BinaryPrimitives.ReadInt32BigEndian(startup.AsSpan(4)) == RequestCodes.Cancel)
                 {
                     // Whose session it is only that replica knows; their process ids differ, so it is nobody's else.
                     // It may be too far behind for new sessions by now, held back by that very statement.
@@ -158,7 +155,7 @@ internal sealed class ReadPort : IAsyncDisposable
                 return null;
             }
 
-            if (BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(4)) is not (TlsRequest or GssRequest))
+            if (BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(4)) is not (RequestCodes.Ssl or RequestCodes.GssEncryption))
             {
                 var message = new byte[BinaryPrimitives.ReadInt32BigEndian(header)];
                 header.CopyTo(message, 0);
@@ -259,12 +256,5 @@ internal sealed class ReadPort : IAsyncDisposable
     }
 
     /// <summary>ErrorResponse.</summary>
-    private static byte[] Refusal(string state, string message)
-    {
-        byte[] fields = Encoding.UTF8.GetBytes($"SFATAL\0VFATAL\0C{state}\0M{CommandName.AsTyped(message)}\0\0"), all = new byte[5 + fields.Length];
-        all[0] = (byte)'E';
-        BinaryPrimitives.WriteInt32BigEndian(all.AsSpan(1), 4 + fields.Length);
-        fields.CopyTo(all, 5);
-        return all;
-    }
+    private static byte[] Refusal(string state, string message) => ErrorResponse.Fatal(state, CommandName.AsTyped(message));
 }

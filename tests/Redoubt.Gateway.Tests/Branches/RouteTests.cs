@@ -3,7 +3,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Tests.Login;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Branches;
 

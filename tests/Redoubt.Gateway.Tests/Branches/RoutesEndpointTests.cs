@@ -9,8 +9,8 @@ using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
 using Redoubt.Gateway.Hosting;
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
 using Redoubt.Hosting;
+using Redoubt.Postgres.Wire;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Tests.Branches;

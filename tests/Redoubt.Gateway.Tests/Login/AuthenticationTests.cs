@@ -7,6 +7,7 @@ using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Wire;
 using Redoubt.Local.Toolchain;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Login;
 

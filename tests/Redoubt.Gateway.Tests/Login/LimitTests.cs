@@ -1,6 +1,7 @@
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Tests.Parsing;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Login;
 

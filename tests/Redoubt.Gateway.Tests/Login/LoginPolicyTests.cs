@@ -5,7 +5,7 @@ using System.Security.Authentication;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Postgres;
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Login;
 

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
 using Redoubt.Local.Children;
 using Redoubt.Local.Toolchain;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Login;
 

@@ -2,6 +2,7 @@ using System.Net;
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Hba;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Parsing;
 

@@ -1,6 +1,6 @@
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Tests.Sessions;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 using static Redoubt.Gateway.Tests.Sessions.Requests;
 
 namespace Redoubt.Gateway.Tests.Pooling;

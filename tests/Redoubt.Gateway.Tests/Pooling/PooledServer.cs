@@ -1,7 +1,7 @@
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
 using Redoubt.Local.Toolchain;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Pooling;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 using static Redoubt.Gateway.Tests.Sessions.Requests;
 
 namespace Redoubt.Gateway.Tests.Pooling;

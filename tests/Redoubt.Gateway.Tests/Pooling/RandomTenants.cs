@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 using static Redoubt.Gateway.Tests.Sessions.Requests;
 
 namespace Redoubt.Gateway.Tests.Pooling;

@@ -1,5 +1,5 @@
 using Redoubt.Gateway.Sessions.Pooling;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Pooling;
 

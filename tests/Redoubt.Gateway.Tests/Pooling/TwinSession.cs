@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Pooling;
 

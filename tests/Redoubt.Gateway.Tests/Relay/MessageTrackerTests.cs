@@ -1,6 +1,6 @@
 using System.Net;
 using Redoubt.Gateway.Relay;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 using static Redoubt.Gateway.Tests.Sessions.Requests;
 
 namespace Redoubt.Gateway.Tests.Relay;

@@ -1,5 +1,5 @@
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 using static Redoubt.Gateway.Tests.Sessions.Requests;
 
 namespace Redoubt.Gateway.Tests.Sessions;

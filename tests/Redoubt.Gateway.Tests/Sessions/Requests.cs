@@ -1,6 +1,6 @@
 using System.Text;
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Sessions;
 

@@ -1,5 +1,5 @@
 using Redoubt.Gateway.Tests.Harness;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Sessions;
 

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Sessions.State;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 

@@ -1,6 +1,6 @@
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Sessions.Pooling;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 

@@ -3,7 +3,7 @@ using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Sessions.Pooling;
 using Redoubt.Gateway.Startup;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 

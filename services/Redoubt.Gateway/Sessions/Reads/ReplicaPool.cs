@@ -2,6 +2,7 @@ using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Sessions.Pooling;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 

@@ -2,7 +2,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Sessions.Pooling;
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 

@@ -1,4 +1,4 @@
-using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Redoubt.Gateway.Wire;
+namespace Redoubt.Postgres.Wire;
 
 /// <summary>Writes and reads the message ErrorResponse.</summary>
 internal static class ErrorResponse

@@ -1,4 +1,4 @@
-namespace Redoubt.Gateway.Wire;
+namespace Redoubt.Postgres.Wire;
 
 /// <summary>What follows the length in a connection's first packet, from libpq/pqcomm.h.</summary>
 internal static class RequestCodes

@@ -1,4 +1,4 @@
-namespace Redoubt.Gateway.Wire;
+namespace Redoubt.Postgres.Wire;
 
 /// <summary>A typed message of PostgreSQL's protocol.</summary>
 /// <param name="Bytes">As on the wire: type, length and body.</param>

@@ -1,4 +1,4 @@
-namespace Redoubt.Gateway.Wire;
+namespace Redoubt.Postgres.Wire;
 
 /// <summary>The kinds of the message Authentication (<c>AUTH_REQ_*</c>, libpq/protocol.h).</summary>
 internal static class AuthenticationCodes

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Redoubt.Gateway.Wire;
+namespace Redoubt.Postgres.Wire;
 
 /// <summary>Builds one message of PostgreSQL's protocol.</summary>
 /// <param name="type">Null for a connection's first packets, which have no type.</param>
@@ -25,6 +25,8 @@ internal sealed class MessageBuilder(char? type = null)
         _body.Advance(sizeof(int));
         return this;
     }
+
+    public MessageBuilder Int64(long value) => Int32((int)(value >> 32)).Int32((int)value);
 
     public MessageBuilder Bytes(ReadOnlySpan<byte> value)
     {

@@ -1,4 +1,4 @@
-namespace Redoubt.Gateway.Wire;
+namespace Redoubt.Postgres.Wire;
 
 /// <summary>Error codes, from utils/errcodes.h.</summary>
 internal static class SqlStates
