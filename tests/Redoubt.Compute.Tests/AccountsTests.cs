@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Postgres;
+using Redoubt.Postgres.Scram;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests;
@@ -97,9 +98,9 @@ public sealed class AccountsTests
             string ours = await agent.AskAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'keeper'", "dba");
             byte[] prepared = System.Text.Encoding.UTF8.GetBytes(await agent.AskAsync(
                 Postgres.SaslPrep.Map(System.Text.Encoding.UTF8.GetBytes(password)) is { } mapped ? $"SELECT normalize('{mapped}', NFKC)" : $"SELECT '{password}'", "dba"));
-            Assert.True(Postgres.ScramVerifier.Matches(theirs, prepared), password);
-            Assert.True(Postgres.ScramVerifier.Matches(ours, prepared), password);
-            Assert.False(Postgres.ScramVerifier.Matches(ours, "wrong"u8));
+            Assert.True(ScramVerifier.Matches(theirs, prepared), password);
+            Assert.True(ScramVerifier.Matches(ours, prepared), password);
+            Assert.False(ScramVerifier.Matches(ours, "wrong"u8));
         }
 
         await agent.AskAsync("DROP DATABASE shop", "dba");

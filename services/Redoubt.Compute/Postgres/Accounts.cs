@@ -1,6 +1,7 @@
 using System.Text;
 using Npgsql;
 using Redoubt.Compute.Configuration;
+using Redoubt.Postgres.Scram;
 
 namespace Redoubt.Compute.Postgres;
 

@@ -8,6 +8,7 @@ using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Scram;
 using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Scram;
 using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Login;

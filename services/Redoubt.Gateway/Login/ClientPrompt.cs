@@ -4,6 +4,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Scram;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Scram;
 using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Login;

@@ -3,6 +3,7 @@ using Redoubt.Gateway.Hba;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Scram;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Scram;
 using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Login;

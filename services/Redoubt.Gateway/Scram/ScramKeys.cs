@@ -1,3 +1,5 @@
+using Redoubt.Postgres.Scram;
+
 namespace Redoubt.Gateway.Scram;
 
 /// <summary>What a successful exchange leaves: enough to log in as the role until its verifier changes, and not the password.</summary>

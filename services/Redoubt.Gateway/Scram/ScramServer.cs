@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Scram;
 using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Scram;

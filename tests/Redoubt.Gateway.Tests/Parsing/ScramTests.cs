@@ -4,6 +4,7 @@ using System.Text;
 using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Scram;
 using Redoubt.Gateway.Wire;
+using Redoubt.Postgres.Scram;
 using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Tests.Parsing;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Redoubt.Compute.Postgres;
 using Redoubt.Control.Gateway;
+using Redoubt.Postgres.Scram;
 
 namespace Redoubt.Compute.Gateways.Login;
 

@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 
-namespace Redoubt.Gateway.Scram;
+namespace Redoubt.Postgres.Scram;
 
 /// <summary>What a server stores of a password (RFC 5802, section 3), and the computations that both sides share.</summary>
-internal sealed record ScramVerifier(int Iterations, string Salt, byte[] StoredKey, byte[] ServerKey)
+internal sealed partial record ScramVerifier(int Iterations, string Salt, byte[] StoredKey, byte[] ServerKey)
 {
     public const string Mechanism = "SCRAM-SHA-256";
     public const string MechanismWithBinding = "SCRAM-SHA-256-PLUS";
@@ -23,6 +24,21 @@ internal sealed record ScramVerifier(int Iterations, string Salt, byte[] StoredK
         && Decode(salt) is not null && Decode(stored) is { Length: KeyBytes } storedKey && Decode(server) is { Length: KeyBytes } serverKey
             ? new ScramVerifier(iterations, salt, storedKey, serverKey)
             : null;
+
+    /// <summary>Whether the text has the form <c>SCRAM-SHA-256$iterations:salt$StoredKey:ServerKey</c>, and so is no password.</summary>
+    public static bool IsOne(string text) => Pattern().IsMatch(text);
+
+    /// <summary>The text for <c>pg_authid.rolpassword</c>, with a fresh salt.</summary>
+    /// <param name="prepared">The password after SASLprep.</param>
+    public static string Create(ReadOnlySpan<byte> prepared) =>
+        Derive(prepared, RandomNumberGenerator.GetBytes(SaltBytes), DefaultIterations);
+
+    /// <summary>Whether the text is a verifier of this password.</summary>
+    /// <param name="text">Any value of <c>pg_authid.rolpassword</c>.</param>
+    /// <param name="prepared">The password after SASLprep.</param>
+    public static bool Matches(string? text, ReadOnlySpan<byte> prepared) =>
+        text is not null && IsOne(text) && Parse(text) is { Iterations: > 0 } stored
+        && Derive(prepared, Decode(stored.Salt), stored.Iterations) == text;
 
     /// <summary>A verifier that no password matches, and whose salt is always the same for a role, as a real one's is.</summary>
     /// <param name="role">A name without a usable password.</param>
@@ -60,4 +76,15 @@ internal sealed record ScramVerifier(int Iterations, string Salt, byte[] StoredK
     /// <summary>The server-final-message.</summary>
     public byte[] Sign(string authMessage) =>
         Encoding.Latin1.GetBytes("v=" + Convert.ToBase64String(HMACSHA256.HashData(ServerKey, Encoding.Latin1.GetBytes(authMessage))));
+
+    private static string Derive(ReadOnlySpan<byte> prepared, ReadOnlySpan<byte> salt, int iterations)
+    {
+        byte[] salted = Rfc2898DeriveBytes.Pbkdf2(prepared, salt, iterations, HashAlgorithmName.SHA256, KeyBytes);
+        string storedKey = Convert.ToBase64String(SHA256.HashData(HMACSHA256.HashData(salted, "Client Key"u8)));
+        string serverKey = Convert.ToBase64String(HMACSHA256.HashData(salted, "Server Key"u8));
+        return FormattableString.Invariant($"{Mechanism}${iterations}:{Convert.ToBase64String(salt)}${storedKey}:{serverKey}");
+    }
+
+    [GeneratedRegex(@"\ASCRAM-SHA-256\$(\d+):([A-Za-z0-9+/=]+)\$([A-Za-z0-9+/]{43}=):([A-Za-z0-9+/]{43}=)\z")]
+    private static partial Regex Pattern();
 }
