@@ -3,6 +3,7 @@ using Redoubt.History.Servers;
 using Redoubt.History.Tests;
 using Redoubt.Local.Toolchain;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 using Redoubt.Verify;
 using Redoubt.Wal;
 
@@ -35,10 +36,10 @@ public sealed class StockServers : IAsyncDisposable
     }
 
     /// <summary>The state of a database that has no session.</summary>
-    internal static Task<Database> CopyAsync(Database database) => CreateAsync(database, $"TEMPLATE {Sql.Identifier(database.Name)}");
+    internal static Task<Database> CopyAsync(Database database) => CreateAsync(database, $"TEMPLATE {Quote.Name(database.Name)}");
 
     internal static Task DropAsync(Database database) =>
-        (database with { Name = "postgres" }).RunAsync($"DROP DATABASE {Sql.Identifier(database.Name)} (FORCE)");
+        (database with { Name = "postgres" }).RunAsync($"DROP DATABASE {Quote.Name(database.Name)} (FORCE)");
 
     /// <summary>A new database in which a script has run.</summary>
     internal async Task<Database> CreateAsync(string script, int major = 17, string options = "ENCODING 'UTF8'")

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Shared;
 
@@ -123,7 +124,7 @@ internal sealed class RandomTransactions
     private string Statement(bool mayDelete)
     {
         int a = _random.Next(1, 61), b = _random.Next(1, 61), fresh = _random.Next(1000, 1_000_000), every = _random.Next(2, 30);
-        string some = $"id > 0 AND id % {every} = {_random.Next(every)}", text = Sql.Literal(Texts[_random.Next(Texts.Length)]);
+        string some = $"id > 0 AND id % {every} = {_random.Next(every)}", text = Quote.Literal(Texts[_random.Next(Texts.Length)]);
         string large = $"(SELECT string_agg(md5(({fresh} + j)::text), {text}) FROM generate_series(1, {_random.Next(100, 600)}) j)";
         string[] changes =
         [

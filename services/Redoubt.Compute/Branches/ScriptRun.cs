@@ -3,6 +3,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Values;
+using Redoubt.Postgres;
 
 namespace Redoubt.Compute.Branches;
 
@@ -48,7 +49,7 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
     }
 
     // A security label of no object: dumps and views leave it out, and no client but a superuser can change it.
-    private static string Mark(BranchScript script) => Sql.Literal($"redoubt script {script.Id}");
+    private static string Mark(BranchScript script) => Quote.Escaped($"redoubt script {script.Id}");
 
     private static Task<List<(string First, string Second)>> QueryAsync(
         NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
@@ -121,7 +122,7 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
         foreach (var (database, name) in await QueryAsync(connection, Prepared, cancellation).ConfigureAwait(false))
         {
             using var session = await OpenAsync(database, cancellation).ConfigureAwait(false);
-            await session.RunAsync($"ROLLBACK PREPARED {Sql.Literal(name)}", cancellation).ConfigureAwait(false);
+            await session.RunAsync($"ROLLBACK PREPARED {Quote.Escaped(name)}", cancellation).ConfigureAwait(false);
             logger.PreparedRolledBack(UserText.Quote(name));
         }
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
+using Redoubt.Postgres;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Physical;
@@ -28,7 +29,7 @@ internal sealed class ScratchDatabase(ComputeOptions options, OsAccount account)
                 string file = Path.Combine(data, "answers");
                 string encoded = string.Join(',', open.Select(query => Convert.ToHexString(Encoding.UTF8.GetBytes(query))));
                 string sql = Sql.Command(Ask)
-                    + Sql.Command($"COPY (SELECT pg_temp.ask(q) FROM unnest('{{{encoded}}}'::text[]) q) TO {Sql.Literal(file)}");
+                    + Sql.Command($"COPY (SELECT pg_temp.ask(q) FROM unnest('{{{encoded}}}'::text[]) q) TO {Quote.Escaped(file)}");
                 await new SingleUser(new ServerProgram(options, account))
                     .RunAsync(data, ["postgres"], sql, new Dictionary<string, string>(), cancellation);
                 foreach (var (query, line) in open.Zip(await File.ReadAllLinesAsync(file, cancellation)))

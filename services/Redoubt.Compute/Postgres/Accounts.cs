@@ -1,6 +1,7 @@
 using System.Text;
 using Npgsql;
 using Redoubt.Compute.Configuration;
+using Redoubt.Postgres;
 using Redoubt.Postgres.Scram;
 
 namespace Redoubt.Compute.Postgres;
@@ -33,7 +34,7 @@ public sealed class Accounts(ComputeOptions options)
         {
             if (superuser.IsShutOut)
             {
-                await ExecuteAsync(connection, $"ALTER ROLE {Sql.Identifier(superuser.Name)} LOGIN CONNECTION LIMIT -1 VALID UNTIL 'infinity'", cancellationToken).ConfigureAwait(false);
+                await ExecuteAsync(connection, $"ALTER ROLE {Quote.Name(superuser.Name)} LOGIN CONNECTION LIMIT -1 VALID UNTIL 'infinity'", cancellationToken).ConfigureAwait(false);
             }
 
             await SetOwnAsync(superuser, superuserPassword).ConfigureAwait(false);
@@ -95,7 +96,7 @@ public sealed class Accounts(ComputeOptions options)
         try
         {
             await ExecuteAsync(
-                connection, $"ALTER ROLE {Sql.Identifier(role.Name)} PASSWORD {Sql.Literal(given ?? ScramVerifier.Create(prepared))}", cancellationToken).ConfigureAwait(false);
+                connection, $"ALTER ROLE {Quote.Name(role.Name)} PASSWORD {Quote.Escaped(given ?? ScramVerifier.Create(prepared))}", cancellationToken).ConfigureAwait(false);
         }
         catch (Npgsql.PostgresException e) when (!e.IsTransient)
         {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Npgsql;
 using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
+using Redoubt.Postgres;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -81,7 +82,7 @@ public sealed class Declarations(ComputeOptions options, AgentLogin login)
 
     private async Task KeepAsync(NpgsqlConnection connection, DeclaredObjects.Role role, List<string> problems, CancellationToken cancellationToken)
     {
-        string name = Sql.Identifier(role.Name), can = role.Login ? "LOGIN" : "NOLOGIN";
+        string name = Quote.Name(role.Name), can = role.Login ? "LOGIN" : "NOLOGIN";
         switch (await AskAsync(connection, "SELECT rolcanlogin::text FROM pg_catalog.pg_roles WHERE rolname = $1", cancellationToken, role.Name).ConfigureAwait(false))
         {
             case null:
@@ -104,22 +105,22 @@ public sealed class Declarations(ComputeOptions options, AgentLogin login)
             + "WHERE r.rolname = $1 AND g.rolname = $2 LIMIT 1";
         if (await AskAsync(connection, members, cancellationToken, role, group).ConfigureAwait(false) is null)
         {
-            await AskAsync(connection, $"GRANT {Sql.Identifier(group)} TO {Sql.Identifier(role)}", cancellationToken).ConfigureAwait(false);
+            await AskAsync(connection, $"GRANT {Quote.Name(group)} TO {Quote.Name(role)}", cancellationToken).ConfigureAwait(false);
         }
     }
 
     private static async Task KeepAsync(NpgsqlConnection connection, DeclaredObjects.Database database, CancellationToken cancellationToken)
     {
-        string name = Sql.Identifier(database.Name);
+        string name = Quote.Name(database.Name);
         string? owner = await AskAsync(
             connection, "SELECT pg_catalog.pg_get_userbyid(datdba)::text FROM pg_catalog.pg_database WHERE datname = $1", cancellationToken, database.Name).ConfigureAwait(false);
         if (owner is null)
         {
-            await AskAsync(connection, $"CREATE DATABASE {name}{(database.Owner is { } first ? $" OWNER {Sql.Identifier(first)}" : "")}", cancellationToken).ConfigureAwait(false);
+            await AskAsync(connection, $"CREATE DATABASE {name}{(database.Owner is { } first ? $" OWNER {Quote.Name(first)}" : "")}", cancellationToken).ConfigureAwait(false);
         }
         else if (database.Owner is { } wanted && wanted != owner)
         {
-            await AskAsync(connection, $"ALTER DATABASE {name} OWNER TO {Sql.Identifier(wanted)}", cancellationToken).ConfigureAwait(false);
+            await AskAsync(connection, $"ALTER DATABASE {name} OWNER TO {Quote.Name(wanted)}", cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -145,7 +146,7 @@ public sealed class Declarations(ComputeOptions options, AgentLogin login)
         foreach (string extension in missing)
         {
             // Its objects go where a person's CREATE EXTENSION would put them. One before it may have brought it along.
-            string create = $"{LockTimeout}; SET search_path = public; CREATE EXTENSION IF NOT EXISTS {Sql.Identifier(extension)} CASCADE";
+            string create = $"{LockTimeout}; SET search_path = public; CREATE EXTENSION IF NOT EXISTS {Quote.Name(extension)} CASCADE";
             await TryAsync($"database '{database.Name}'", () => AskAsync(inside, create, cancellationToken), problems).ConfigureAwait(false);
         }
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Compute.Configuration;
+using Redoubt.Postgres;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -49,13 +50,13 @@ public sealed class InitDb(ComputeOptions options, OsAccount account)
         bool hasRole = options.AppUser is { } user && user != Superuser;
         if (hasRole)
         {
-            string role = Sql.Identifier(options.AppUser!);
-            sql.Append(Sql.Command($"CREATE ROLE {role} LOGIN")).Append(Sql.Command($"COMMENT ON ROLE {role} IS {Sql.Literal(Accounts.Mark)}"));
+            string role = Quote.Name(options.AppUser!);
+            sql.Append(Sql.Command($"CREATE ROLE {role} LOGIN")).Append(Sql.Command($"COMMENT ON ROLE {role} IS {Quote.Escaped(Accounts.Mark)}"));
         }
 
         if (options.AppDatabase is { } database && !OwnDatabases.Contains(database))
         {
-            sql.Append(Sql.Command($"CREATE DATABASE {Sql.Identifier(database)}{(hasRole ? $" OWNER {Sql.Identifier(options.AppUser!)}" : "")}"));
+            sql.Append(Sql.Command($"CREATE DATABASE {Quote.Name(database)}{(hasRole ? $" OWNER {Quote.Name(options.AppUser!)}" : "")}"));
         }
 
         return sql.ToString();

@@ -5,6 +5,7 @@ using Redoubt.Compute.Postgres;
 using Redoubt.Control.Upgrades;
 using Redoubt.Control.Values;
 using Redoubt.Migration.Catalogs;
+using Redoubt.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Upgrades;
@@ -102,7 +103,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
         {
             try
             {
-                await Sql.TextsAsync(connection, $"LOAD {Sql.Literal(library)}", cancellation);
+                await Sql.TextsAsync(connection, $"LOAD {Quote.Escaped(library)}", cancellation);
             }
             catch (Npgsql.PostgresException e)
             {
@@ -154,8 +155,8 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
 
         foreach (string[] row in (await AskOldAsync(database, OldVersions, cancellation)).Where(row => used.Contains(row[0])))
         {
-            string version = Sql.Literal(row[1]);
-            string update = $"UPDATE pg_collation SET collversion = {version} WHERE oid < 16384 AND collname = {Sql.Literal(row[0])} "
+            string version = Quote.Escaped(row[1]);
+            string update = $"UPDATE pg_collation SET collversion = {version} WHERE oid < 16384 AND collname = {Quote.Escaped(row[0])} "
                 + $"AND collencoding = {row[2]} AND collversion <> {version}";
             await Sql.TextsAsync(connection, update, cancellation);
         }

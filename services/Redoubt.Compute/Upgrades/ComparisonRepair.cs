@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Compute.Collations;
 using Redoubt.Compute.Postgres;
 using Redoubt.Migration.Catalogs;
+using Redoubt.Postgres;
 
 namespace Redoubt.Compute.Upgrades;
 
@@ -46,8 +47,8 @@ internal static class ComparisonRepair
         {
             try
             {
-                string define = $"BEGIN PERFORM set_config('search_path', {Sql.Literal(row[2])}, true); EXECUTE {Sql.Literal(row[3])}; END";
-                await Sql.TextsAsync(upgraded, $"DO {Sql.Literal(define)}", cancellation);
+                string define = $"BEGIN PERFORM set_config('search_path', {Quote.Escaped(row[2])}, true); EXECUTE {Quote.Escaped(row[3])}; END";
+                await Sql.TextsAsync(upgraded, $"DO {Quote.Escaped(define)}", cancellation);
             }
             catch (Npgsql.PostgresException e) when (!e.IsTransient)
             {

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
+using Redoubt.Postgres;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -107,7 +108,7 @@ internal sealed class ScratchFolder
     {
         string file = Path.Combine(Root, "answer");
         string columns = string.Join(", ", "abcd".Select(column => $"encode(textsend(concat({column})), 'hex')"));
-        string copy = $"COPY (SELECT {columns} FROM ({query}) q (a, b, c, d)) TO {Sql.Literal(file)}";
+        string copy = $"COPY (SELECT {columns} FROM ({query}) q (a, b, c, d)) TO {Quote.Escaped(file)}";
         await ExecuteAsync(Old, database, then.Prepend(copy), cancellation);
         string[] lines = await File.ReadAllLinesAsync(file, cancellation);
         return [.. lines.Select(line => Array.ConvertAll(line.Split('\t'), hex => Encoding.UTF8.GetString(Convert.FromHexString(hex))))];

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Redoubt.Compute.Copies;
-using Redoubt.Compute.Postgres;
+using Redoubt.Postgres;
 
 namespace Redoubt.Compute.Upgrades;
 
@@ -99,7 +99,7 @@ internal sealed class SharedCatalogs
         foreach (var (oid, name) in present.Where(database => !Databases.ContainsKey(database.Key)))
         {
             commands.Add(Update(oid, "datistemplate = false"));
-            commands.Add($"DROP DATABASE {Sql.Identifier(name)}");
+            commands.Add($"DROP DATABASE {Quote.Name(name)}");
         }
 
         var renamed = Databases.Where(database => present.GetValueOrDefault(database.Key, database.Value) != database.Value).ToList();
@@ -131,5 +131,5 @@ internal sealed class SharedCatalogs
         string.Create(CultureInfo.InvariantCulture, $"UPDATE pg_database SET {change} WHERE oid = {database}");
 
     /// <summary>An empty line would end a command of single-user mode.</summary>
-    private static string Literal(string text) => Sql.Literal(text).Replace("\n", @"\n", StringComparison.Ordinal);
+    private static string Literal(string text) => Quote.Escaped(text).Replace("\n", @"\n", StringComparison.Ordinal);
 }

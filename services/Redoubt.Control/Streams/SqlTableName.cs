@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Redoubt.Control.Values;
+using Redoubt.Postgres;
 
 namespace Redoubt.Control.Streams;
 
@@ -16,7 +17,7 @@ public sealed record SqlTableName(string Schema, string Name)
     public const int LongestIdentifierBytes = 63;
 
     /// <summary>Both parts in double quotes, for statements.</summary>
-    public string Quoted => $"{SqlIdentifier.Quote(Schema)}.{SqlIdentifier.Quote(Name)}";
+    public string Quoted => $"{Quote.Name(Schema)}.{Quote.Name(Name)}";
 
     /// <summary>Reads <c>NAME</c> or <c>SCHEMA.NAME</c>. Parts without double quotes are folded to lower case.</summary>
     /// <exception cref="FormatException">It is no such name; the message is one sentence without a final period.</exception>

@@ -4,10 +4,11 @@ namespace Redoubt.Control.Values;
 public static class SqlIdentifier
 {
     /// <summary>In double quotes, for statements.</summary>
-    public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses Quote.Name.")]
+    public static string Quote(string name) => Redoubt.Postgres.Quote.Name(name);
 
     /// <summary>For people and for options that take a name. It is not for statements, because a keyword gets no quotes.</summary>
     public static string QuoteIfNeeded(string name) =>
         name.Length > 0 && !char.IsAsciiDigit(name[0]) && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
-            ? name : Quote(name);
+            ? name : Redoubt.Postgres.Quote.Name(name);
 }

@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.History.Past;
 
@@ -71,7 +72,7 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
                 await using var there = await Database(database.Name).OpenAsync(cancellation);
                 foreach (var (_, gid) in prepared.Where(p => p.Oid == database.Oid))
                 {
-                    await there.ExecuteAsync($"ROLLBACK PREPARED {Sql.Literal(gid)}", cancellation);
+                    await there.ExecuteAsync($"ROLLBACK PREPARED {Quote.Literal(gid)}", cancellation);
                 }
             }
         }

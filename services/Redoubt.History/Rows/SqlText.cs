@@ -1,5 +1,4 @@
-using System.Globalization;
-using System.Text;
+using Redoubt.Postgres;
 
 namespace Redoubt.History.Rows;
 
@@ -10,17 +9,13 @@ namespace Redoubt.History.Rows;
 internal static class SqlText
 {
     /// <summary>A quoted identifier.</summary>
-    public static string Name(string name) =>
-        name.Any(IsControl) ? $"U&\"{Escape(name, '"', "\\00")}\"" : Migration.Servers.Sql.Identifier(name);
+    public static string Name(string name) => Quote.PrintableName(name);
 
     /// <summary>A qualified name.</summary>
     public static string Name(string schema, string name) => $"{Name(schema)}.{Name(name)}";
 
     /// <summary>A constant of unknown type, or <c>NULL</c>.</summary>
-    public static string Literal(string? text) =>
-        text is null ? "NULL"
-        : text.Any(c => c == '\\' || IsControl(c)) ? $"E'{Escape(text, '\'', "\\x")}'"
-        : Migration.Servers.Sql.Literal(text);
+    public static string Literal(string? text) => text is null ? "NULL" : Quote.PrintableLiteral(text);
 
     /// <summary>A line of a script that does nothing.</summary>
     public static string Comment(string text) => "-- " + string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
@@ -32,18 +27,4 @@ internal static class SqlText
 
     /// <summary>An aggregate over the texts of a value, which does not depend on the order of the rows. NULL does not count.</summary>
     public static string Checksum(string expression) => $"coalesce(sum(hashtextextended(({expression})::text COLLATE \"C\", 0)), 0)";
-
-    private static bool IsControl(char c) => c is < ' ' or '\x7f';
-
-    private static string Escape(string text, char quote, string prefix)
-    {
-        var escaped = new StringBuilder(text.Length + 16);
-        foreach (char c in text)
-        {
-            _ = IsControl(c) ? escaped.Append(prefix).Append(((int)c).ToString("X2", CultureInfo.InvariantCulture))
-                : escaped.Append(c, c == quote || c == '\\' ? 2 : 1);
-        }
-
-        return escaped.ToString();
-    }
 }

@@ -4,6 +4,7 @@ using System.Text;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.History.Schemas;
 
@@ -28,7 +29,7 @@ internal static class DumpArchive
         List<string> arguments = [];
         if (only is not null)
         {
-            arguments.Add($"--table-and-children={Sql.Identifier(only.Schema)}.{Sql.Identifier(only.Name)}");
+            arguments.Add($"--table-and-children={Quote.Name(only.Schema)}.{Quote.Name(only.Name)}");
         }
 
         var entries = await DumpAsync(database, arguments, "", asBytes: false, cancellation);
@@ -90,7 +91,7 @@ internal static class DumpArchive
             "SELECT oid, extversion FROM pg_extension", row => (row.GetFieldValue<uint>(0), row.GetString(1)), cancellation))
             .ToDictionary();
         return entries.ConvertAll(entry => entry.Kind == "EXTENSION"
-            ? entry with { Definition = $"{entry.Definition.TrimEnd().TrimEnd(';')} VERSION {Sql.Literal(versions[entry.Id.Oid])};\n" }
+            ? entry with { Definition = $"{entry.Definition.TrimEnd().TrimEnd(';')} VERSION {Quote.Literal(versions[entry.Id.Oid])};\n" }
             : entry);
     }
 

@@ -18,7 +18,8 @@ internal static class ImportOptions
     public static readonly OptionSet<string[]?> Databases = OptionSets.Databases();
     public static readonly OptionSet<string[]?> Skip = OptionSets.Skip();
     public static readonly Option<bool> Physical = SharedOptions.Physical();
-    public static readonly Option<string?> Postgres = SharedOptions.Text("--postgres", "MAJOR", "Version of a new cluster (default: 17).");
+    public static readonly Option<string?> MajorVersion =
+        SharedOptions.Text("--postgres", "MAJOR", "Version of a new cluster (default: 17).");
     public static readonly Option<bool> Reverse = SharedOptions.Reverse();
     public static readonly Option<string?> Address = SharedOptions.Address().WithNote("Default: the Service NAME-rw.");
 

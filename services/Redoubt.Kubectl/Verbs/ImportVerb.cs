@@ -24,7 +24,7 @@ internal sealed class ImportVerb : Verb
             "check", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, .. Skip.All, Physical],
             "It changes no database, and replaces the compute pods once."),
         new(
-            "start", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, .. Skip.All, Physical, Postgres],
+            "start", "[NAME]", "shop --secret old-superuser", [From, Secret, .. Databases.All, .. Skip.All, Physical, MajorVersion],
             "It replaces the compute pods once, and returns when the copy is under way. --physical needs a new cluster."),
         new("status", "[NAME]", "shop -o json", [Options.Output]),
         new("verify", "[NAME]", "shop", []),
@@ -72,8 +72,8 @@ internal sealed class ImportVerb : Verb
     /// <summary>The cluster that a start is to create; null when there is one of that name.</summary>
     private static async Task<DatabaseCluster?> NewClusterAsync(Invocation invocation, string? name)
     {
-        int? major = !invocation.Has(Postgres) ? null
-            : int.TryParse(invocation.Value(Postgres), CultureInfo.InvariantCulture, out int given) ? given
+        int? major = !invocation.Has(MajorVersion) ? null
+            : int.TryParse(invocation.Value(MajorVersion), CultureInfo.InvariantCulture, out int given) ? given
             : throw PluginException.Usage("--postgres takes a major version, such as 18.");
         var api = await invocation.ApiAsync();
         var existing = name is null ? null : await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, name);

@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Catalogs;
 
@@ -18,7 +19,7 @@ public static class LoginLibraries
     /// <summary>Those of one element of <c>setconfig</c>.</summary>
     internal static IEnumerable<string> In(string setting) =>
         setting.Split('=', 2) is [("session_preload_libraries" or "local_preload_libraries") and var name, var list]
-            ? Statements.Elements(list).Where(file => file.Length > 0)
+            ? SetClause.Elements(list).Where(file => file.Length > 0)
                 .Select(file => name[0] == 'l' && !file.Contains('/') ? $"$libdir/plugins/{file}" : file)
             : [];
 }

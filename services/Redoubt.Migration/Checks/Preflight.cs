@@ -1,4 +1,5 @@
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Checks;
 
@@ -115,7 +116,7 @@ public static class Preflight
             cancellation);
         found.AddRange(closed.Where(_ => request.Databases.Count == 0).Select(name => new Obstacle(
             Severity.Warning, "closed-database", null, $"The source's database \"{name}\" takes no connections, and is not moved.",
-            $"To move it, run: ALTER DATABASE {Sql.Identifier(name)} ALLOW_CONNECTIONS true;")));
+            $"To move it, run: ALTER DATABASE {Quote.Name(name)} ALLOW_CONNECTIONS true;")));
 
         // Monitoring and failover managers connect to an empty database postgres, which a cutover would lock for nothing.
         bool skipsPostgres = request.Databases.Count == 0 && usual.Count > 1

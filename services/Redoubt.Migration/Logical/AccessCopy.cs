@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Rights;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -90,7 +91,7 @@ internal sealed class AccessCopy(ImportRun run)
         await using var target = await run.Target.OpenAsync(null, cancellation);
         foreach (string name in run.Record.Roles ?? [])
         {
-            if (await target.TryAsync($"DROP ROLE IF EXISTS {Sql.Identifier(name)}", cancellation) is { } error)
+            if (await target.TryAsync($"DROP ROLE IF EXISTS {Quote.Name(name)}", cancellation) is { } error)
             {
                 run.Warn($"Role \"{name}\" stays on the target: {error}.");
             }

@@ -6,6 +6,7 @@ using Redoubt.Migration.Checks;
 using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
+using Redoubt.Postgres;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -201,7 +202,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
             await target.RunAsync(readOnly.Apply, cancellation);
 
             // Nobody else may read before the policies and privileges are there, which bring CONNECT back.
-            await target.RunAsync($"REVOKE CONNECT ON DATABASE {Sql.Identifier(database.Name)} FROM PUBLIC", cancellation);
+            await target.RunAsync($"REVOKE CONNECT ON DATABASE {Quote.Name(database.Name)} FROM PUBLIC", cancellation);
             await access.RunAsync([], isFinal: false, cancellation, fresh: database);
             await ServerDefaults.CarryAsync(run, defaults, target, cancellation);
             var load = new SchemaLoad(dump, target) { Pins = pins };
@@ -234,7 +235,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         await sender.Open(cancellation);
         var slot = await sender.CreatePgOutputReplicationSlot(
             database.Slot, slotSnapshotInitMode: LogicalSlotSnapshotInitMode.Export, cancellationToken: cancellation);
-        await source.ExecuteAsync($"{BeginSnapshot}; SET TRANSACTION SNAPSHOT {Sql.Literal(slot.SnapshotName!)}", cancellation);
+        await source.ExecuteAsync($"{BeginSnapshot}; SET TRANSACTION SNAPSHOT {Quote.Literal(slot.SnapshotName!)}", cancellation);
         return (await source.ScalarAsync<string>("SELECT pg_export_snapshot()", cancellation))!;
     }
 
@@ -257,7 +258,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
     {
         await using var source = await run.Source.OpenAsync(database.Name, cancellation);
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
-        await source.ExecuteAsync($"{BeginSnapshot}; SET TRANSACTION SNAPSHOT {Sql.Literal(snapshot)}; SAVEPOINT unlocked", cancellation);
+        await source.ExecuteAsync($"{BeginSnapshot}; SET TRANSACTION SNAPSHOT {Quote.Literal(snapshot)}; SAVEPOINT unlocked", cancellation);
         while (queue.TryDequeue(out var table))
         {
             try
@@ -293,10 +294,10 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         // A drop that was interrupted leaves an invalid database, and altering that ends the session.
         if (await target.ScalarAsync<bool>("SELECT datistemplate FROM pg_database WHERE datname = $1", cancellation, database.Name))
         {
-            await target.RunAsync($"ALTER DATABASE {Sql.Identifier(database.Name)} IS_TEMPLATE false", cancellation);
+            await target.RunAsync($"ALTER DATABASE {Quote.Name(database.Name)} IS_TEMPLATE false", cancellation);
         }
 
-        await target.RunAsync($"DROP DATABASE IF EXISTS {Sql.Identifier(database.Name)} WITH (FORCE)", cancellation);
+        await target.RunAsync($"DROP DATABASE IF EXISTS {Quote.Name(database.Name)} WITH (FORCE)", cancellation);
         if (create(target.PostgreSqlVersion.Major) is { } statement)
         {
             await target.RunAsync(statement, cancellation);

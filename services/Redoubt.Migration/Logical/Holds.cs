@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Logical;
 
@@ -78,9 +79,9 @@ internal static class Holds
         NpgsqlConnection connection, string? serversPath, CancellationToken cancellation) => (await connection.RowsAsync(
         Functions,
         row => (row.GetFieldValue<uint>(2), new Hold(
-            $"ALTER FUNCTION {row.GetString(0)} {Statements.Set($"search_path={row.GetString(1)}, {PinMark}")}",
-            "DO " + Sql.Literal(
-                $"BEGIN IF (SELECT proconfig::text ~ '{PinMark}' FROM pg_proc WHERE oid = {Sql.Literal(row.GetString(0))}::regprocedure) "
+            $"ALTER FUNCTION {row.GetString(0)} {SetClause.For($"search_path={row.GetString(1)}, {PinMark}")}",
+            "DO " + Quote.Literal(
+                $"BEGIN IF (SELECT proconfig::text ~ '{PinMark}' FROM pg_proc WHERE oid = {Quote.Literal(row.GetString(0))}::regprocedure) "
                 + $"THEN ALTER FUNCTION {row.GetString(0)} RESET search_path; END IF; END"))),
         cancellation, serversPath ?? "\"$user\", public")).ToDictionary();
 
@@ -156,8 +157,8 @@ internal static class Holds
     private static async Task<Hold> SettingAsync(NpgsqlConnection connection, string setting, bool ofUser, CancellationToken cancellation)
     {
         string name = setting.Split('=')[0];
-        string alter = $"ALTER {(ofUser ? "ROLE SESSION_USER IN " : "")}DATABASE {Sql.Identifier(connection.Database)}";
+        string alter = $"ALTER {(ofUser ? "ROLE SESSION_USER IN " : "")}DATABASE {Quote.Name(connection.Database)}";
         string? before = await connection.ScalarAsync<string>(Settings, cancellation, name, ofUser);
-        return new Hold($"{alter} {Statements.Set(setting)}", $"{alter} {(before is null ? $"RESET {name}" : Statements.Set(before))}");
+        return new Hold($"{alter} {SetClause.For(setting)}", $"{alter} {(before is null ? $"RESET {name}" : SetClause.For(before))}");
     }
 }

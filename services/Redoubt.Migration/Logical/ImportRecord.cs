@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -110,7 +111,7 @@ internal sealed partial class ImportRecord
     // The JSON is ASCII, so it reads the same from a database of any encoding.
     private static Task WriteAsync(NpgsqlConnection cluster, string tablespace, string? json, CancellationToken cancellation) =>
         cluster.RunAsync(
-            $"COMMENT ON TABLESPACE {tablespace} IS {(json is null ? "NULL" : "E" + Sql.Literal(Format + json.Replace("\\", @"\\")))}",
+            $"COMMENT ON TABLESPACE {tablespace} IS {(json is null ? "NULL" : "E" + Quote.Literal(Format + json.Replace("\\", @"\\")))}",
             cancellation);
 
     [JsonSourceGenerationOptions(

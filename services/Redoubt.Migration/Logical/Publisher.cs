@@ -4,6 +4,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using Redoubt.Orchestration.Imports;
+using Redoubt.Postgres;
 using Redoubt.Processes;
 
 namespace Redoubt.Migration.Logical;
@@ -119,7 +120,7 @@ internal static class Publisher
         await publisher.ExecuteAsync("SET password_encryption = 'scram-sha-256'", cancellation);
         bool exists = await publisher.ScalarAsync<bool>("SELECT to_regrole($1) IS NOT NULL", cancellation, name);
         await publisher.RunAsync($"{(exists ? "ALTER" : "CREATE")} ROLE {name} LOGIN REPLICATION PASSWORD '{password}'", cancellation);
-        await publisher.RunAsync($"GRANT CONNECT ON DATABASE {Sql.Identifier(publisher.Database)} TO {name}", cancellation);
+        await publisher.RunAsync($"GRANT CONNECT ON DATABASE {Quote.Name(publisher.Database)} TO {name}", cancellation);
         return ServerUri.Conninfo(
         [
             ("host", address.Host), ("port", FormattableString.Invariant($"{address.Port}")), ("dbname", publisher.Database),

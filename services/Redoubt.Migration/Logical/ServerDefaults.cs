@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Logical;
 
@@ -59,7 +60,7 @@ internal static partial class ServerDefaults
         var present = await ReadAsync(run.Target, target.Database, cancellation);
         foreach (var (name, value) in ofSource.Where(setting => Plain(setting.Value) != Plain(present.GetValueOrDefault(setting.Key, ""))))
         {
-            string alter = $"ALTER DATABASE {Sql.Identifier(target.Database)} {Statements.Set($"{name}={value}")}";
+            string alter = $"ALTER DATABASE {Quote.Name(target.Database)} {SetClause.For($"{name}={value}")}";
             run.Warn(await target.TryAsync(alter, cancellation) is { } error
                 ? $"The source's {name} cannot be set in database \"{target.Database}\" of the target: {error}."
                 : $"The source's configuration has another {name} than the target's, so the copied databases set it.");

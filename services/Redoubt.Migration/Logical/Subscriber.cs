@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Logical;
 
@@ -16,7 +17,7 @@ internal static class Subscriber
     public static async Task CreateAsync(NpgsqlConnection subscriber, string name, string conninfo, CancellationToken cancellation)
     {
         await subscriber.RunAsync(
-            $"CREATE SUBSCRIPTION {name} CONNECTION {Sql.Literal(conninfo)} PUBLICATION {name} "
+            $"CREATE SUBSCRIPTION {name} CONNECTION {Quote.Literal(conninfo)} PUBLICATION {name} "
             + "WITH (create_slot = false, copy_data = false, enabled = false, streaming = off)",
             cancellation);
         await PassPoliciesAsync(subscriber, name, cancellation);

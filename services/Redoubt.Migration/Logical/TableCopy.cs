@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Logical;
 
@@ -45,7 +46,7 @@ internal sealed record TableCopy(string Name, string Columns, long Bytes, double
         NpgsqlConnection source, NpgsqlConnection target, bool freeze, CopyProgress? progress, CancellationToken cancellation)
     {
         string table = Columns.Length == 0 ? Name : $"{Name} ({Columns})";
-        string encoding = $"ENCODING {Sql.Literal(source.PostgresParameters["server_encoding"])}";
+        string encoding = $"ENCODING {Quote.Literal(source.PostgresParameters["server_encoding"])}";
         string rows = Filter is { Length: > 0 } ? $"(SELECT {Columns} FROM ONLY {Name} {Filter})" : table;
 
         // Neither is disposed of after an error: that would read the rest of the table, or commit a part of it.

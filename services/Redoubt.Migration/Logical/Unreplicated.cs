@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Logical;
 
@@ -98,7 +99,7 @@ internal sealed class Unreplicated(ImportRun run)
         {
             var calls = await source.TextsAsync(
                 string.Join(" UNION ALL ", some.Select(name =>
-                    $"SELECT format('setval(%L, %s, %L)', {Sql.Literal(name)}, last_value, is_called) FROM {name}")),
+                    $"SELECT format('setval(%L, %s, %L)', {Quote.Literal(name)}, last_value, is_called) FROM {name}")),
                 cancellation);
             await target.RunAsync($"SELECT {string.Join(", ", calls)}", cancellation);
         }
@@ -141,7 +142,7 @@ internal sealed class Unreplicated(ImportRun run)
         {
             var defaults = await ServerDefaults.ReadAsync(run.Target, database.Name, cancellation);
             var ofServer = Overridden.Split('|').Where(defaults.ContainsKey)
-                .Select(name => $"SELECT set_config('{name}', {Sql.Literal(defaults[name])}, true); ");
+                .Select(name => $"SELECT set_config('{name}', {Quote.Literal(defaults[name])}, true); ");
             _settings[database.Slot] = $"{AsApplication}; {string.Concat(ofServer)}{OfDatabase}";
         }
 

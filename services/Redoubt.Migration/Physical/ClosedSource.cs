@@ -2,6 +2,7 @@ using System.Globalization;
 using Npgsql;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Physical;
 
@@ -47,7 +48,7 @@ public static class ClosedSource
         await server.ExecuteAsync("SET synchronous_commit = local", cancellation);
         foreach (string[] row in await server.TableAsync(Closed, cancellation, closure.Xid.ToString(CultureInfo.InvariantCulture)))
         {
-            string alter = $"ALTER DATABASE {Sql.Identifier(row[0])}";
+            string alter = $"ALTER DATABASE {Quote.Name(row[0])}";
             string[] open =
                 ["ALLOW_CONNECTIONS true CONNECTION LIMIT 0", "SET default_transaction_read_only = on", Set($"closed {row[1]}")];
             if (row[2] == "true")
@@ -69,7 +70,7 @@ public static class ClosedSource
             var (writes, files) = (await SourceWrites.CountAsync(old, cancellation), await SourceWrites.FilesAsync(old, cancellation));
             string[] state = row[1].Split(' ');
             long[] numbers = [.. state.Skip(1).Select(number => long.Parse(number, CultureInfo.InvariantCulture))];
-            string alter = $"ALTER DATABASE {Sql.Identifier(row[0])}";
+            string alter = $"ALTER DATABASE {Quote.Name(row[0])}";
             string watch = $"{alter} {Set(FormattableString.Invariant($"watched {writes} {files}"))}";
             if (state[0] == "closed")
             {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Migration.Physical;
@@ -87,8 +88,8 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         closed.Remove(session.Database);
         string xid = (await session.ScalarAsync<string>("SELECT pg_current_xact_id()::xid::text", cancellation))!;
         await session.ExecuteAsync(
-            string.Concat(closed.Select(name => $"ALTER DATABASE {Sql.Identifier(name)} ALLOW_CONNECTIONS false;"))
-            + $"ALTER DATABASE {Sql.Identifier(session.Database)} SET {Mark} = '{source.Name} {xid}'; {LogOrigins}",
+            string.Concat(closed.Select(name => $"ALTER DATABASE {Quote.Name(name)} ALLOW_CONNECTIONS false;"))
+            + $"ALTER DATABASE {Quote.Name(session.Database)} SET {Mark} = '{source.Name} {xid}'; {LogOrigins}",
             cancellation);
         const string Flush = $"SELECT pg_logical_emit_message(false, '{Mark}', '', true)::text";
         string? flushed = await session.ScalarAsync<string>(Flush, cancellation);
@@ -108,9 +109,9 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         [
             .. from name in closed
                from change in (string[])["ALLOW_CONNECTIONS true", "RESET default_transaction_read_only", $"RESET {ClosedSource.State}"]
-               select $"ALTER DATABASE {Sql.Identifier(name)} {change};",
-            $"ALTER DATABASE {Sql.Identifier(database)} RESET {Mark};",
-            $"ALTER DATABASE {Sql.Identifier(database)} RESET {ClosedSource.State};",
+               select $"ALTER DATABASE {Quote.Name(name)} {change};",
+            $"ALTER DATABASE {Quote.Name(database)} RESET {Mark};",
+            $"ALTER DATABASE {Quote.Name(database)} RESET {ClosedSource.State};",
         ]);
 
     /// <summary>A session cannot close its own database. CloudNativePG and Patroni need postgres, so it stays open if it can.</summary>
@@ -126,7 +127,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
 
     private static async Task<string?> PreparedAsync(NpgsqlConnection session, CancellationToken cancellation) =>
         await session.ScalarAsync<string>("SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 1", cancellation) is { } gid
-            ? $"The source has the prepared transaction {Sql.Literal(gid)}; commit it or roll it back, and cut over again."
+            ? $"The source has the prepared transaction {Quote.Literal(gid)}; commit it or roll it back, and cut over again."
             : null;
 
     /// <summary>Begins the transaction. Its lock holds back every login, and the sessions that exist are ended.</summary>

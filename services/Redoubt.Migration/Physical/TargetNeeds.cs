@@ -2,6 +2,7 @@ using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Physical;
 
@@ -68,7 +69,8 @@ internal sealed class TargetNeeds
         foreach (var (name, version) in await session.RowsAsync(Extensions, row => (row.GetString(0), row.GetString(1)), cancellation))
         {
             _needs.TryAdd(
-                $"SELECT default_version FROM pg_available_extensions WHERE name = {Sql.Literal(name)} AND {Sql.Literal(version)} <> ''",
+                $"SELECT default_version FROM pg_available_extensions WHERE name = {Quote.Literal(name)} "
+                + $"AND {Quote.Literal(version)} <> ''",
                 here => here is null ? new(true, $"{where} has the extension {name}, which the cluster lacks.", OtherImage)
                     : IsNewer(version, here) ? new(true, $"{where} has {name} {version}, but the cluster only {here}.", OtherImage)
                     : null);
@@ -92,11 +94,11 @@ internal sealed class TargetNeeds
     public async Task<List<ImportFinding>> UnmetAsync(PhysicalTarget target, CancellationToken cancellation)
     {
         var needs = _needs.ToList();
-        var defaults = _settings.Select(s => $"SELECT boot_val FROM pg_settings WHERE name = {Sql.Literal(s.Name)}");
+        var defaults = _settings.Select(s => $"SELECT boot_val FROM pg_settings WHERE name = {Quote.Literal(s.Name)}");
         var answers = await target.AskAsync([.. needs.Select(need => need.Key), .. defaults], cancellation);
         List<ImportFinding> found = [.. needs.Select((need, i) => need.Value(answers[i])).OfType<ImportFinding>()];
         string[] differing = [.. _settings.Where((s, i) => !IsUsual(s.Name, s.Value, answers[needs.Count + i]))
-            .Select(s => $"{s.Name} = {Sql.Literal(s.Value)}")];
+            .Select(s => $"{s.Name} = {Quote.Literal(s.Value)}")];
         string examples = differing is [] ? "" : $", such as {string.Join(", ", differing)}";
         found.Add(new(
             false,
@@ -115,7 +117,7 @@ internal sealed class TargetNeeds
 
     private void AddLibrary(string library, string problem)
     {
-        string path = Sql.Literal(library.Contains('/') ? library : "$libdir/" + library);
+        string path = Quote.Literal(library.Contains('/') ? library : "$libdir/" + library);
         _needs.TryAdd(
             $"SELECT max((pg_stat_file(replace({path}, '$libdir', setting) || suffix, true)).size) "
             + "FROM pg_config, unnest(ARRAY['', '.so']) suffix WHERE name = 'PKGLIBDIR'",
@@ -129,7 +131,7 @@ internal sealed class TargetNeeds
             query, row => (row.GetString(0), row.GetString(1), row.IsDBNull(2) ? null : row.GetString(2)), cancellation);
         foreach (var (provider, locale, version) in rows)
         {
-            string name = Sql.Literal(locale);
+            string name = Quote.Literal(locale);
             _needs.TryAdd(
                 version is null ? $"SELECT set_config('lc_time', {name}, true)"
                 : $"UPDATE pg_database SET datlocprovider = '{provider}', datcollate = {name}, datlocale = {name} WHERE oid = 1;"

@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Rights;
 
@@ -153,7 +154,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
             }
 
             // Only a superuser can name an owner who may not create objects there. The privileges take that away again.
-            string owner = Sql.Identifier(original.Owner), alter = $"ALTER {original.Kind} {(copy ?? original).Identity} OWNER TO {owner}";
+            string owner = Quote.Name(original.Owner), alter = $"ALTER {original.Kind} {(copy ?? original).Identity} OWNER TO {owner}";
             bool lends = !target.IsSuperuser() && original is { Schema: not "", Kind: not "SCHEMA" };
             yield return new($"owner of {original.Name}", lends ? [$"GRANT CREATE ON SCHEMA {original.Schema} TO {owner}", alter] : [alter])
             {

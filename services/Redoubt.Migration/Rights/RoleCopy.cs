@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 using static Redoubt.Migration.Rights.RoleFact;
 
 namespace Redoubt.Migration.Rights;
@@ -80,7 +81,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         foreach (string role in Dropped.Where(role => !_open.Contains(KeyOf(role)) && !Waits(role)).ToList())
         {
             bool mayDrop = !IsKept(role) && !IsShared(role) && !IsSkipped(role);
-            if (mayDrop && await target.TryAsync($"DROP ROLE {Sql.Identifier(role)}", cancellation) is { } error)
+            if (mayDrop && await target.TryAsync($"DROP ROLE {Quote.Name(role)}", cancellation) is { } error)
             {
                 Warn($"The source has dropped role \"{role}\", which stays on the target without a login: {error}.");
             }
@@ -134,7 +135,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
             // Policies and user mappings follow a renamed role.
             var fact = _wanted[KeyOf(role)];
             string? before = byOid[fact.Value].FirstOrDefault();
-            string rename = $"ALTER ROLE {Sql.Identifier(before ?? "")} RENAME TO {Sql.Identifier(role)}";
+            string rename = $"ALTER ROLE {Quote.Name(before ?? "")} RENAME TO {Quote.Name(role)}";
             List<string> statements = [.. before is null ? Create(role, target) : [rename]];
             if (!_sourceShows && role == source.UserName && policy.Password is { } password)
             {
@@ -246,7 +247,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         }
 
         var unknown = Roles(_wanted).Where(role => !_sourceShows && !IsKept(role) && Has(_wanted, role, "LOGIN")
-            && Present(new(Password, role, "", "", "", "")) is { Value: "" }).Select(Sql.Identifier).ToList();
+            && Present(new(Password, role, "", "", "", "")) is { Value: "" }).Select(Quote.Name).ToList();
         Warn(policy.IsReversed && !_sourceShows
             ? $"{HiddenPasswords}; repeat any change of one since the cutover on the target." : null);
         Warn(unknown is [] || policy.IsTrial ? null

@@ -3,6 +3,7 @@ using System.Text;
 using Npgsql;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 using static System.StringComparison;
 
 namespace Redoubt.Migration.Rights;
@@ -79,14 +80,14 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
     /// <summary>Whether a role can do more with it than without it.</summary>
     public bool IsRight => Kind is Attribute or Membership or Parameter;
 
-    private string Grantee => Role is "" ? "PUBLIC" : Sql.Identifier(Role);
+    private string Grantee => Role is "" ? "PUBLIC" : Quote.Name(Role);
 
     private string Alter => (Role, Database) switch
     {
         ("", "") => "ALTER ROLE ALL",
-        ("", _) => $"ALTER DATABASE {Sql.Identifier(Database)}",
+        ("", _) => $"ALTER DATABASE {Quote.Name(Database)}",
         (_, "") => $"ALTER ROLE {Grantee}",
-        _ => $"ALTER ROLE {Grantee} IN DATABASE {Sql.Identifier(Database)}",
+        _ => $"ALTER ROLE {Grantee} IN DATABASE {Quote.Name(Database)}",
     };
 
     public static string KeyOf(string role) => $"role {role}";
@@ -110,7 +111,7 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
 
     /// <summary>Whoever is no superuser can give objects only to the roles that he is a member of.</summary>
     public static IEnumerable<string> Create(string role, NpgsqlConnection session) =>
-        new[] { $"CREATE ROLE {Sql.Identifier(role)}", $"GRANT {Sql.Identifier(role)} TO SESSION_USER" }
+        new[] { $"CREATE ROLE {Quote.Name(role)}", $"GRANT {Quote.Name(role)} TO SESSION_USER" }
             .Take(session.IsSuperuser() ? 1 : 2);
 
     /// <summary>Whether this right allows something that another value of it does not. ADMIN can grant itself the rest.</summary>
@@ -121,13 +122,13 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
     public IEnumerable<string> Apply(int major) => Kind switch
     {
         Attribute or Limit => [$"{Alter} {Name} {Value}".TrimEnd()],
-        Password => [$"{Alter} PASSWORD {(Value is "" ? "NULL" : Sql.Literal(Value))}"],
-        Membership when major >= 16 => [$"GRANT {Sql.Identifier(Name)} TO {Grantee} WITH {Value}"],
-        Membership => [$"GRANT {Sql.Identifier(Name)} TO {Grantee}{(Value.StartsWith("ADMIN true", Ordinal) ? " WITH ADMIN OPTION" : "")}"],
+        Password => [$"{Alter} PASSWORD {(Value is "" ? "NULL" : Quote.Literal(Value))}"],
+        Membership when major >= 16 => [$"GRANT {Quote.Name(Name)} TO {Grantee} WITH {Value}"],
+        Membership => [$"GRANT {Quote.Name(Name)} TO {Grantee}{(Value.StartsWith("ADMIN true", Ordinal) ? " WITH ADMIN OPTION" : "")}"],
         Parameter => [$"GRANT {Name} TO {Grantee}{Value}"],
-        Setting => LoginLibraries.In(Value).Select(library => Statements.Contained($"LOAD {Sql.Literal(library)}"))
-            .Prepend($"{Alter} {Statements.Set(Value)}"),
-        _ => [$"COMMENT ON ROLE {Grantee} IS {Sql.Literal(Value)}"],
+        Setting => LoginLibraries.In(Value).Select(library => Statements.Contained($"LOAD {Quote.Literal(library)}"))
+            .Prepend($"{Alter} {SetClause.For(Value)}"),
+        _ => [$"COMMENT ON ROLE {Grantee} IS {Quote.Literal(Value)}"],
     };
 
     /// <summary>The statements that remove it from the server where it was read.</summary>
@@ -135,9 +136,9 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
     {
         Attribute => [$"{Alter} NO{Name}"],
         Limit => [$"{Alter} {Name} {(Name == "VALID UNTIL" ? "'infinity'" : "-1")}"],
-        Membership => Detail.Split('\n').Select(grantor => $"REVOKE {Sql.Identifier(Name)} FROM {Grantee}{grantor}"),
+        Membership => Detail.Split('\n').Select(grantor => $"REVOKE {Quote.Name(Name)} FROM {Grantee}{grantor}"),
         Parameter => [$"REVOKE {Name} FROM {Grantee} CASCADE"],
-        Setting => [$"{Alter} RESET {Sql.Identifier(Name)}"],
+        Setting => [$"{Alter} RESET {Quote.Name(Name)}"],
         _ => (this with { Value = "" }).Apply(0),
     };
 }

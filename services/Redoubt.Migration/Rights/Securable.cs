@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Rights;
 
@@ -130,12 +131,12 @@ internal sealed record Securable(string Kind, string Identity, string Column, st
     public string[] Change(IReadOnlyList<Privilege> alike, bool grants)
     {
         var (_, grantee, grantor, isOption) = alike[0];
-        string who = grantee == Privilege.Public ? "PUBLIC" : Sql.Identifier(grantee is "" ? Owner : grantee);
+        string who = grantee == Privilege.Public ? "PUBLIC" : Quote.Name(grantee is "" ? Owner : grantee);
         string what = string.Join(", ", alike.Select(privilege => Column is "" ? privilege.Type : $"{privilege.Type} ({Column})"))
             + $" ON {(Kind == "SERVER" ? "FOREIGN SERVER" : Kind)} {(IsDefaults ? "" : Identity)}";
         string statement = (IsDefaults ? $"ALTER DEFAULT PRIVILEGES {Identity} " : "") + (grants
             ? $"GRANT {what} TO {who}{(isOption ? " WITH GRANT OPTION" : "")}"
             : $"REVOKE {(isOption ? "GRANT OPTION FOR " : "")}{what} FROM {who} CASCADE");
-        return grantor is "" ? [statement] : [$"SET LOCAL ROLE {Sql.Identifier(grantor)}", statement, "RESET ROLE"];
+        return grantor is "" ? [statement] : [$"SET LOCAL ROLE {Quote.Name(grantor)}", statement, "RESET ROLE"];
     }
 }

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Schemas;
 
@@ -79,7 +80,7 @@ internal sealed partial record SchemaDump(List<DumpEntry> Tables, List<DumpEntry
         return new SchemaDump(sections[0], sections[1])
         {
             Database = database,
-            Definition = create[$"CREATE DATABASE {Sql.Identifier(database)}".Length..],
+            Definition = create[$"CREATE DATABASE {Quote.Name(database)}".Length..],
             Uses = (await UsesAsync(session, cancellation)).FindAll(use => !skipped.Contains(use.Address)),
         };
 
@@ -97,7 +98,7 @@ internal sealed partial record SchemaDump(List<DumpEntry> Tables, List<DumpEntry
         session.RowsAsync(Comparisons.Uses, row => (row.Address(), row.GetString(2), row.GetString(3)), cancellation);
 
     /// <summary>pg_dump names the provider, which PostgreSQL 14 does not know.</summary>
-    public string CreateDatabase(string name, int major) => $"CREATE DATABASE {Sql.Identifier(name)}"
+    public string CreateDatabase(string name, int major) => $"CREATE DATABASE {Quote.Name(name)}"
         + (major < 15 ? Definition.Replace(" LOCALE_PROVIDER = libc", "", StringComparison.Ordinal) : Definition);
 
     private static async Task NameAsync(NpgsqlConnection session, DumpEntry[] entries, CancellationToken cancellation)

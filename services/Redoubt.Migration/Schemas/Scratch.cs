@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Migration.Rights;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Schemas;
 
@@ -30,7 +31,7 @@ internal sealed class Scratch(Endpoint server, string? mark) : IAsyncDisposable
             var missing = roles.Except(await RoleFact.NamesAsync(session, cancellation))
                 .Where(role => !role.StartsWith("pg_", StringComparison.Ordinal));
             await session.CommitAsync(
-                missing.SelectMany(role => RoleFact.Create(role, session).Append($"COMMENT ON ROLE {Sql.Identifier(role)} IS '{mark}'")),
+                missing.SelectMany(role => RoleFact.Create(role, session).Append($"COMMENT ON ROLE {Quote.Name(role)} IS '{mark}'")),
                 cancellation);
             if (await session.TryAsync(dump.CreateDatabase(_database, session.PostgreSqlVersion.Major), cancellation) is { } error)
             {
@@ -57,6 +58,6 @@ internal sealed class Scratch(Endpoint server, string? mark) : IAsyncDisposable
     }
 
     private Task DropAsync(NpgsqlConnection session, CancellationToken cancellation) =>
-        (mark ?? _database) is { } name ? session.RunAsync($"DROP DATABASE IF EXISTS {Sql.Identifier(name)}", cancellation)
+        (mark ?? _database) is { } name ? session.RunAsync($"DROP DATABASE IF EXISTS {Quote.Name(name)}", cancellation)
         : Task.CompletedTask;
 }

@@ -1,18 +1,21 @@
 using Npgsql;
-using Redoubt.Control.Values;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Servers;
 
 /// <summary>Quoting, and statements whose results are small. Arguments are <c>$1</c>, <c>$2</c> and so on.</summary>
 public static class Sql
 {
-    public static string Identifier(string name) => SqlIdentifier.Quote(name);
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses Quote.Name.")]
+    public static string Identifier(string name) => Quote.Name(name);
 
     /// <summary>A string constant, for a session with <c>standard_conforming_strings</c>.</summary>
-    public static string Literal(string text) => "'" + text.Replace("'", "''", StringComparison.Ordinal) + "'";
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses Quote.Literal.")]
+    public static string Literal(string text) => Quote.Literal(text);
 
     /// <summary>The <c>SET</c> clause for an element of <c>setconfig</c>, which is <c>name=value</c>.</summary>
-    public static string SetClause(string setting) => Statements.Set(setting);
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses SetClause.For.")]
+    public static string SetClause(string setting) => Postgres.SetClause.For(setting);
 
     public static async Task ExecuteAsync(
         this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments)

@@ -1,15 +1,12 @@
 using System.Text.RegularExpressions;
 using Npgsql;
+using Redoubt.Postgres;
 
 namespace Redoubt.Migration.Servers;
 
 /// <summary>Runs and writes statements that hold the user's text.</summary>
 internal static partial class Statements
 {
-    /// <summary>The parameters whose values are lists of quoted names (GUC_LIST_QUOTE).</summary>
-    private static readonly string[] Lists =
-        ["search_path", "temp_tablespaces", "session_preload_libraries", "local_preload_libraries", "shared_preload_libraries"];
-
     /// <summary>Runs one statement as it is. Without an argument Npgsql would split it at the semicolons of a function's body.</summary>
     public static Task RunAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
         connection.ExecuteAsync(sql, cancellation, 0);
@@ -40,18 +37,6 @@ internal static partial class Statements
         }
     }
 
-    /// <summary>The <c>SET</c> clause for an element of <c>setconfig</c>, which is <c>name=value</c>.</summary>
-    public static string Set(string setting)
-    {
-        string[] parts = setting.Split('=', 2);
-        var values = Lists.Contains(parts[0]) ? Elements(parts[1]) : [parts[1]];
-        return $"SET {Sql.Identifier(parts[0])} TO {string.Join(", ", values.DefaultIfEmpty("").Select(Sql.Literal))}";
-    }
-
-    /// <summary>The names in the value of a parameter such as <c>search_path</c>.</summary>
-    public static IEnumerable<string> Elements(string list) =>
-        ListElement().Matches(list).Select(e => e.Value is ['"', .. var name, '"'] ? name.Replace("\"\"", "\"") : e.Value);
-
     /// <summary>An object's name as every version prints it alike: they quote different keywords, and 17 has made json one.</summary>
     public static string Plain(string name) => PlainWord().Replace(name, "$1").Replace("pg_catalog.json", "json", StringComparison.Ordinal);
 
@@ -61,8 +46,8 @@ internal static partial class Statements
         && error.SqlState != PostgresErrorCodes.LockNotAvailable;
 
     /// <summary>Npgsql closes the session after an error about a file, such as a missing library. This reports it as 38000.</summary>
-    public static string Contained(string sql) => "DO " + Sql.Literal(
-        $"BEGIN EXECUTE {Sql.Literal(sql)}; EXCEPTION WHEN system_error OR config_file_error OR internal_error "
+    public static string Contained(string sql) => "DO " + Quote.Literal(
+        $"BEGIN EXECUTE {Quote.Literal(sql)}; EXCEPTION WHEN system_error OR config_file_error OR internal_error "
         + "THEN RAISE external_routine_exception USING MESSAGE = SQLERRM; END");
 
     /// <summary>Within a transaction, runs all or none; the result is why the server refused one, or null.</summary>
@@ -88,9 +73,4 @@ internal static partial class Statements
 
     [GeneratedRegex("(?<!\")\"([a-z_][a-z0-9_]*)\"(?!\")")]
     private static partial Regex PlainWord();
-
-    [GeneratedRegex("""
-        "(?:[^"]|"")*"|[^,\s]+
-        """)]
-    private static partial Regex ListElement();
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Redoubt.Control.Streams;
-using Redoubt.Control.Values;
+using Redoubt.Postgres;
 
 namespace Redoubt.Streaming.Events;
 
@@ -20,7 +20,7 @@ internal sealed record TableShape(uint Id, string Schema, string Name, IReadOnly
     /// <param name="endBlock">The block after the last; null: up to the table's end.</param>
     public string CopyCommand(long firstBlock, long? endBlock)
     {
-        string columns = string.Concat(Columns.Select(column => $", {SqlIdentifier.Quote(column.Name)}"));
+        string columns = string.Concat(Columns.Select(column => $", {Quote.Name(column.Name)}"));
         string range = Bound(">=", firstBlock) + (endBlock is { } end ? $" AND {Bound("<", end)}" : "");
         return $"COPY (SELECT ctid{columns} FROM ONLY {new SqlTableName(Schema, Name).Quoted} WHERE {range}) "
             + $"TO STDOUT (ENCODING '{Transcoder.Raw}')";

@@ -1,5 +1,6 @@
 using Redoubt.History.Rows;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres;
 
 namespace Redoubt.History.Recovery.Scopes;
 
@@ -51,7 +52,7 @@ internal static class DatabaseScope
         {
             string whose = oid == 0
                 ? "" : $"ROLE {SqlText.Name(await Renames.LiveRoleAsync(sessions, oid, role, cancellation) ?? role)} IN ";
-            string sql = $"ALTER {whose}DATABASE {SqlText.Name(sessions.Live.Database)} {Sql.SetClause(setting)}";
+            string sql = $"ALTER {whose}DATABASE {SqlText.Name(sessions.Live.Database)} {SetClause.For(setting)}";
             if (await sessions.Live.TryAsync([sql], cancellation) is { } refusal)
             {
                 report.LeftOut.Add(new Leftover($"setting {setting.Split('=')[0]}", null, refusal.MessageText));
