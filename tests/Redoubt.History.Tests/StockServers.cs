@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Redoubt.History.Servers;
 using Redoubt.History.Tests;
 using Redoubt.Local.Toolchain;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
 using Redoubt.Verify;
 using Redoubt.Wal;

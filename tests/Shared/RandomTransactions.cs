@@ -1,7 +1,7 @@
 using System.Globalization;
 using Npgsql;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Shared;
 

@@ -4,6 +4,7 @@ using Redoubt.Compute.Postgres;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Values;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Branches;
 
@@ -53,7 +54,7 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
 
     private static Task<List<(string First, string Second)>> QueryAsync(
         NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
-        Sql.QueryAsync(connection, sql, row => (row.GetString(0), row.GetString(1)), cancellation);
+        connection.RowsAsync(sql, row => (row.GetString(0), row.GetString(1)), cancellation);
 
     /// <summary>A page that storage did not send in time, or a server that stops.</summary>
     private static bool IsOfServer(Npgsql.PostgresException error) =>

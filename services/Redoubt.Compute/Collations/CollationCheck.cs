@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
-using Redoubt.Compute.Postgres;
 using Redoubt.Control.Status;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Collations;
 
@@ -89,7 +89,9 @@ internal static partial class CollationCheck
     /// <summary>The rows of a statement whose columns are all text.</summary>
     public static Task<List<string[]>> QueryAsync(
         NpgsqlConnection connection, string sql, string? argument, CancellationToken cancellation) =>
-        Sql.QueryAsync(connection, sql, row => Enumerable.Range(0, row.FieldCount).Select(row.GetString).ToArray(), cancellation, argument);
+        connection.RowsAsync(
+            sql, row => Enumerable.Range(0, row.FieldCount).Select(row.GetString).ToArray(), cancellation,
+            argument is null ? [] : [argument]);
 
     /// <summary>Rewrites quoted identifiers that hold control characters with Unicode escapes, which are safe to print.</summary>
     private static string Printable(string sql) => QuotedIdentifier().Replace(sql, name => !name.Value.Any(char.IsControl) ? name.Value

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
+using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Postgres;
@@ -165,8 +166,7 @@ public sealed class Administration(
     }
 
     private static Task<List<string>> PendingRestartAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
-        Sql.TextsAsync(
-            connection,
+        connection.TextsAsync(
             "SELECT DISTINCT f.name FROM pg_catalog.pg_file_settings f JOIN pg_catalog.pg_settings s ON s.name = pg_catalog.lower(f.name) "
             + "WHERE f.error IS NOT NULL AND NOT f.applied AND s.context = 'postmaster' ORDER BY 1",
             cancellationToken);

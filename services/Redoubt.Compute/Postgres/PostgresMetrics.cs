@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Npgsql;
 using Prometheus;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -232,7 +233,7 @@ public sealed class PostgresMetrics
 
     private async Task ReadTablesAsync(AgentLogin login, NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        var databases = await Sql.TextsAsync(connection, ChangedDatabases, cancellationToken).ConfigureAwait(false);
+        var databases = await connection.TextsAsync(ChangedDatabases, cancellationToken).ConfigureAwait(false);
         var rows = new List<(string[] Labels, double[] Values)>();
         foreach (string database in databases)
         {

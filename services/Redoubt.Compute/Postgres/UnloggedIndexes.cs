@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
@@ -22,7 +23,7 @@ internal sealed class UnloggedIndexes(IReadOnlyCollection<RelFileLocator> empty,
                 string? database;
                 await using (var first = await login.OpenAsync(cancellationToken).ConfigureAwait(false))
                 {
-                    database = (await Sql.TextsAsync(first, $"SELECT datname::text FROM pg_database WHERE oid = {inDatabase.Key} AND datallowconn", cancellationToken).ConfigureAwait(false)).FirstOrDefault();
+                    database = (await first.TextsAsync($"SELECT datname::text FROM pg_database WHERE oid = {inDatabase.Key} AND datallowconn", cancellationToken).ConfigureAwait(false)).FirstOrDefault();
                 }
 
                 if (database is null)
@@ -32,12 +33,11 @@ internal sealed class UnloggedIndexes(IReadOnlyCollection<RelFileLocator> empty,
 
                 await using var connection = await login.OpenInAsync(database, cancellationToken).ConfigureAwait(false);
                 string files = string.Join(',', inDatabase.Select(r => r.RelNumber));
-                foreach (string index in await Sql.TextsAsync(
-                    connection,
+                foreach (string index in await connection.TextsAsync(
                     $"SELECT oid::regclass::text FROM pg_class WHERE relkind = 'i' AND relpersistence = 'u' AND relfilenode = ANY ('{{{files}}}') AND pg_relation_size(oid) = 0",
                     cancellationToken).ConfigureAwait(false))
                 {
-                    await Sql.TextsAsync(connection, $"REINDEX INDEX {index}", cancellationToken).ConfigureAwait(false);
+                    await connection.TextsAsync($"REINDEX INDEX {index}", cancellationToken).ConfigureAwait(false);
                     logger.IndexRemade(index, database);
                 }
             }

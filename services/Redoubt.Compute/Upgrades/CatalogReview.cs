@@ -6,6 +6,7 @@ using Redoubt.Control.Upgrades;
 using Redoubt.Control.Values;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Upgrades;
@@ -60,8 +61,8 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
                 const string All = "SELECT oid::text, datname::text FROM pg_database WHERE datname <> 'template0'";
                 Databases = (await CollationCheck.QueryAsync(connection, All, null, cancellation))
                     .ToDictionary(row => Oid(row[0]), row => row[1]);
-                _lostOrigins = [.. shared.Origins.Except(await Sql.TextsAsync(connection, SharedCatalogs.ForeignOrigins, cancellation))];
-                _hasOtherUnicode = (await Sql.TextsAsync(connection, "SELECT unicode_version()", cancellation))[0] != shared.UnicodeVersion;
+                _lostOrigins = [.. shared.Origins.Except(await connection.TextsAsync(SharedCatalogs.ForeignOrigins, cancellation))];
+                _hasOtherUnicode = (await connection.TextsAsync("SELECT unicode_version()", cancellation))[0] != shared.UnicodeVersion;
                 await RequireLibrariesAsync(connection, cancellation);
             }
 
@@ -103,7 +104,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
         {
             try
             {
-                await Sql.TextsAsync(connection, $"LOAD {Quote.Escaped(library)}", cancellation);
+                await connection.TextsAsync($"LOAD {Quote.Escaped(library)}", cancellation);
             }
             catch (Npgsql.PostgresException e)
             {
@@ -121,7 +122,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
             await TextChanges.FindAsync(connection, (int)from, connection.PostgreSqlVersion.Major, _hasOtherUnicode, cancellation);
         await CarryVersionsOverAsync(connection, Databases[oid], cancellation);
         affected.AddRange(await RefreshCollationsAsync(connection, cancellation));
-        var unlogged = await Sql.TextsAsync(connection, Unlogged, cancellation);
+        var unlogged = await connection.TextsAsync(Unlogged, cancellation);
         var unanalyzed = await MissingStatistics.FindAsync(connection, uint.MaxValue, cancellation);
 
         string name = shared.Databases[oid], place = $" in database {UserText.Quote(name)}";
@@ -147,7 +148,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
     /// <summary>Records the old cluster's versions, so that a newer library shows as a mismatch.</summary>
     private async Task CarryVersionsOverAsync(NpgsqlConnection connection, string database, CancellationToken cancellation)
     {
-        var used = await Sql.TextsAsync(connection, UsedSystemCollations, cancellation);
+        var used = await connection.TextsAsync(UsedSystemCollations, cancellation);
         if (used.Count == 0)
         {
             return;
@@ -158,7 +159,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
             string version = Quote.Escaped(row[1]);
             string update = $"UPDATE pg_collation SET collversion = {version} WHERE oid < 16384 AND collname = {Quote.Escaped(row[0])} "
                 + $"AND collencoding = {row[2]} AND collversion <> {version}";
-            await Sql.TextsAsync(connection, update, cancellation);
+            await connection.TextsAsync(update, cancellation);
         }
     }
 
@@ -203,7 +204,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
         {
             string refresh =
                 row[0] == "100" ? $"ALTER DATABASE {row[1]} REFRESH COLLATION VERSION" : $"ALTER COLLATION {row[1]} REFRESH VERSION";
-            await Sql.TextsAsync(connection, refresh, cancellation);
+            await connection.TextsAsync(refresh, cancellation);
         }
 
         return sorted.Select(row => (row[0], row[1]));

@@ -4,6 +4,7 @@ using Redoubt.Compute.Collations;
 using Redoubt.Compute.Postgres;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Upgrades;
 
@@ -35,7 +36,7 @@ internal static class ComparisonRepair
     public static async Task<List<string>> RunAsync(
         NpgsqlConnection upgraded, Func<string, Task<List<string[]>>> askOld, CancellationToken cancellation)
     {
-        if (await Sql.TextsAsync(upgraded, $"{Comparisons.Exist}::text", cancellation) is ["false"])
+        if (await upgraded.TextsAsync($"{Comparisons.Exist}::text", cancellation) is ["false"])
         {
             return [];
         }
@@ -47,8 +48,9 @@ internal static class ComparisonRepair
         {
             try
             {
-                string define = $"BEGIN PERFORM set_config('search_path', {Quote.Escaped(row[2])}, true); EXECUTE {Quote.Escaped(row[3])}; END";
-                await Sql.TextsAsync(upgraded, $"DO {Quote.Escaped(define)}", cancellation);
+                string define = $"BEGIN PERFORM set_config('search_path', {Quote.Escaped(row[2])}, true); "
+                    + $"EXECUTE {Quote.Escaped(row[3])}; END";
+                await upgraded.TextsAsync($"DO {Quote.Escaped(define)}", cancellation);
             }
             catch (Npgsql.PostgresException e) when (!e.IsTransient)
             {

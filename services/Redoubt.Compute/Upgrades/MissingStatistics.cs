@@ -5,6 +5,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Upgrades;
 using Redoubt.Control.Values;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Upgrades;
 
@@ -31,7 +32,7 @@ internal sealed class MissingStatistics(UpgradeProgress upgrade, AgentLogin logi
 
     /// <summary>The names of such tables below an OID.</summary>
     public static Task<List<string>> FindAsync(NpgsqlConnection connection, uint below, CancellationToken cancellation) =>
-        Sql.QueryAsync(connection, Tables, row => row.GetString(0), cancellation, below.ToString(CultureInfo.InvariantCulture));
+        connection.RowsAsync(Tables, row => row.GetString(0), cancellation, below.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Ends as soon as it is stopped. What is left then is analyzed after the next start.</summary>
     public Task RunAsync(CancellationToken stop) => upgrade is { HasAnalyzed: false, Record: { Unanalyzed.Count: > 0 } record }
@@ -48,7 +49,7 @@ internal sealed class MissingStatistics(UpgradeProgress upgrade, AgentLogin logi
                 await using (var connection = await login.OpenAsync(stop))
                 {
                     string query = FormattableString.Invariant($"SELECT datname::text FROM pg_database WHERE oid = {oid} AND datallowconn");
-                    names = await Sql.TextsAsync(connection, query, stop);
+                    names = await connection.TextsAsync(query, stop);
                 }
 
                 await (names is [var name] ? AnalyzeAsync(name, record.NextOid, stop) : Task.CompletedTask);
@@ -73,8 +74,8 @@ internal sealed class MissingStatistics(UpgradeProgress upgrade, AgentLogin logi
             try
             {
                 await using var transaction = await connection.BeginTransactionAsync(stop);
-                await Sql.TextsAsync(connection, $"ANALYZE (SKIP_LOCKED) ONLY {table}", stop);
-                await Sql.TextsAsync(connection, RollbackCost.Exemption, stop);
+                await connection.TextsAsync($"ANALYZE (SKIP_LOCKED) ONLY {table}", stop);
+                await connection.TextsAsync(RollbackCost.Exemption, stop);
                 await transaction.CommitAsync(stop);
             }
             catch (Npgsql.PostgresException e) when (connection.State == System.Data.ConnectionState.Open)

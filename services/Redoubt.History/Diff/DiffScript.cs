@@ -3,7 +3,7 @@ using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Schemas;
 using Redoubt.History.Scripts;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Diff;
 

@@ -4,7 +4,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.History;
 using Redoubt.Control.Values;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Past;
 

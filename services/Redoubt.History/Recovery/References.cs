@@ -1,5 +1,5 @@
 using Npgsql;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 

@@ -1,5 +1,5 @@
 using Redoubt.History.Rows;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Npgsql;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Rows;
 

@@ -4,7 +4,7 @@ using Npgsql;
 using NpgsqlTypes;
 using Redoubt.History.Changes;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Rows;
 

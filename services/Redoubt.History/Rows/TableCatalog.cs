@@ -1,6 +1,6 @@
 using Npgsql;
 using Redoubt.History.Changes;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Rows;
 

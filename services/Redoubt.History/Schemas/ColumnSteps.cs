@@ -1,6 +1,6 @@
 using Npgsql;
 using Redoubt.History.Rows;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Schemas;
 

@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Text;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Schemas;
 

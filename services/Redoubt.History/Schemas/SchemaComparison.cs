@@ -1,8 +1,8 @@
 using Npgsql;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
-using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Schemas;
 

@@ -2,7 +2,7 @@ using System.Text;
 using Npgsql;
 using Redoubt.Control.Postgres;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Schemas;
 

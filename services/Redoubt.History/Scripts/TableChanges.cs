@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Npgsql;
 using Redoubt.History.Rows;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Scripts;
 

@@ -1,6 +1,6 @@
 using Npgsql;
 using Redoubt.History.Scripts;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 

@@ -1,7 +1,7 @@
 using Npgsql;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 

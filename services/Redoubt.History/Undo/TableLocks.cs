@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.History.Scripts;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 

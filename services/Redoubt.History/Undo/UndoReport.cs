@@ -4,7 +4,7 @@ using System.Text.Json;
 using Redoubt.Control.History;
 using Redoubt.History.Scripts;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 

@@ -5,7 +5,7 @@ using Redoubt.Control.Postgres;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 

@@ -1,9 +1,11 @@
 using Npgsql;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Servers;
 
-/// <summary>Quoting, and statements whose results are small. Arguments are <c>$1</c>, <c>$2</c> and so on.</summary>
+/// <summary>The released front of <see cref="Quote"/> and <see cref="ConnectionQueries"/>.</summary>
+/// <remarks>The extension methods are not obsolete: in a file that imports this namespace, the library's would be ambiguous.</remarks>
 public static class Sql
 {
     [Obsolete("Kept for callers of release 0.3.0. Redoubt uses Quote.Name.")]
@@ -17,59 +19,34 @@ public static class Sql
     [Obsolete("Kept for callers of release 0.3.0. Redoubt uses SetClause.For.")]
     public static string SetClause(string setting) => Postgres.SetClause.For(setting);
 
-    public static async Task ExecuteAsync(
-        this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments)
-    {
-        await using var command = connection.Command(sql, arguments);
-        await command.ExecuteNonQueryAsync(cancellation);
-    }
+    public static Task ExecuteAsync(
+        this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) =>
+        ConnectionQueries.ExecuteAsync(connection, sql, cancellation, arguments);
 
-    /// <summary>The first column of the first row; the default without a row or for NULL.</summary>
-    public static async Task<T?> ScalarAsync<T>(
-        this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments)
-    {
-        await using var command = connection.Command(sql, arguments);
-        return await command.ExecuteScalarAsync(cancellation) is { } value and not DBNull ? (T)value : default;
-    }
+    /// <inheritdoc cref="ConnectionQueries.ScalarAsync" />
+    public static Task<T?> ScalarAsync<T>(
+        this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) =>
+        ConnectionQueries.ScalarAsync<T>(connection, sql, cancellation, arguments);
 
-    public static async Task<List<T>> RowsAsync<T>(
+    public static Task<List<T>> RowsAsync<T>(
         this NpgsqlConnection connection, string sql, Func<NpgsqlDataReader, T> read, CancellationToken cancellation,
-        params object[] arguments)
-    {
-        await using var command = connection.Command(sql, arguments);
-        await using var reader = await command.ExecuteReaderAsync(cancellation);
-        List<T> rows = [];
-        while (await reader.ReadAsync(cancellation))
-        {
-            rows.Add(read(reader));
-        }
+        params object[] arguments) => ConnectionQueries.RowsAsync(connection, sql, read, cancellation, arguments);
 
-        return rows;
-    }
-
-    /// <summary>The first column of every row, which must be text.</summary>
+    /// <inheritdoc cref="ConnectionQueries.TextsAsync" />
     public static Task<List<string>> TextsAsync(
         this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) =>
-        connection.RowsAsync(sql, row => row.GetString(0), cancellation, arguments);
+        ConnectionQueries.TextsAsync(connection, sql, cancellation, arguments);
 
-    /// <summary>The rows of a statement whose columns are all text. Null reads as empty.</summary>
+    /// <inheritdoc cref="ConnectionQueries.TableAsync" />
     public static Task<List<string[]>> TableAsync(
-        this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) => connection.RowsAsync(
-        sql, row => Enumerable.Range(0, row.FieldCount).Select(i => row.GetValue(i) as string ?? "").ToArray(), cancellation, arguments);
+        this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) =>
+        ConnectionQueries.TableAsync(connection, sql, cancellation, arguments);
+
+    public static NpgsqlCommand Command(this NpgsqlConnection connection, string sql, params object[] arguments) =>
+        ConnectionQueries.Command(connection, sql, arguments);
 
     /// <summary>The first two columns, which are the OIDs of a catalog and of its row.</summary>
     internal static (uint Class, uint Id) Address(this NpgsqlDataReader row) => (row.GetFieldValue<uint>(0), row.GetFieldValue<uint>(1));
 
     internal static bool IsSuperuser(this NpgsqlConnection connection) => connection.PostgresParameters["is_superuser"] == "on";
-
-    public static NpgsqlCommand Command(this NpgsqlConnection connection, string sql, params object[] arguments)
-    {
-        var command = new NpgsqlCommand(sql, connection);
-        foreach (object argument in arguments)
-        {
-            command.Parameters.Add(new NpgsqlParameter { Value = argument });
-        }
-
-        return command;
-    }
 }

@@ -3,7 +3,7 @@ using Redoubt.Control.History;
 using Redoubt.History.Diff;
 using Redoubt.History.Schemas;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Diff;
 

@@ -4,7 +4,7 @@ using Redoubt.History.Changes;
 using Redoubt.History.Diff;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Diff;
 

@@ -5,7 +5,7 @@ using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Diff;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Diff;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Npgsql;
 using Redoubt.History.Changes;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 

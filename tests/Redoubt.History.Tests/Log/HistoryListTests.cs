@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Redoubt.Control.History;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Log;
 

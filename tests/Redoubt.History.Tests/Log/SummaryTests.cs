@@ -3,7 +3,7 @@ using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Servers;
 using Redoubt.Local.Toolchain;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.History;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Redoubt.History.Changes;
 using Redoubt.History.Servers;
 using Redoubt.History.Undo;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Undo;
 

@@ -5,7 +5,7 @@ using Redoubt.History.Changes;
 using Redoubt.History.Servers;
 using Redoubt.History.Undo;
 using Redoubt.Local.Toolchain;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Undo;
 

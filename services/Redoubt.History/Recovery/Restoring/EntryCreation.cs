@@ -2,7 +2,7 @@ using Npgsql;
 using Redoubt.History.Rows;
 using Redoubt.History.Schemas;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 

@@ -1,6 +1,6 @@
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 

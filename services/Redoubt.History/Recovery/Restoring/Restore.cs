@@ -1,7 +1,7 @@
 using Npgsql;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 

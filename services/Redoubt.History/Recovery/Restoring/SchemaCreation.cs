@@ -1,4 +1,4 @@
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 

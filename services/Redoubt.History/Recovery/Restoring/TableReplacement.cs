@@ -3,7 +3,7 @@ using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 
 namespace Redoubt.History.Recovery.Restoring;

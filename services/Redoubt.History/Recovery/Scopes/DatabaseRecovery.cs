@@ -6,7 +6,7 @@ using Redoubt.Control.History;
 using Redoubt.Control.Values;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
-using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Scopes;
 
