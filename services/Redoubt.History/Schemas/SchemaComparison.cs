@@ -1,7 +1,7 @@
 using Npgsql;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
-using Redoubt.Migration.Verification;
+using Redoubt.Postgres.Catalogs;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Schemas;
@@ -73,7 +73,7 @@ internal static class SchemaComparison
     public static async Task<List<SchemaChange>> FromCatalogsAsync(RowReader reader, CancellationToken cancellation)
     {
         var both = await Task.WhenAll(
-            SchemaDigest.ReadAsync(reader.Before, cancellation), SchemaDigest.ReadAsync(reader.After, cancellation));
+            CatalogDigest.ReadAsync(reader.Before, cancellation), CatalogDigest.ReadAsync(reader.After, cancellation));
         return
         [
             .. from phrase in both[1].ChangesSince(both[0])

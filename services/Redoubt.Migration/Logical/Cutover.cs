@@ -4,7 +4,7 @@ using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
-using Redoubt.Migration.Verification;
+using Redoubt.Postgres.Catalogs;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -236,8 +236,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             await using var old = await run.Source.OpenAsync(database.Name, cancellation);
             await DatabaseCopy.HoldAsync(run, database, old, cancellation);
-            var digest = await run.Target.Server.InSessionAsync(database.Name, c => SchemaDigest.ReadAsync(c, cancellation), cancellation);
-            await run.SaveDigestsAsync(database, digest, await SchemaDigest.ReadAsync(old, cancellation), cancellation);
+            var digest = await run.Target.Server.InSessionAsync(database.Name, c => CatalogDigest.ReadAsync(c, cancellation), cancellation);
+            await run.SaveDigestsAsync(database, digest, await CatalogDigest.ReadAsync(old, cancellation), cancellation);
             await old.RunAsync($"ALTER SUBSCRIPTION {ReverseName(database)} ENABLE", cancellation);
         }
 

@@ -5,8 +5,8 @@ using Npgsql.Replication;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
-using Redoubt.Migration.Verification;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Catalogs;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -130,7 +130,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         await using var source = await run.Source.OpenAsync(database.Name, cancellation);
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
         await HoldAsync(run, database, target, cancellation);
-        await run.SaveDigestsAsync(database, null, await SchemaDigest.ReadAsync(target, cancellation), cancellation);
+        await run.SaveDigestsAsync(database, null, await CatalogDigest.ReadAsync(target, cancellation), cancellation);
 
         // A subscription that has run knows how far it has applied, and must stay. One that has not may have an older password.
         if (!await target.ScalarAsync<bool>("SELECT subenabled FROM pg_subscription WHERE subname = $1", cancellation, database.Slot))
@@ -187,7 +187,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         run.Message = $"Copying the schema of database \"{database.Name}\".";
         var tables = await TableCopy.ListAsync(source, Scope.ReplicatedTable, cancellation);
         await Publisher.RequireCompleteAsync(source, database.Slot, cancellation);
-        await run.SaveDigestsAsync(database, await SchemaDigest.ReadAsync(source, cancellation), null, cancellation);
+        await run.SaveDigestsAsync(database, await CatalogDigest.ReadAsync(source, cancellation), null, cancellation);
         var dump = await SchemaDump.ReadAsync(run.Host.DumpAsync, run.Source, source, snapshot, cancellation);
         var defaults = await ServerDefaults.ReadAsync(run.Source, database.Name, cancellation);
         var pins = await Holds.PinsAsync(source, defaults.GetValueOrDefault("search_path"), cancellation);

@@ -6,7 +6,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
-using Redoubt.Migration.Verification;
+using Redoubt.Postgres.Catalogs;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -104,7 +104,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     }
 
     /// <summary>Records the schemas that belong together. Null keeps that side's.</summary>
-    public Task SaveDigestsAsync(DatabaseRecord database, SchemaDigest? source, SchemaDigest? target, CancellationToken cancellation)
+    public Task SaveDigestsAsync(DatabaseRecord database, CatalogDigest? source, CatalogDigest? target, CancellationToken cancellation)
     {
         Dictionary<string, string> digests = new(_digests);
         foreach (var (key, digest) in new[] { (database.Name, source), (database.Name + OfTarget, target) })
@@ -140,9 +140,9 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         DatabaseRecord database, NpgsqlConnection side, CancellationToken cancellation, bool isTarget = false)
     {
         string key = isTarget ? database.Name + OfTarget : database.Name;
-        var version = (await SchemaDigest.VersionAsync(side, cancellation), Skips.Names.Count);
+        var version = (await CatalogDigest.VersionAsync(side, cancellation), Skips.Names.Count);
         if (_unchanged.GetValueOrDefault(key) != version
-            && (await SchemaDigest.ReadAsync(side, cancellation)).ChangesSince(Digest(key)) is [var first, ..])
+            && (await CatalogDigest.ReadAsync(side, cancellation)).ChangesSince(Digest(key)) is [var first, ..])
         {
             return first;
         }
@@ -194,7 +194,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         }
     }
 
-    private SchemaDigest Digest(string key) => SchemaDigest.Parse(_digests.GetValueOrDefault(key, ""));
+    private CatalogDigest Digest(string key) => CatalogDigest.Parse(_digests.GetValueOrDefault(key, ""));
 
     private async Task SaveDigestsAsync(Dictionary<string, string> digests, CancellationToken cancellation)
     {

@@ -5,7 +5,7 @@ using Redoubt.Migration.Checks;
 using Redoubt.Migration.Rights;
 using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
-using Redoubt.Migration.Verification;
+using Redoubt.Postgres.Catalogs;
 
 namespace Redoubt.Migration.Logical;
 
@@ -33,7 +33,7 @@ internal sealed partial class SchemaMatch(ImportRun run)
         await Subscriber.PassPoliciesAsync(target, database.Slot, cancellation);
 
         // Before the dumps, so that a change after them shows.
-        var (here, there) = (await SchemaDigest.ReadAsync(source, cancellation), await SchemaDigest.ReadAsync(target, cancellation));
+        var (here, there) = (await CatalogDigest.ReadAsync(source, cancellation), await CatalogDigest.ReadAsync(target, cancellation));
         string digests = $"{here}{there}{run.Skips.Names.Count}";
         if (_refused.TryGetValue(database.Name, out var last) && last.Digests == digests)
         {

@@ -1,15 +1,17 @@
+using Redoubt.Postgres.Catalogs;
+
 namespace Redoubt.Migration.Servers;
 
 /// <summary>Which objects belong to the user, as conditions on <c>pg_class c</c> and <c>pg_namespace n</c>.</summary>
 public static class Scope
 {
     /// <summary>Holds what an import or export creates for itself, on either side.</summary>
-    public const string OwnSchema = "redoubt_import";
+    public const string OwnSchema = UserObjects.OwnSchema;
 
     /// <summary>The <c>LIKE</c> pattern of its publications, subscriptions and slots.</summary>
-    public const string OwnNames = @"'redoubt\_%'";
+    public const string OwnNames = UserObjects.OwnNames;
 
-    public const string UserSchema = $"n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', '{OwnSchema}')";
+    public const string UserSchema = UserObjects.UserSchema;
 
     /// <summary>The relation is one that <c>pg_dump</c> creates, not an extension, and it is not skipped.</summary>
     public const string UserRelation = $"""
@@ -21,7 +23,7 @@ public static class Scope
     public const string ReplicatedTable = $"c.relkind = 'r' AND c.relpersistence = 'p' AND {UserRelation}";
 
     /// <summary>What the conditions select from.</summary>
-    public const string Relations = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace";
+    public const string Relations = UserObjects.Relations;
 
     /// <summary>Lists the databases that move when none are named. Those of the hosting services admit no customer.</summary>
     public const string Databases = $"""
@@ -33,5 +35,5 @@ public static class Scope
         """;
 
     /// <summary>The user leaves the relation out.</summary>
-    internal const string Skipped = $"c.oid IN (SELECT unnest(string_to_array(current_setting('{Skips.Parameter}', true), ' ')::oid[]))";
+    internal const string Skipped = UserObjects.Skipped;
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Npgsql;
+using Redoubt.Postgres.Catalogs;
 
 namespace Redoubt.Migration.Servers;
 
@@ -10,7 +11,7 @@ namespace Redoubt.Migration.Servers;
 internal sealed class Skips(IReadOnlyList<string> names)
 {
     /// <summary>A session's parameter with the OIDs of the skipped relations, which <see cref="Scope"/> leaves out.</summary>
-    public const string Parameter = Scope.OwnSchema + ".skipped";
+    public const string Parameter = UserObjects.SkipParameter;
 
     private const string Containers = "SELECT tableoid, oid FROM pg_namespace UNION SELECT tableoid, oid FROM pg_extension";
 

@@ -1,5 +1,5 @@
 using Redoubt.Migration.Servers;
-using Redoubt.Migration.Verification;
+using Redoubt.Postgres.Catalogs;
 
 namespace Redoubt.Cluster.Tests.Imports;
 
@@ -67,17 +67,17 @@ public sealed class SchemaDigestTests
         await using var user = await source.OpenAsync(Everything.Database);
         await using var reader =
             await new Server("source", source.ConnectionString(SourceServer.Admin)).OpenAsync(Everything.Database, default);
-        var before = SchemaDigest.Parse((await SchemaDigest.ReadAsync(reader, default)).ToString());
+        var before = CatalogDigest.Parse((await CatalogDigest.ReadAsync(reader, default)).ToString());
         foreach (var (sql, change) in Harmless.Select(sql => (sql, "")).Concat(Changes))
         {
             await user.ExecuteAsync(sql, default);
-            var after = await SchemaDigest.ReadAsync(reader, default);
+            var after = await CatalogDigest.ReadAsync(reader, default);
             var changes = after.ChangesSince(before);
             Assert.True(change == "" ? changes.Count == 0 : changes.Contains(change), $"{sql}: {string.Join("; ", changes)}");
-            before = SchemaDigest.Parse(after.ToString());
+            before = CatalogDigest.Parse(after.ToString());
         }
 
         await user.ExecuteAsync("BEGIN; LOCK customers, glad, secrets", default);
-        Assert.Empty((await SchemaDigest.ReadAsync(reader, Wait.Token())).ChangesSince(before));
+        Assert.Empty((await CatalogDigest.ReadAsync(reader, Wait.Token())).ChangesSince(before));
     }
 }

@@ -1,9 +1,7 @@
-using Redoubt.Migration.Servers;
-
-namespace Redoubt.Migration.Verification;
+namespace Redoubt.Postgres.Catalogs;
 
 /// <summary>
-/// The statement behind <see cref="SchemaDigest"/>. It hashes catalog rows, because the functions that print definitions lock tables.
+/// The statement behind <see cref="CatalogDigest"/>. It hashes catalog rows, because the functions that print definitions lock tables.
 /// What VACUUM, ANALYZE, TRUNCATE, REINDEX and REFRESH change is left out, and so are temporary objects. Roles, owners,
 /// privileges and settings are carried over, so they do not count either.
 /// </summary>
@@ -31,7 +29,7 @@ internal static class DigestQuery
         UNION ALL SELECT conrelid, ROW(conname, contype, condeferrable, condeferred, convalidated, confrelid, confupdtype, confdeltype,
           conkey, confkey, conbin)::text FROM pg_constraint
         UNION ALL SELECT adrelid, ROW(adnum, adbin)::text FROM pg_attrdef
-        UNION ALL SELECT tgrelid, x::text FROM pg_trigger x WHERE NOT tgisinternal AND tgname <> '{Scope.OwnSchema}'
+        UNION ALL SELECT tgrelid, x::text FROM pg_trigger x WHERE NOT tgisinternal AND tgname <> '{UserObjects.OwnSchema}'
         UNION ALL SELECT ev_class, x::text FROM pg_rewrite x WHERE {Created}
         UNION ALL SELECT polrelid, x::text FROM pg_policy x
         UNION ALL SELECT inhrelid, x::text FROM pg_inherits x
@@ -42,7 +40,7 @@ internal static class DigestQuery
         """;
 
     private const string OtherParts = $"""
-        SELECT n.tableoid, n.oid, nspname::text FROM pg_namespace n WHERE {Scope.UserSchema}
+        SELECT n.tableoid, n.oid, nspname::text FROM pg_namespace n WHERE {UserObjects.UserSchema}
         UNION ALL SELECT x.tableoid, x.oid, {WithoutRights} FROM types x
         UNION ALL SELECT x.tableoid, x.oid, e::text FROM types x JOIN pg_enum e ON enumtypid = x.oid
         UNION ALL SELECT x.tableoid, x.oid, k::text FROM types x JOIN pg_constraint k ON contypid = x.oid
@@ -60,7 +58,7 @@ internal static class DigestQuery
         SELECT 'the comment on ' || pg_describe_object(classoid, objoid, objsubid), description
           FROM pg_description, pg_identify_object(classoid, objoid, 0) o
           WHERE objoid >= 16384 AND classoid <> 'pg_largeobject'::regclass AND o.type NOT IN ('publication', 'subscription')
-            AND coalesce(o.schema, o.name, '') !~ '^(pg_temp|{Scope.OwnSchema}$)'
+            AND coalesce(o.schema, o.name, '') !~ '^(pg_temp|{UserObjects.OwnSchema}$)'
         UNION ALL SELECT 'the security label on ' || pg_describe_object(classoid, objoid, objsubid), provider || ' ' || label
           FROM pg_seclabel WHERE classoid <> 'pg_largeobject'::regclass
         UNION ALL SELECT 'the database', oid::text FROM pg_database WHERE datname = current_database()
@@ -79,14 +77,14 @@ internal static class DigestQuery
 
     /// <summary>Selects the lines of a digest.</summary>
     public static string Text { get; } = $"""
-        WITH schemas AS (SELECT oid FROM pg_namespace n WHERE {Scope.UserSchema} OR nspname = 'pg_catalog'),
+        WITH schemas AS (SELECT oid FROM pg_namespace n WHERE {UserObjects.UserSchema} OR nspname = 'pg_catalog'),
         types AS (SELECT x.tableoid, x.* FROM pg_type x
           WHERE {Created} AND typrelid = 0 AND typarray <> 0 AND typnamespace IN (TABLE schemas)),
-        publications AS (SELECT x.tableoid, x.* FROM pg_publication x WHERE pubname NOT LIKE {Scope.OwnNames}),
+        publications AS (SELECT x.tableoid, x.* FROM pg_publication x WHERE pubname NOT LIKE {UserObjects.OwnNames}),
         parts (class, id, body) AS (
           SELECT c.tableoid, id, regexp_replace(body, {Places}, '', 'g')
-            FROM ({RelationParts}) p (id, body) JOIN ({Scope.Relations}) ON c.oid = id
-            WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f', 'c') AND {Scope.UserSchema} AND NOT {Scope.Skipped}
+            FROM ({RelationParts}) p (id, body) JOIN ({UserObjects.Relations}) ON c.oid = id
+            WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f', 'c') AND {UserObjects.UserSchema} AND NOT {UserObjects.Skipped}
           UNION ALL {OtherParts}
           {string.Concat(Catalogs.Select(WholeRows))}),
         objects (name, body, storage) AS (

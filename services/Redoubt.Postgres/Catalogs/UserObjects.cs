@@ -1,0 +1,22 @@
+namespace Redoubt.Postgres.Catalogs;
+
+/// <summary>Which objects belong to the user, as conditions on <c>pg_class c</c> and <c>pg_namespace n</c>.</summary>
+internal static class UserObjects
+{
+    /// <summary>Holds what an import or export creates for itself, on either side.</summary>
+    public const string OwnSchema = "redoubt_import";
+
+    /// <summary>The <c>LIKE</c> pattern of its publications, subscriptions and slots.</summary>
+    public const string OwnNames = @"'redoubt\_%'";
+
+    public const string UserSchema = $"n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', '{OwnSchema}')";
+
+    /// <summary>What the conditions select from.</summary>
+    public const string Relations = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace";
+
+    /// <summary>The session setting with the OIDs of the relations that an import leaves out.</summary>
+    public const string SkipParameter = OwnSchema + ".skipped";
+
+    /// <summary>The user leaves the relation out.</summary>
+    public const string Skipped = $"c.oid IN (SELECT unnest(string_to_array(current_setting('{SkipParameter}', true), ' ')::oid[]))";
+}
