@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Cli.Tests;
 
@@ -36,13 +37,13 @@ public sealed class ServerUriTests
             File.WriteAllText(Path.Combine(home.CreateSubdirectory(".postgresql").FullName, "root.crt"), "");
             Dictionary<string, string> variables =
                 new() { ["HOME"] = home.FullName, ["PGHOST"] = "no", ["PGUSER"] = "ann", ["PGSSLMODE"] = "require" };
-            var uri = ServerUri.Parse(UriArgument.Read("service=old port=2", variables.GetValueOrDefault));
+            var uri = ServerUri.Parse(ConninfoArgument.Read("service=old port=2", variables.GetValueOrDefault));
 
             Assert.Equal(("postgresql://ann@db:2/postgres", "s3cret"), (uri.ToString(), uri.Password));
             Assert.Equal(SslMode.VerifyCA, new NpgsqlConnectionStringBuilder(uri.ToConnectionString()).SslMode);
-            Assert.Throws<FormatException>(() => UriArgument.Read("service=absent", variables.GetValueOrDefault));
+            Assert.Throws<FormatException>(() => ConninfoArgument.Read("service=absent", variables.GetValueOrDefault));
             variables["PGSSLCRL"] = "revoked.pem";
-            var refusal = Assert.Throws<FormatException>(() => UriArgument.Read("service=old", variables.GetValueOrDefault));
+            var refusal = Assert.Throws<FormatException>(() => ConninfoArgument.Read("service=old", variables.GetValueOrDefault));
             Assert.Contains("PGSSLCRL", refusal.Message, StringComparison.Ordinal);
         }
         finally

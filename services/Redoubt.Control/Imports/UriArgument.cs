@@ -1,7 +1,5 @@
-using System.Globalization;
-using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.RegularExpressions;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Control.Imports;
 
@@ -11,85 +9,21 @@ public static partial class UriArgument
     /// <summary>Ends the help of an option that takes one.</summary>
     public const string Help = "as a URI or keyword=value, or - for standard input. PG* variables and psql's files count.";
 
-    /// <summary>
-    /// The connection string with all that psql would add. Its password is removed from this process's arguments, which every user of the
-    /// machine can read.
-    /// </summary>
-    /// <exception cref="FormatException">It is none, or cannot be honoured. The message quotes no value.</exception>
-    public static string Read(string argument) => Read(argument, Environment.GetEnvironmentVariable);
-
-    /// <summary>The same in another environment.</summary>
-    public static string Read(string argument, Func<string, string?> variable)
-    {
-        string text = (argument == "-" ? Console.In.ReadLine() ?? "" : argument).Trim();
-        var given = ConninfoSyntax.Read(text);
-        if (given.ContainsKey("password"))
-        {
-            Hide(text);
-        }
-
-        try
-        {
-            return new ConninfoDefaults(variable).Complete(given).ToText();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw ConninfoSyntax.Wrong($"needs a file that cannot be read: {e.Message.TrimEnd('.')}");
-        }
-    }
-
-    /// <summary>Removes libpq's variables, so that they reach neither a child process nor a connection to another server.</summary>
-    public static void ClearVariables()
-    {
-        foreach (string name in ConninfoParameter.All.Select(parameter => parameter.Variable).OfType<string>())
-        {
-            Environment.SetEnvironmentVariable(name, null);
-        }
-    }
-
     /// <summary>A message of an argument parser up to the first URI or password that it quotes.</summary>
     public static string Redact(string message) => Credentials().Replace(message, "$1$2…$1");
 
-    /// <summary>The password of the first line of libpq's password file that matches; null when none does.</summary>
-    public static string? PasswordIn(IEnumerable<string> lines, ServerUri uri)
-    {
-        string[] wanted = [uri.Host, uri.Port.ToString(CultureInfo.InvariantCulture), uri.Database, uri.User];
-        string? alias = uri.Host is "/var/run/postgresql" or "/tmp" ? "localhost" : null;
-        return lines.Select(line => PassFileLine().Match(line).Groups["field"].Captures.Select(field => field.Value).ToList())
-            .Where(fields => fields.Count == 5
-                && wanted.Zip(fields).Skip(fields[0] == alias ? 1 : 0).All(pair => pair.Second == "*" || Plain(pair.Second) == pair.First))
-            .Select(fields => Plain(fields[4])).FirstOrDefault();
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses ConninfoArgument.")]
+    public static string Read(string argument) => ConninfoArgument.Read(argument);
 
-        static string Plain(string field) => ConninfoSyntax.Unescape(field);
-    }
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses ConninfoArgument.")]
+    public static string Read(string argument, Func<string, string?> variable) => ConninfoArgument.Read(argument, variable);
 
-    /// <summary>Overwrites the text in the memory that ps shows: fields 48 and 49 in proc_pid_stat(5).</summary>
-    private static void Hide(string text)
-    {
-        if (!OperatingSystem.IsLinux() || File.ReadAllText("/proc/self/stat").Split(") ")[^1].Split(' ') is not { Length: > 46 } fields)
-        {
-            return;
-        }
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses ConninfoArgument.")]
+    public static void ClearVariables() => ConninfoArgument.ClearVariables();
 
-        nint start = nint.Parse(fields[45], CultureInfo.InvariantCulture), end = nint.Parse(fields[46], CultureInfo.InvariantCulture);
-        if (start == 0 || end <= start)
-        {
-            return;
-        }
-
-        byte[] arguments = new byte[end - start], secret = Encoding.UTF8.GetBytes(text);
-        Marshal.Copy(start, arguments, 0, arguments.Length);
-        for (int at; (at = arguments.AsSpan().IndexOf(secret)) >= 0;)
-        {
-            arguments.AsSpan(at, secret.Length).Fill((byte)'x');
-        }
-
-        Marshal.Copy(arguments, 0, start, arguments.Length);
-    }
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses ConninfoArgument.")]
+    public static string? PasswordIn(IEnumerable<string> lines, ServerUri uri) => ConninfoArgument.PasswordIn(lines, uri.Inner);
 
     [GeneratedRegex(@"('?)(postgres(?:ql)?://|password\s*=).*", RegexOptions.Singleline)]
     private static partial Regex Credentials();
-
-    [GeneratedRegex(@"^(?:(?<field>(?:\\.|[^:\\])*)(?::|\z)){5}")]
-    private static partial Regex PassFileLine();
 }

@@ -5,6 +5,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Kubectl.Verbs;
 
@@ -34,7 +35,7 @@ internal static class ImportOptions
         string? uri;
         try
         {
-            uri = invocation.Has(server) ? UriArgument.Read(invocation.Value(server) ?? "") : null;
+            uri = invocation.Has(server) ? ConninfoArgument.Read(invocation.Value(server) ?? "") : null;
         }
         catch (FormatException e)
         {

@@ -3,6 +3,7 @@ using Redoubt.Cli.Shell;
 using Redoubt.Control.Imports;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Cli.Tests.Imports;
 
@@ -45,7 +46,7 @@ public sealed class ImportUsageTests : IDisposable
     [InlineData(@"# db.test:5432:shop:u:no|*:*:*:u:a\:b\\c", @"a:b\c")]
     [InlineData("db.test:5433:*:*:no|db.test:5432:shop", null)]
     public void A_password_file_is_read_as_libpq_reads_it(string lines, string? expected) =>
-        Assert.Equal(expected, UriArgument.PasswordIn(lines.Split('|'), ServerUri.Parse("postgresql://u@db.test/shop")));
+        Assert.Equal(expected, ConninfoArgument.PasswordIn(lines.Split('|'), Conninfo.Parse("postgresql://u@db.test/shop")));
 
     [Fact]
     public void An_order_raises_the_wal_level_keeps_its_password_private_and_goes_with_the_cluster()

@@ -6,6 +6,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Imports;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Cli.Commands.Imports;
 
@@ -50,8 +51,8 @@ internal sealed class ImportOptions
     {
         try
         {
-            string uri = ServerUri.WithFullPaths(UriArgument.Read(parsed.GetValue(option)!));
-            UriArgument.ClearVariables();
+            string uri = ServerUri.WithFullPaths(ConninfoArgument.Read(parsed.GetValue(option)!));
+            ConninfoArgument.ClearVariables();
             return uri;
         }
         catch (FormatException e)

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Redoubt.Control.Imports;
+namespace Redoubt.Postgres.Libpq;
 
 /// <summary>A parameter of libpq 18 (PQconninfoOptions).</summary>
 /// <param name="Name">In a connection string.</param>

@@ -1,6 +1,6 @@
-using static Redoubt.Control.Imports.ConninfoSyntax;
+using static Redoubt.Postgres.Libpq.ConninfoSyntax;
 
-namespace Redoubt.Control.Imports;
+namespace Redoubt.Postgres.Libpq;
 
 /// <summary>What psql adds to a connection string on the user's machine. The servers that connect later have none of it.</summary>
 /// <param name="variable">Reads the environment.</param>
@@ -14,7 +14,7 @@ internal sealed class ConninfoDefaults(Func<string, string?> variable)
     private string Home => variable("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
 
     /// <summary>The string outranks its service, and that outranks the variables.</summary>
-    public ServerUri Complete(Dictionary<string, string> values)
+    public Conninfo Complete(Dictionary<string, string> values)
     {
         if ((values.GetValueOrDefault("service") ?? variable("PGSERVICE")) is [_, ..] service)
         {
@@ -32,8 +32,9 @@ internal sealed class ConninfoDefaults(Func<string, string?> variable)
             ?? (Path.Exists($"{DebianSockets}/.s.PGSQL.{values.GetValueOrDefault("port", "5432")}") ? DebianSockets : "/tmp"));
         AddTls(values);
         string passwords = values.Remove("passfile", out string? named) ? named : Path.Combine(Home, ".pgpass");
-        var uri = new ServerUri(values);
-        return uri.Password is null && File.Exists(passwords) && UriArgument.PasswordIn(File.ReadLines(passwords), uri) is { } password
+        var uri = new Conninfo(values);
+        return uri.Password is null && File.Exists(passwords)
+            && ConninfoArgument.PasswordIn(File.ReadLines(passwords), uri) is { } password
             ? uri.With("password", password) : uri;
     }
 

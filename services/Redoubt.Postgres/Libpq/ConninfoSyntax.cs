@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Redoubt.Control.Imports;
+namespace Redoubt.Postgres.Libpq;
 
 /// <summary>Reads both forms of a libpq connection string (interfaces/libpq/fe-connect.c).</summary>
 internal static partial class ConninfoSyntax
