@@ -4,6 +4,7 @@ using System.Text;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
+using Redoubt.Postgres;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -300,7 +301,7 @@ public sealed class ServerFiles
         settings.Warn([.. Parameters.Warnings(settings.InForce, _options), .. LogOnDisk.Warnings(settings.InForce, disk), .. raised.Select(p => p.Warning), .. ofCopy.Select(p => p.Warning)]);
         (string, string)[] forClients =
             [("port", _options.Port.ToString(CultureInfo.InvariantCulture)), ("listen_addresses", _options.ListenAddresses), .. settings.Tls.Write(directory)];
-        _walCompression ??= WalCompression.OrOff(WalCompression.Default, _options.PgBin);
+        _walCompression ??= WalCompressors.OrOff(WalCompression.Default, _options.PgBin);
         (string, string)[] agent =
         [
             .. settings.InForce.ContainsKey(WalCompression.Parameter) ? [] : new[] { (WalCompression.Parameter, _walCompression) },

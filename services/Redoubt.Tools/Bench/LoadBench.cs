@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
+using Redoubt.Postgres;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench;
@@ -36,7 +37,7 @@ internal static class LoadBench
     {
         int mib = options.MiB[0];
         string bin = await PostgresBinaries.EnsureAsync(options.Postgres, cancellation: cancellation);
-        if (compression is not null && WalCompression.OrOff(compression, bin) != compression)
+        if (compression is not null && WalCompressors.OrOff(compression, bin) != compression)
         {
             throw new CliException($"The PostgreSQL in {bin} is built without {compression}; use off or pglz.", CliException.WrongUsage);
         }
@@ -84,8 +85,8 @@ internal static class LoadBench
         report.Notes.Add("MB/s refer to COPY's input (10^6 bytes), also for CREATE INDEX and for the rows that UPDATE changes. "
             + "COPY includes its commit. Peak memory is the largest resident size (VmHWM) since the process started. "
             + $"Idle memory is the largest resident size (VmRSS) {IdleFor.TotalSeconds:0} s after the last step, with PostgreSQL running.");
-        report.Notes.Add($"wal_compression is {WalCompression.OrOff(WalCompression.Default, bin)} on Redoubt, "
-            + $"and {WalCompression.OrOff(WalCompression.Lz4, bin)} on stock.");
+        report.Notes.Add($"wal_compression is {WalCompressors.OrOff(WalCompression.Default, bin)} on Redoubt, "
+            + $"and {WalCompressors.OrOff(WalCompression.Lz4, bin)} on stock.");
         return report;
     }
 

@@ -5,6 +5,7 @@ using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Local.Zones;
+using Redoubt.Postgres;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 using Redoubt.Tools.Bench.Usage;
@@ -43,7 +44,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         };
 
         // As a good operator would: it shrinks the full-page images that every standby receives.
-        _settings.TryAdd(WalCompression.Parameter, WalCompression.OrOff(WalCompression.Lz4, bin));
+        _settings.TryAdd(WalCompression.Parameter, WalCompressors.OrOff(WalCompression.Lz4, bin));
         Primary = NewServer(bin, "p");
     }
 

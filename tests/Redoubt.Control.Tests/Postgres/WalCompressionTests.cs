@@ -1,4 +1,4 @@
-using Redoubt.Control.Postgres;
+using Redoubt.Postgres;
 
 namespace Redoubt.Control.Tests.Postgres;
 
@@ -14,17 +14,17 @@ public sealed class WalCompressionTests : IDisposable
     public void A_build_has_the_methods_whose_functions_it_names(int offset)
     {
         File.WriteAllBytes(Path.Combine(_bin, "postgres"), [.. new byte[offset], .. "\0LZ4_compress_default\0"u8]);
-        Assert.Equal("lz4", WalCompression.OrOff("lz4", _bin));
-        Assert.Equal("off", WalCompression.OrOff("zstd", _bin));
+        Assert.Equal("lz4", WalCompressors.OrOff("lz4", _bin));
+        Assert.Equal("off", WalCompressors.OrOff("zstd", _bin));
     }
 
     [Fact]
     public void A_build_without_lz4_and_an_unreadable_one_get_no_compression_instead()
     {
-        Assert.Equal("off", WalCompression.OrOff("lz4", _bin));
+        Assert.Equal("off", WalCompressors.OrOff("lz4", _bin));
         File.WriteAllText(Path.Combine(_bin, "postgres"), "\0compression method lz4 not supported\0LZ4 is not supported by this build\0");
-        Assert.Equal("off", WalCompression.OrOff("lz4", _bin));
-        Assert.Equal("pglz", WalCompression.OrOff("pglz", _bin));
+        Assert.Equal("off", WalCompressors.OrOff("lz4", _bin));
+        Assert.Equal("pglz", WalCompressors.OrOff("pglz", _bin));
     }
 
     public void Dispose() => Directory.Delete(_bin, recursive: true);
