@@ -15,6 +15,9 @@ public static partial class SharedMemory
         return address != -1 && Unmap(address, (nint)bytes) == 0;
     }
 
+    /// <summary>The folder of POSIX shared memory, or <c>/tmp</c> on a system without one.</summary>
+    public static string FolderOrTemp() => Directory.Exists("/dev/shm") ? "/dev/shm" : "/tmp";
+
     [LibraryImport("libc", EntryPoint = "mmap", SetLastError = true)]
     private static partial nint Map(nint address, nint length, int protection, int flags, int file, long offset);
 

@@ -57,7 +57,8 @@ internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : 
             if (_listens)
             {
                 DeleteOfPostgres();
-                if (_folder != options.DataDir && options.ReaderSocket == ReaderSocketPath.For(options.DataDir))
+                if (_folder != options.DataDir
+                    && options.ReaderSocket == ReaderSocketPath.For(options.DataDir, SharedMemory.FolderOrTemp()))
                 {
                     Directory.Delete(_folder, recursive: true);
                 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Redoubt.Processes;
 
 namespace Redoubt.Control.Streams;
 
@@ -10,7 +11,6 @@ public static class ReaderSocketPath
     public const string Rule = "it must be an absolute path of at most 100 bytes, in a folder of at most 76 bytes without , : or \"";
 
     private const string Name = "reader.sock";
-    private const string SharedMemory = "/dev/shm";
 
     /// <summary>Whether a reader can listen there.</summary>
     public static bool IsValid(string path) =>
@@ -18,11 +18,15 @@ public static class ReaderSocketPath
         && Path.GetDirectoryName(path) is { } folder && Encoding.UTF8.GetByteCount(folder) <= 76 && folder.AsSpan().IndexOfAny(",:\"") < 0;
 
     /// <summary>A valid path for the reader with this data folder: in that folder if possible, otherwise in shared memory.</summary>
-    public static string For(string dataDir)
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses the overload that takes the other folder.")]
+    public static string For(string dataDir) => For(dataDir, SharedMemory.FolderOrTemp());
+
+    /// <summary>A valid path in the data folder if possible, otherwise below <paramref name="shortFolder"/>.</summary>
+    public static string For(string dataDir, string shortFolder)
     {
         dataDir = Path.GetFullPath(dataDir);
         string inside = Path.Combine(dataDir, Name);
         string own = "redoubt_reader-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(dataDir)))[..16];
-        return IsValid(inside) ? inside : Path.Combine(Directory.Exists(SharedMemory) ? SharedMemory : "/tmp", own, Name);
+        return IsValid(inside) ? inside : Path.Combine(shortFolder, own, Name);
     }
 }

@@ -6,6 +6,7 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Streams;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Streams;
 
@@ -53,7 +54,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
 
     private string ReaderFolder => Path.Combine(_host.Folder.Of(Name), ReaderRole);
 
-    private string ReaderSocket => ReaderSocketPath.For(ReaderFolder);
+    private string ReaderSocket => ReaderSocketPath.For(ReaderFolder, SharedMemory.FolderOrTemp());
 
     public async Task StartAsync()
     {

@@ -26,7 +26,7 @@ internal sealed class ReaderProcess : IAsyncDisposable
     {
         var primary = cluster.Supervisor.Definitions.First(d => d.Role == ProcessRoles.Primary);
         _definition = ClusterDefinition.Replica(new ReplicaSpec(name), 5432, ClusterSpec.Load(cluster.Paths.Spec)!, cluster.Paths, primary);
-        SocketPath = ReaderSocketPath.For(_definition.DataDir);
+        SocketPath = ReaderSocketPath.For(_definition.DataDir, SharedMemory.FolderOrTemp());
         _start = new ProcessStartInfo(_definition.Program) { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var (variable, value) in _definition.Environment.Append(new(Variables.ReaderSocket, SocketPath)))
         {
