@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Redoubt.CommandLine;
 using Redoubt.Control.Load;
-using Redoubt.Control.Load.Drawing;
 using Redoubt.Local;
 using Redoubt.Local.Load;
 
@@ -31,7 +30,7 @@ internal static class LoadCommand
             var paths = ClusterOptions.Paths(parsed, name, dir);
             query = query with { Volume = await LocalLoad.VolumeAsync(paths, arguments.Branch, cancellation) };
             string cluster = paths.TryLoad()?.Name ?? parsed.GetValue(name)!;
-            await LoadPage.PrintAsync(arguments, query, cluster, asked => LocalLoad.ReadAsync(paths, asked, cancellation));
+            await LoadOutput.PrintAsync(arguments, query, cluster, asked => LocalLoad.ReadAsync(paths, asked, cancellation));
             return 0;
         });
         return command;

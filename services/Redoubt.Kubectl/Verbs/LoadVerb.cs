@@ -2,7 +2,6 @@ using System.CommandLine;
 using k8s.Models;
 using Redoubt.CommandLine;
 using Redoubt.Control.Load;
-using Redoubt.Control.Load.Drawing;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
 
@@ -41,7 +40,7 @@ internal sealed class LoadVerb : Verb
         name ??= arguments.Branch is { } branch ? (await api.BranchAsync(branch)).Spec.Cluster : null;
         var cluster = await invocation.ClusterAsync(name, "Which cluster?");
         var load = new PodLoad(api, invocation.Kubectl);
-        await LoadPage.PrintAsync(
+        await LoadOutput.PrintAsync(
             arguments, query, cluster.Name(), asked => load.ReadAsync(cluster, arguments.Branch, asked, invocation.Deadline));
         return 0;
     }

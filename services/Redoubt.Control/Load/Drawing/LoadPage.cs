@@ -24,13 +24,18 @@ public sealed class LoadPage
     /// <param name="query">What they ask for.</param>
     /// <param name="cluster">The cluster's name.</param>
     /// <param name="read">The platform's reader.</param>
-    public static async Task PrintAsync(LoadArguments arguments, LoadQuery query, string cluster, Func<LoadQuery, Task<LoadReport>> read)
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses LoadOutput.PrintAsync.")]
+    public static async Task PrintAsync(LoadArguments arguments, LoadQuery query, string cluster, Func<LoadQuery, Task<LoadReport>> read) =>
+        await Console.Out.WriteAsync(await RenderAsync(arguments, query, cluster, Screen.OfConsole(), read));
+
+    /// <summary>Asks for as many points as fit the screen, and returns the command's output.</summary>
+    internal static async Task<string> RenderAsync(
+        LoadArguments arguments, LoadQuery query, string cluster, Screen screen, Func<LoadQuery, Task<LoadReport>> read)
     {
-        var screen = Screen.OfConsole();
         var report = await read(arguments.IsJson ? query : query with { Points = screen.Points });
         string subject = (arguments.Instance is { } instance ? $"{instance} in " : "")
             + (arguments.Branch is { } branch ? $"branch {branch}" : cluster);
-        await Console.Out.WriteAsync(arguments.IsJson ? Json(report) : Draw(report, subject, screen));
+        return arguments.IsJson ? Json(report) : Draw(report, subject, screen);
     }
 
     /// <summary>The report as lines of text.</summary>

@@ -15,10 +15,21 @@ public sealed record Screen(int? Width, bool HasColor)
     public int Points => Math.Clamp(Width ?? ChartInPipe, Narrowest, WidestChart) - LoadChart.Margin - 1;
 
     /// <summary>Standard output. <c>NO_COLOR</c> and <c>TERM=dumb</c> turn colors off.</summary>
-    public static Screen OfConsole() => Console.IsOutputRedirected ? new(null, HasColor: false) : new(
-        Console.WindowWidth is > 0 and var width ? width : 80,
-        string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"))
-        && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb"));
+    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses LoadOutput.")]
+    public static Screen OfConsole() => Of(Console.IsOutputRedirected ? null : Console.WindowWidth, Environment.GetEnvironmentVariable);
+
+    /// <param name="columns">What the terminal reports, which is 0 if it does not know; null without a terminal.</param>
+    /// <param name="variable">Reads the environment.</param>
+    internal static Screen Of(int? columns, Func<string, string?> variable)
+    {
+        if (columns is null)
+        {
+            return new(null, HasColor: false);
+        }
+
+        bool hasColor = string.IsNullOrEmpty(variable("NO_COLOR")) && variable("TERM") is not (null or "" or "dumb");
+        return new(columns > 0 ? columns : 80, hasColor);
+    }
 
     /// <summary>A user's text on one line, without anything that a terminal would obey, cut where the line ends.</summary>
     /// <param name="text">The text.</param>
