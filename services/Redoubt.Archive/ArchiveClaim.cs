@@ -11,7 +11,7 @@ namespace Redoubt.Archive;
 /// <param name="Epoch">Of the newest truncation that its writer knew.</param>
 /// <param name="Token">Random.</param>
 /// <param name="From">Volume LSN at which the group's archive ended then.</param>
-public sealed record ArchiveClaim(int Group, ulong Sequence, ulong Epoch, ulong Token, ulong From)
+internal sealed record ArchiveClaim(int Group, ulong Sequence, ulong Epoch, ulong Token, ulong From)
 {
     /// <summary>The object's name.</summary>
     public string Name => string.Create(CultureInfo.InvariantCulture, $"{Folder(Group)}{Sequence:x16}-{Epoch:x16}-{Token:x16}-{From:x16}");

@@ -9,7 +9,7 @@ namespace Redoubt.Archive;
 /// <remarks>A pack's LSN does not show where it came from: a base backup that finds no newer page for it gives it its own.</remarks>
 /// <param name="archive">Of the volume.</param>
 /// <param name="audit">Has the listings.</param>
-public sealed class ArchiveTrust(VolumeArchive archive, ArchiveAudit audit)
+internal sealed class ArchiveTrust(VolumeArchive archive, ArchiveAudit audit)
 {
     private readonly Dictionary<int, ulong?> _unbrokenTo = [];
 

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Redoubt.Processes;
 
 /// <summary>The CPU time of a process and its children, living or ended, from <c>/proc/PID/stat</c> (proc_pid_stat(5)).</summary>
-public static class FamilyCpuTime
+internal static class FamilyCpuTime
 {
     /// <summary>USER_HZ is 100 on x86-64 and arm64.</summary>
     private const int MsPerTick = 10;

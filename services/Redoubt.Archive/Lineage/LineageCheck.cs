@@ -5,7 +5,7 @@ namespace Redoubt.Archive.Lineage;
 /// <summary>Checks the archives of a volume's earlier volumes, from which the times before it are restored.</summary>
 /// <param name="catalog">The store, listed.</param>
 /// <param name="progress">As for <see cref="ArchiveCheck"/>, of one volume after the other.</param>
-public sealed class LineageCheck(ArchiveCatalog catalog, Action<long, long> progress)
+internal sealed class LineageCheck(ArchiveCatalog catalog, Action<long, long> progress)
 {
     private readonly Dictionary<string, ArchiveCheck.Report?> _reports = [];
     private readonly List<string> _problems = [];

@@ -6,7 +6,7 @@ namespace Redoubt.Archive.Stores;
 /// <param name="Account">Name of the storage account.</param>
 /// <param name="Container">It must exist.</param>
 /// <param name="Prefix">Before all names; empty, or ends in <c>/</c>.</param>
-public sealed partial record AzureLocation(string Account, string Container, string Prefix)
+internal sealed partial record AzureLocation(string Account, string Container, string Prefix)
 {
     /// <summary>Anything longer before a <c>=</c> may be a key in Base64.</summary>
     private const int LongestName = 24;

@@ -9,7 +9,7 @@ using Azure.Storage.Blobs.Specialized;
 namespace Redoubt.Archive.Stores;
 
 /// <summary>A container of Azure Blob Storage, or what is below a prefix of one. An object is a block blob.</summary>
-public sealed class AzureStore(AzureLocation location) : IObjectStore
+internal sealed class AzureStore(AzureLocation location) : IObjectStore
 {
     /// <summary>As S3's. Azure's default is 5,000, and many listings are left after their first names.</summary>
     private const int NamesPerPage = 1000;

@@ -5,7 +5,7 @@ namespace Redoubt.Archive.Targets;
 
 /// <summary>Reads what a step that cannot be taken back will need of an archive (docs/decisions/0232).</summary>
 /// <param name="archive">Of the volume.</param>
-public sealed class TargetProof(VolumeArchive archive)
+internal sealed class TargetProof(VolumeArchive archive)
 {
     private const int UsualPartBytes = 2 << 20;
 

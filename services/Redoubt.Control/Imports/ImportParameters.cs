@@ -4,7 +4,7 @@ using Redoubt.Control.Postgres;
 namespace Redoubt.Control.Imports;
 
 /// <summary>The limits that a cluster raises during a logical import or export, which takes one of each for every database.</summary>
-public static class ImportParameters
+internal static class ImportParameters
 {
     /// <summary>How many it makes room for, beside PostgreSQL's defaults.</summary>
     public const int Databases = 64;

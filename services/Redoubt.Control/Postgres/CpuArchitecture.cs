@@ -4,7 +4,7 @@ namespace Redoubt.Control.Postgres;
 /// CPU architectures, named as in the node label <c>kubernetes.io/arch</c>. C's <c>char</c> is signed on one and unsigned on the other, and
 /// before PostgreSQL 18 that decides the order within a trigram index (docs/decisions/0254).
 /// </summary>
-public static class CpuArchitecture
+internal static class CpuArchitecture
 {
     /// <summary>x86-64, where <c>char</c> is signed.</summary>
     public const string Amd64 = "amd64";

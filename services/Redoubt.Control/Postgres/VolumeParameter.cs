@@ -1,7 +1,7 @@
 namespace Redoubt.Control.Postgres;
 
 /// <summary>The parameter in which a compute has the id of its volume, so that a script can tell where it runs.</summary>
-public static class VolumeParameter
+internal static class VolumeParameter
 {
     /// <summary>For <c>current_setting</c>.</summary>
     public const string Name = "redoubt.volume";

@@ -1,7 +1,7 @@
 namespace Redoubt.Control.Resources;
 
 /// <summary>The annotation in which the operator records the data that an object stands for. Backups keep it, unlike the status.</summary>
-public static class RecordAnnotation
+internal static class RecordAnnotation
 {
     public const string Key = "redoubt.dev/record";
 

@@ -1,7 +1,7 @@
 namespace Redoubt.Control.Status;
 
 /// <summary>The things in storage that hold data (docs/decisions/0227).</summary>
-public static class HoldingKinds
+internal static class HoldingKinds
 {
     /// <summary>The present state of a volume.</summary>
     public const string Volume = "volume";

@@ -1,7 +1,7 @@
 namespace Redoubt.Control.Status;
 
 /// <summary>The values of <c>survives</c> in a status: the largest loss after which commits go on and all data can be read.</summary>
-public static class Losses
+internal static class Losses
 {
     /// <summary>Any one zone.</summary>
     public const string Zone = "Zone";

@@ -1,7 +1,7 @@
 namespace Redoubt.Control.Values;
 
 /// <summary>Time as PostgreSQL counts it: microseconds since 2000, in UTC.</summary>
-public static class PostgresClock
+internal static class PostgresClock
 {
     private static readonly DateTimeOffset Epoch = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 

@@ -4,7 +4,7 @@ namespace Redoubt.Load.Samples;
 /// <param name="Commits"><c>xact_commit</c>.</param>
 /// <param name="Hits"><c>blks_hit</c>.</param>
 /// <param name="Reads"><c>blks_read</c>.</param>
-public readonly record struct DatabaseCounts(long Commits, long Hits, long Reads)
+internal readonly record struct DatabaseCounts(long Commits, long Hits, long Reads)
 {
     /// <summary>Adds each counter.</summary>
     public static DatabaseCounts operator +(DatabaseCounts a, DatabaseCounts b) =>

@@ -29,7 +29,7 @@ public sealed record Minute(Run Run, long Number)
     public IReadOnlyList<LockWait> LockWaits { get; init; } = [];
 
     /// <summary>The counters, in the order of time. Each belongs to a sample, so it needs no part in <see cref="Progress"/>.</summary>
-    public IReadOnlyList<Reading> Readings { get; init; } = [];
+    internal IReadOnlyList<Reading> Readings { get; init; } = [];
 
     /// <summary>Of two versions, the one with the larger number has all that the other has.</summary>
     /// <remarks>After a wake a sample counts twice, so that it outweighs the end that it takes back.</remarks>

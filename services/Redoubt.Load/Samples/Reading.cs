@@ -5,7 +5,7 @@ namespace Redoubt.Load.Samples;
 /// <param name="Milliseconds">Since the reading before; 0 without one.</param>
 /// <param name="Connections">Client backends at that time.</param>
 /// <param name="ConnectionLimit"><c>max_connections</c> without the reserved ones.</param>
-public sealed record Reading(int Second, long Milliseconds, int Connections, int ConnectionLimit)
+internal sealed record Reading(int Second, long Milliseconds, int Connections, int ConnectionLimit)
 {
     /// <summary>One is taken in the last second of each such period. PostgreSQL may report a session's counts that late.</summary>
     public const int PeriodSeconds = 10;

@@ -7,7 +7,7 @@ namespace Redoubt.Load.Samples;
 /// <param name="Microseconds"><c>total_exec_time</c>.</param>
 /// <param name="Rows"><c>rows</c>.</param>
 /// <param name="IsPartial">There may have been more calls.</param>
-public readonly record struct StatementCounts(
+internal readonly record struct StatementCounts(
     string Database, long QueryId, long Calls, long Microseconds, long Rows, bool IsPartial = false)
 {
     /// <summary>With the counts of more calls.</summary>

@@ -1,7 +1,7 @@
 namespace Redoubt.Load.Samples;
 
 /// <summary>What a <see cref="Reading"/> has of <c>pg_stat_statements</c>, the least first. The values are stored.</summary>
-public enum StatementCoverage
+internal enum StatementCoverage
 {
     /// <summary>The library is not in <c>shared_preload_libraries</c>.</summary>
     NotLoaded = 0,

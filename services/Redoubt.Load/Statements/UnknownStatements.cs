@@ -1,7 +1,7 @@
 namespace Redoubt.Load.Statements;
 
 /// <summary>What is stored for a session whose statement cannot be shown.</summary>
-public static class UnknownStatements
+internal static class UnknownStatements
 {
     /// <summary>It has <c>track_activities</c> off.</summary>
     public const string Untracked = "(not tracked)";

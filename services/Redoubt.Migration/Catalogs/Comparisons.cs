@@ -6,7 +6,7 @@ namespace Redoubt.Migration.Catalogs;
 /// The comparison operators that stored expressions use. <c>JOIN USING</c>, <c>IS DISTINCT FROM</c>, <c>NULLIF</c>, <c>CASE x WHEN</c> and
 /// row comparisons cannot name an operator's schema, so a restore can take a built-in one for an extension's, without an error.
 /// </summary>
-public static class Comparisons
+internal static class Comparisons
 {
     /// <summary>Whether a database has any operator that could be mistaken.</summary>
     public const string Exist = $"SELECT EXISTS (SELECT FROM pg_operator WHERE oid >= 16384 AND {IsComparison})";

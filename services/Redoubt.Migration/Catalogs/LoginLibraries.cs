@@ -5,7 +5,7 @@ using Redoubt.Postgres;
 namespace Redoubt.Migration.Catalogs;
 
 /// <summary>The libraries that roles and databases preload. PostgreSQL stores any name, and then refuses the logins.</summary>
-public static class LoginLibraries
+internal static class LoginLibraries
 {
     private const string Settings = """
         SELECT setting, concat_ws(' in ', CASE setrole WHEN 0 THEN 'all roles' ELSE 'role ' || setrole::regrole END, 'database ' || datname)

@@ -8,7 +8,7 @@ namespace Redoubt.Migration.Catalogs;
 /// Finds what another major version would misread in one database, because it folds case, classifies characters or stems differently.
 /// docs/internals/major-upgrade.md lists the changes.
 /// </summary>
-public sealed partial class TextChanges
+internal sealed partial class TextChanges
 {
     private const string DefaultCollation = "100";
 

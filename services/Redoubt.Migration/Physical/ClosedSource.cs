@@ -10,7 +10,7 @@ namespace Redoubt.Migration.Physical;
 /// The source after a physical cutover. Its databases admit clients again, behind a <see cref="Fence"/>, because libpq tries no other host
 /// after a refused login. All state is in a setting of each database: <c>NAME closed LIMIT</c>, then <c>NAME watched ROWS FILES</c>.
 /// </summary>
-public static class ClosedSource
+internal static class ClosedSource
 {
     internal const string State = Scope.OwnSchema + ".fence";
 
