@@ -9,7 +9,7 @@ for program in buildah mmdebstrap micromamba curl openssl ss; do command -v "$pr
 unshare --map-root-user --mount mount -t binfmt_misc none /proc/sys/fs/binfmt_misc 2>/dev/null ||
   unfit "a user namespace with a binfmt_misc of its own: run them on Linux 6.7 or later"
 
-# The same lock and marks as tests/Shared/CondaForge.cs.
+# The same lock and marks as tests/Fixtures/CondaForge.cs.
 mkdir -p "$cache"
 exec 9<"$cache"
 flock 9

@@ -14,7 +14,7 @@ unshare --mount --pid --net --fork true 2>/dev/null || unfit "may not make names
 # Without it a pod gets no answer from a Service whose pod is on the same node. Loading it changes how the machine's own bridges filter.
 [ -d /proc/sys/net/bridge ] || unfit "needs the kernel module br_netfilter: run modprobe br_netfilter"
 
-# The same lock and marks as tests/Shared/CondaForge.cs, with which the environments are shared.
+# The same lock and marks as tests/Fixtures/CondaForge.cs, with which the environments are shared.
 mkdir -p "$cache"
 exec 9<"$cache"
 flock 9

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using k8s.Models;
 using Npgsql;
-using Redoubt.Cluster.Tests.Gateway;
 
 namespace Redoubt.EndToEnd.Gateways;
 

@@ -1,6 +1,3 @@
-using Redoubt.Cluster.Tests;
-using Redoubt.Cluster.Tests.Streams;
-
 namespace Redoubt.Streaming.Tests.Engine;
 
 /// <summary>A cluster of one copy and a reader, which the tests of the engine use in turn. The first that needs it starts it.</summary>

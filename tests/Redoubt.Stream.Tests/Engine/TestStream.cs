@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Npgsql;
-using Redoubt.Cluster.Tests;
-using Redoubt.Cluster.Tests.Streams;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Sinks;
 using Redoubt.Streaming.Tests.Sinks;

@@ -1,9 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Redoubt.Shared;
 using Xunit.v3;
-
-[assembly: AssemblyFixture(typeof(CostRecorder))]
 
 namespace Redoubt.Shared;
 

@@ -1,8 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Redoubt.Shared;
-
-[assembly: AssemblyFixture(typeof(SharedFolders))]
 
 namespace Redoubt.Shared;
 

@@ -7,7 +7,7 @@ using Redoubt.Local.Supervision;
 using Redoubt.Local.Verify;
 using Redoubt.Tools.Bench;
 
-namespace Redoubt.Cluster.Tests;
+namespace Redoubt.Shared;
 
 /// <summary>A local cluster, the same processes as <c>./redoubt up</c>, in a folder of its own that goes with it.</summary>
 internal sealed class TestCluster : IAsyncDisposable

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Redoubt.Cluster.Tests;
+namespace Redoubt.Shared;
 
 /// <summary>The PostgreSQL major version of the tests that do not name one.</summary>
 internal static class TestMajor

@@ -1,7 +1,7 @@
 using Npgsql;
 using Redoubt.Control.Streams;
 
-namespace Redoubt.Cluster.Tests.Streams;
+namespace Redoubt.Shared;
 
 /// <summary>A reader's answer, with the connection that keeps its PostgreSQL alive.</summary>
 internal sealed class ReaderReply(ReaderAnswer answer, StreamReader connection) : IDisposable

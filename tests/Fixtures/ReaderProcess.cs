@@ -11,7 +11,7 @@ using Redoubt.Local.Clusters;
 using Redoubt.Processes;
 using Redoubt.Tools.Bench;
 
-namespace Redoubt.Cluster.Tests.Streams;
+namespace Redoubt.Shared;
 
 /// <summary>A change stream's reader beside a <see cref="TestCluster"/>, without a stream: the test gives the orders.</summary>
 internal sealed class ReaderProcess : IAsyncDisposable

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Npgsql;
 
-namespace Redoubt.Cluster.Tests.Gateway;
+namespace Redoubt.Shared;
 
 /// <summary>
 /// An application that logs in once, with SCRAM over TLS, and never retries. It depends on its session: on a role, a setting, prepared
