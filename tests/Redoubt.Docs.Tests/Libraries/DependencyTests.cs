@@ -1,0 +1,93 @@
+using System.Text.RegularExpressions;
+using Mono.Cecil;
+
+namespace Redoubt.Docs.Tests.Libraries;
+
+/// <summary>Libraries use only what the architecture page allows them.</summary>
+public sealed partial class DependencyTests : IDisposable
+{
+    /// <summary>The one front that is not obsolete. It checks whether a connection string's TLS files exist.</summary>
+    private const string ServerUri = "Redoubt.Control.Imports.ServerUri";
+
+    private readonly CompiledLibraries _libraries = new();
+
+    [Fact]
+    public void Control_does_no_IO_outside_its_released_fronts()
+    {
+        // Lambdas and state machines are reached from the methods that they were written in.
+        var methods = _libraries.Read("Redoubt.Control").GetTypes().Where(type => !type.FullName.Contains('<'))
+            .SelectMany(type => type.Methods).Where(method => !method.Name.Contains('<') && !IsObsolete(method));
+
+        var found = IoReachedFrom(methods);
+
+        Assert.True(found.Count == 0, $"Control must leave this I/O to its callers:\n{string.Join('\n', found)}");
+    }
+
+    [Theory]
+    [InlineData("Load.Drawing.LoadPage", "PrintAsync", "System.Console::get_Out")]
+    [InlineData("Imports.UriArgument", "Read", "System.IO.File::ReadLines")]
+    public void IO_is_found_behind_an_await_and_in_another_library(string type, string front, string call)
+    {
+        var methods = _libraries.Read("Redoubt.Control").GetType($"Redoubt.Control.{type}").Methods.Where(method => method.Name == front);
+
+        Assert.Contains(IoReachedFrom(methods), found => found.EndsWith(call, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("Redoubt.History", "Redoubt.Migration")]
+    [InlineData("Redoubt.Postgres", "Redoubt.")]
+    public void A_library_references_nothing_beside_or_above_it(string library, string forbidden) => Assert.DoesNotContain(
+        _libraries.Read(library).AssemblyReferences, reference => reference.Name.StartsWith(forbidden, StringComparison.Ordinal));
+
+    public void Dispose() => _libraries.Dispose();
+
+    private static bool IsObsolete(MethodDefinition method) =>
+        method.CustomAttributes.Any(attribute => attribute.AttributeType.Name == nameof(ObsoleteAttribute));
+
+    /// <summary>Follows calls through the product's libraries, but not from an interface to its implementations.</summary>
+    private static List<string> IoReachedFrom(IEnumerable<MethodDefinition> roots)
+    {
+        List<string> found = [];
+        HashSet<MethodDefinition> seen = [];
+        var pending = new Stack<MethodDefinition>(roots);
+        while (pending.TryPop(out var method))
+        {
+            if (method.DeclaringType.FullName == ServerUri || !seen.Add(method))
+            {
+                continue;
+            }
+
+            foreach (var callee in CalleesOf(method))
+            {
+                string name = $"{callee.DeclaringType.FullName}::{callee.Name}";
+                var own = name.StartsWith("Redoubt.", StringComparison.Ordinal) ? callee.Resolve() : null;
+                if (Io().IsMatch(name) || own is { IsPInvokeImpl: true })
+                {
+                    found.Add($"{method.DeclaringType}::{method.Name} calls {name}");
+                }
+                else if (own is not null)
+                {
+                    pending.Push(own);
+                }
+            }
+        }
+
+        return found;
+    }
+
+    private static IEnumerable<MethodReference> CalleesOf(MethodDefinition method)
+    {
+        var stateMachine = method.CustomAttributes
+            .Where(attribute => attribute.AttributeType.Name.EndsWith("StateMachineAttribute", StringComparison.Ordinal))
+            .SelectMany(attribute => ((TypeReference)attribute.ConstructorArguments[0].Value).Resolve().Methods);
+        return method.HasBody ? method.Body.Instructions.Select(step => step.Operand).OfType<MethodReference>().Concat(stateMachine) : [];
+    }
+
+    [GeneratedRegex("""
+        ^(System\.IO\.(File|Directory|Drive|RandomAccess|Stream(Reader|Writer)|Pipes|MemoryMapped|Path::(Exists|GetTemp))
+        | System\.(Console|Diagnostics\.Process|Net\.(Dns|Http|Sockets))
+        | System\.Environment::(?!get_CurrentManagedThreadId|get_NewLine)
+        | Npgsql\. | Grpc\. | k8s\.I?Kubernetes::)
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Io();
+}
