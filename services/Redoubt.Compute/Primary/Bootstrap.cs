@@ -219,7 +219,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
     private LogBeforeBootstrap OpenEarlierLog(ControlState control, Lsn first, Lsn end)
     {
         var earlier = new LogBeforeBootstrap(volume.StoredLog(), control, first, end, _directory, run.Logger);
-        run.Teardown.AddAwaited(TeardownStep.EarlierLog, earlier.DisposeAsync);
+        run.Teardown.OwnAwaited(TeardownStep.EarlierLog, earlier);
         return earlier;
     }
 

@@ -22,12 +22,12 @@ internal sealed class ClientService
         var feedback = new StandbyFeedback(files.ServerSocket, () => _login.Role);
         Replicas = new ReplicasNeeds(server.Writer, server.Volume.Opened.ReplicasXmin, feedback, _login, logger);
         run.Teardown.Own(TeardownStep.ReplicasFeedback, Replicas);
-        _administration = new Administration(
+        var administration = new Administration(
             new Accounts(options), new Declarations(options, _login), _login, files, run.Directory, run.Settings, run.Status, logger)
         {
             IsApplied = server.Start.IsResumed,
         };
-        run.Teardown.AddAwaited(TeardownStep.Administration, _administration.DisposeAsync);
+        _administration = run.Teardown.OwnAwaited(TeardownStep.Administration, administration);
         run.WriteConfiguration();
         ApplyLoginPolicy();
         Gateways = new GatewayService(options, run.Sleeper.Links, files, run.Account, _login, logger);

@@ -105,7 +105,7 @@ internal sealed class PrimaryLife(RunContext run, RunVolume volume) : IAsyncDisp
     private PreparedServer Prepare(BootstrapResult start)
     {
         var background = new BackgroundTasks();
-        run.Teardown.AddAwaited(TeardownStep.BackgroundTasks, background.DisposeAsync);
+        run.Teardown.OwnAwaited(TeardownStep.BackgroundTasks, background);
 
         // A stop does not wait for this task.
         _ = DeleteDiscardedAsync(background.Token);

@@ -24,6 +24,14 @@ internal sealed class Teardown
         return resource;
     }
 
+    /// <inheritdoc cref="Own"/>
+    public T OwnAwaited<T>(TeardownStep step, T resource)
+        where T : IAsyncDisposable
+    {
+        AddAwaited(step, resource.DisposeAsync);
+        return resource;
+    }
+
     public async Task RunAsync()
     {
         foreach (var (_, release) in _actions.OrderBy(action => action.Step))

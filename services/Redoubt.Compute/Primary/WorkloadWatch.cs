@@ -15,10 +15,10 @@ internal sealed class WorkloadWatch
         Sampler = new LoadSampler(
             run.Options, run.Files, server.Postmaster.NewLogin(), run.Settings.InForce, [.. volume.Processes], server.Process.Pid,
             isPrimary: true, run.Logger, sleeper.SleptMinute);
-        run.Teardown.AddAwaited(TeardownStep.Sampler, Sampler.DisposeAsync);
+        run.Teardown.OwnAwaited(TeardownStep.Sampler, Sampler);
         sleeper.SleptMinute = null;
 
-        run.Teardown.AddAwaited(TeardownStep.IdleWatch, IdleWatch.DisposeAsync);
+        run.Teardown.OwnAwaited(TeardownStep.IdleWatch, IdleWatch);
         var watch = new IdleWatch(sleeper, gateways, run.Files, login, server.Process.Pid, sleepObstacle, run.Checkpoints.RunAsync);
         Idle = IdleWatch.Start(watch.RunAsync);
 
@@ -29,7 +29,7 @@ internal sealed class WorkloadWatch
             bool isWarm = start.IsResumed && sleeper.IsWarm;
             Warming = new CacheWarming(
                 run.Files.UsageRing, store, start.Pages.Warmer, run.Metrics.Warming, run.Logger, isWarm, volume.Promoted is not null);
-            run.Teardown.AddAwaited(TeardownStep.Warming, Warming.DisposeAsync);
+            run.Teardown.OwnAwaited(TeardownStep.Warming, Warming);
         }
     }
 

@@ -9,7 +9,7 @@ namespace Redoubt.Storage.Tenants;
 /// One copy of a cluster's storage on this node, with its credentials and metrics. It restores, opens, breaks and closes without the
 /// other tenants (docs/decisions/0260). Thread-safe.
 /// </summary>
-internal sealed class Tenant
+internal sealed class Tenant : IAsyncDisposable
 {
     private const long SeedingCacheBytes = 8 << 20;
 
@@ -95,11 +95,12 @@ internal sealed class Tenant
     public void Exit() => _requests.Exit();
 
     /// <summary>Ends its restore, connections and background work, and flushes its volumes. Its folder stays.</summary>
-    public Task CloseAsync()
+    public ValueTask DisposeAsync()
     {
         lock (_gate)
         {
-            return _closed ??= CloseAfterAsync(Task.WhenAll(_closing.CancelAsync(), _opened ?? Task.CompletedTask));
+            _closed ??= CloseAfterAsync(Task.WhenAll(_closing.CancelAsync(), _opened ?? Task.CompletedTask));
+            return new ValueTask(_closed);
         }
     }
 

@@ -52,7 +52,7 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
     {
         try
         {
-            await tenant.CloseAsync().ConfigureAwait(false);
+            await tenant.DisposeAsync().ConfigureAwait(false);
         }
         finally
         {
@@ -70,7 +70,7 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
             _isClosed = true;
         }
 
-        return Task.WhenAll(All.Select(tenant => tenant.CloseAsync()));
+        return Task.WhenAll(All.Select(tenant => tenant.DisposeAsync().AsTask()));
     }
 
     private static async Task StartAsync(Tenant tenant)
