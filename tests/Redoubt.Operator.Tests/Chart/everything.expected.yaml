@@ -24,6 +24,26 @@ spec:
         - port: 8080
           protocol: TCP
 ---
+# Source: redoubt/templates/poddisruptionbudget.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: redoubt
+  namespace: redoubt-system
+  labels:
+    app.kubernetes.io/name: redoubt-operator
+    app.kubernetes.io/instance: redoubt
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: redoubt-0.3.0
+spec:
+  minAvailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: redoubt-operator
+      app.kubernetes.io/instance: redoubt
+---
 # Source: redoubt/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount
@@ -526,6 +546,7 @@ spec:
         helm.sh/chart: redoubt-0.3.0
       annotations:
         c: d
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: keeper
       imagePullSecrets:

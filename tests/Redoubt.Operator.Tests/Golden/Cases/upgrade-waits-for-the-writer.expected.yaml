@@ -63,10 +63,10 @@ status:
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster survives the loss of a zone
+      message: The cluster survives the loss of a storage copy; the loss of node w2 leaves 3 of the 4 copies that a commit needs
       observedGeneration: 1
-      reason: SurvivesZone
-      status: "True"
+      reason: SurvivesCopy
+      status: "False"
       type: FaultTolerant
     - lastTransitionTime: 2026-01-02T03:04:05Z
       message: Upgrading storage (1 of 6 pods done); Waiting for storage (5 of 6 segments complete)
@@ -87,7 +87,7 @@ status:
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
   replicasReady: 0/0
-  survives: Zone
+  survives: Copy
   segmentsReady: 5/6
   segments:
     - name: demo-storage-0
