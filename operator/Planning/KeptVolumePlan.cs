@@ -181,8 +181,13 @@ internal sealed class KeptVolumePlan
             }
 
             var created = _volume.Steps.OfType<PlanStep.Create>().Select(step => step.Object).OfType<V1Pod>();
-            created.FirstOrDefault(pod => pod.Name() == copy.Name)?.Spec.NodeName = node.Name();
-            if (copy.Pod is { Spec.NodeName: null } pending)
+            if (created.FirstOrDefault(pod => pod.Name() == copy.Name)?.Spec is { } spec)
+            {
+                // No budget protects a pod that is still starting. Karpenter leaves alone those that tolerate its taint.
+                spec.NodeName = node.Name();
+                spec.Tolerations = [.. spec.Tolerations ?? [], new() { OperatorProperty = "Exists", Effect = "NoSchedule" }];
+            }
+            else if (copy.Pod is { Spec.NodeName: null } pending)
             {
                 _volume.DeletePod(pending, $"it has to start on node {node.Name()}, which is being drained");
             }

@@ -64,8 +64,8 @@ internal sealed class MovePlan
     }
 
     /// <summary>
-    /// <c>kubectl drain</c> evicts within milliseconds of its cordon, so the budget has to refuse beforehand. Karpenter taints long before
-    /// it evicts, and would never begin with a node whose budget refuses.
+    /// <c>kubectl drain</c> evicts within milliseconds of its cordon, so the budget has to refuse beforehand. Karpenter is the exception:
+    /// it would never begin with a node whose budget refuses.
     /// </summary>
     private bool MustMoveFirst(CopyState copy) =>
         _draft.HasHadDatabase && _choice.LocalNode(copy) is { } node && !NodeDrains.IsKarpenters(node) && _choice.HasSpareNode(copy);
@@ -135,9 +135,13 @@ internal sealed class MovePlan
         return awaited is null;
     }
 
-    /// <summary><c>kubectl drain</c> waits only for the pods that it has found at its start, and a kept volume had none.</summary>
-    private bool IsHeldForKept(V1Node node) => !NodeDrains.IsRetiring(node)
-        && _draft.KeptVolumes.Any(kept => kept.Moves.Due.Exists(move => move.IsEvacuation && kept.Moves.LocalNode(move.Copy) == node));
+    /// <summary>No drain waits for a kept volume's pods that were started after it began. It does wait for this volume's.</summary>
+    private bool IsHeldForKept(V1Node node) => _draft.KeptVolumes.Any(kept => kept.Moves.CanLeave(node));
+
+    /// <summary>Whether a copy has to leave a node, and enough members are left for that. Stopped ones count.</summary>
+    private bool CanLeave(V1Node node) => Due.Exists(move => move.IsEvacuation && LocalNode(move.Copy) == node)
+        && _draft.Copies.Count(copy => copy.Claim?.IsBound() == true && copy.Segment(0)?.Membership != MembershipStates.Learner)
+            >= _draft.Shape.WriteQuorum;
 
     private Problem? Obstacle(Move move)
     {

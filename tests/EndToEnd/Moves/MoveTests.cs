@@ -88,8 +88,8 @@ public sealed class MoveTests(InstalledFixture installed)
 
         await DrainAsync(database, "node-1", "node-2");
 
-        var onLast = (await ClaimsAsync(database)).Where(claim => claim.GetAnnotation("volume.kubernetes.io/selected-node") == "node-3");
-        Assert.Equal(6, onLast.Count(claim => claim.GetLabel("redoubt.dev/role") == "storage"));
+        var holders = (await ClaimsAsync(database)).Where(claim => claim.GetLabel("redoubt.dev/role") == "storage");
+        Assert.Equal(6, holders.Count(claim => claim.GetLabel("redoubt.dev/zone") == "c"));
         await database.PluginAsync("restore", "shop", "--in-place", "--snapshot", "filled");
         Assert.Equal(1000L, await database.SqlAsync("select count(*) from kept"));
         await database.DeleteNamespaceAsync();
@@ -112,7 +112,7 @@ public sealed class MoveTests(InstalledFixture installed)
         return database;
     }
 
-    /// <summary>As Karpenter does it: a taint, and then evictions of all pods at once, repeated until they pass.</summary>
+    /// <summary>As Karpenter does it: a taint, then evictions of all pods that do not tolerate it, repeated until they pass.</summary>
     private async Task DrainAsync(Database database, params string[] nodes)
     {
         await Cluster.KubectlAsync(null, ["taint", "node", .. nodes, $"{Taint}:NoSchedule"]);
@@ -127,7 +127,8 @@ public sealed class MoveTests(InstalledFixture installed)
 
         async Task<bool> IsEmptyAsync()
         {
-            var left = (await database.PodsAsync()).Where(pod => nodes.Contains(pod.Spec.NodeName)).ToList();
+            var left = (await database.PodsAsync()).Where(pod => nodes.Contains(pod.Spec.NodeName))
+                .Where(pod => !pod.Spec.Tolerations.Any(t => t is { Key: null, Effect: "NoSchedule" })).ToList();
             foreach (var pod in left)
             {
                 Task eviction = Cluster.Client.CreateNamespacedPodEvictionAsync(

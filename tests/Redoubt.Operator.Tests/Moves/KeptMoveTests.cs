@@ -31,12 +31,13 @@ public sealed class KeptMoveTests
     public void Its_copies_move_before_their_nodes_are_empty(string how)
     {
         _cloud.Nodes.AddRange([new NodeCase("w4", "b").Build(), new NodeCase("w5", "c").Build()]);
+        var awaited = _cloud.World.Pods(Names.Storage).FindAll(pod => pod.Spec.NodeName is "w2" or "w3");
         _cloud.Close(how, "w2", "w3");
         _cloud.World.Settle(2);
         Assert.Equal(["w1", "w2", "w3"], KeptNodes.Order());
         Assert.InRange(_cloud.MinAvailable("-storage"), 6, 8);
 
-        _cloud.World.RunUntil(() => !_cloud.World.Pods(Names.Storage).Exists(pod => pod.Spec.NodeName is "w2" or "w3"));
+        _cloud.World.RunUntil(() => awaited.TrueForAll(pod => pod.IsTerminating()));
         Assert.Equal(2, KeptClaims.Count(claim => claim.Name().EndsWith("-m1", StringComparison.Ordinal)));
         _cloud.World.Settle(12);
 
