@@ -500,10 +500,11 @@ internal static class StatusPlan
         {
             var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.StorageRolledBack);
 
-            // A disk that has handed its seat to a successor reports that it was replaced.
-            var staying = draft.Copies.Where(c => c.Answers && draft.Disks[c.Index].Successor is null);
-            string said = string.Join("; ", staying.SelectMany(c => c.Report!.Storage!.Segments)
-                .Select(s => s.Rollback).OfType<string>().Distinct());
+            // A disk that has handed its seat to a successor reports that it was replaced. Its other warnings count.
+            string said = string.Join("; ", draft.Copies.Where(c => c.Answers).SelectMany(c => c.Report!.Storage!.Segments
+                .Select(s => s.Rollback).OfType<string>()
+                .Where(text => draft.Disks[c.Index].Successor is null || !text.EndsWith(SegmentReport.FormerMember, StringComparison.Ordinal)))
+                .Distinct());
             if ((said.Length > 0 ? said : draft.Copies.All(c => c.Answers) ? null : old?.Message) is { } message)
             {
                 Set(ConditionTypes.StorageRolledBack, true, "DiskPutBack", message);

@@ -64,6 +64,10 @@ public sealed record SegmentReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? DiskVersion { get; init; }
 
+    /// <summary>The end of <see cref="Rollback"/> for a disk that is no member any more.</summary>
+    internal const string FormerMember = "this disk was put back or replaced, and does not vote; the operator or the supervisor makes it "
+        + "a member again when the other copies answer: start them, or give a lost one an empty disk";
+
     /// <summary>What was put back to an older state within the last day, and what to do; null: nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Rollback { get; init; }

@@ -1,3 +1,5 @@
+using Redoubt.Control.Status;
+
 namespace Redoubt.Storage.Rollbacks;
 
 /// <summary>What the status and the log say about disks that were put back.</summary>
@@ -8,8 +10,7 @@ internal static partial class RollbackMessages
     public const string Abandoned = "this disk is from before the volume was restored from other disks; to go back to it, "
         + "put back or empty all the others; if the volume is open, empty it";
 
-    public const string Waiting = "this disk was put back or replaced, and does not vote; the operator or the supervisor makes it "
-        + "a member again when the other copies answer: start them, or give a lost one an empty disk";
+    public const string Waiting = SegmentReport.FormerMember;
 
     private static readonly TimeSpan ShownFor = TimeSpan.FromDays(1);
 

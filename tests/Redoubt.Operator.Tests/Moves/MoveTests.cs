@@ -55,6 +55,26 @@ public sealed class MoveTests
         Assert.Equal((0, 2), (cloud.MostAway, cloud.MinAvailable("-storage")));
     }
 
+    [Theory]
+    [InlineData(SegmentReport.FormerMember, false)]
+    [InlineData("commits may be lost", true)]
+    public void A_moving_copy_warns_of_a_rollback_but_not_of_its_own_replacement(string warning, bool isShown)
+    {
+        string? moving = null;
+        var cloud = new CloudWorld
+        {
+            Copies = false,
+            VaryReport = (name, report) =>
+                $"{name}-m1" == moving ? report with { Segments = [report.Segments[0] with { Rollback = warning }] } : report,
+        };
+        cloud.World.Change(spec => spec.Storage.StorageClassName = "fast");
+        cloud.World.Settle(5);
+        moving = cloud.Claims.Single(claim => claim.Spec.StorageClassName == "fast").Name();
+        cloud.World.Settle(2);
+
+        Assert.Equal(isShown, cloud.World.Status.Conditions!.Any(condition => condition.Type == ConditionTypes.StorageRolledBack));
+    }
+
     [Fact]
     public void The_old_volume_stays_until_the_new_one_has_every_branch()
     {
