@@ -137,6 +137,55 @@ public sealed partial class PageTests
             "the source is back");
     }
 
+    [Fact]
+    public async Task A_restored_volume_whose_copying_is_paused_collects_garbage_and_lists_all_pages()
+    {
+        await using var source = await TestVolume.StartAsync(1);
+        await using var old = await OpenAsync(source, [0]);
+        await ManyChangesAsync(old, [0], new Random(34));
+        await AppendAsync(old, [0], TestRecords.FullPage(Key(0) with { Rel = new RelFileLocator(1663, 9, 1) }, TestRecords.Page(1)));
+        var made = await MakeSnapshotAsync(source, old, "origin");
+        await using var volume = await TestVolume.StartAsync(1, change: o => o with { RestoreFile = RestoreFileOf(source, made), RebuildBytesPerSecond = 1 });
+        await using var writer = new TestWriter(volume, 1);
+        await writer.OpenAsync([0], above: made.Lsn, groupEnd: made.Lsn);
+        foreach (var (each, its) in new[] { (source, old), (volume, writer) })
+        {
+            await ManyChangesAsync(its, [0], new Random(35));
+            await CollectAsync(each, its, [0]);
+        }
+
+        Assert.True(volume.Server(0).Host.Segments[0].Metrics.RowsCollected > 0);
+        Assert.Equal(await ChecksumsAsync(source, 0, old), await ChecksumsAsync(volume, 0, writer));
+        Assert.True(await volume.StateAsync(0) is { Hydrating: true, HydratedPages: 0 });
+    }
+
+    [Fact]
+    public async Task The_copy_of_a_database_waits_for_its_template_without_a_thread_and_without_a_failure()
+    {
+        await using var source = await TestVolume.StartAsync(1);
+        await using var old = await OpenAsync(source, [0]);
+        await AppendAsync(old, [0], TestRecords.FullPage(Key(0), TestRecords.Page(3)));
+        var made = await MakeSnapshotAsync(source, old, "origin");
+        await using var volume = await TestVolume.StartAsync(1, change: o => o with { RestoreFile = RestoreFileOf(source, made), RebuildBytesPerSecond = 1 });
+        await source.StopAsync(0);
+        await volume.StopAsync(0);
+        volume.Change = o => o with { RestoreFile = RestoreFileOf(source, made) };
+        await volume.StartAsync(0);
+        await using var writer = new TestWriter(volume, 1);
+        await writer.OpenAsync([0], above: made.Lsn, groupEnd: made.Lsn);
+        await AppendAsync(writer, [0], Branches.Pages.PageModel.CopyDatabase(77, Key(0).Rel.DbOid).Record);
+        await writer.TellDurableAsync(0, writer.End);
+        var segment = volume.Server(0).Host.Segments[0];
+        await TestVolume.Until(() => Task.FromResult(segment.ApplyLag > 0), "the record is durable");
+        Assert.False(segment.ApplySome());
+        Assert.Null(segment.Core.Ledger.Store.ApplyFailure);
+
+        await source.StartAsync(0);
+        await volume.UntilAppliedAsync(0, writer.End);
+        await TestVolume.Until(async () => !(await volume.StateAsync(0)).Hydrating, "all is copied");
+        Assert.Equal(3, (await ReadAsync(volume, 0, writer, writer.End, Key(0) with { Rel = Key(0).Rel with { DbOid = 77 } }))![100]);
+    }
+
     private static string RestoreFileOf(TestVolume source, Snapshot snapshot)
     {
         string path = Path.Combine(source.DataDir(0), "restore.json"), whole = path + ".new";

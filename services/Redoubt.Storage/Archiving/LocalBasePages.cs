@@ -3,7 +3,6 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
@@ -15,16 +14,16 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
 {
     /// <summary>Concurrent scans while no writer needs the disk and the CPUs. A single one mostly waits for the disk.</summary>
     private const int AheadAtRest = 4;
-    private static readonly TimeSpan HydrationPoll = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BasePoll = TimeSpan.FromMilliseconds(100);
 
     public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) =>
-        ReadAsync(pin.Id, range, Partitions.All, only: null, followsHydration: true, cancellation);
+        ReadAsync(pin.Id, range, Partitions.All, only: null, waitsForBase: true, cancellation);
 
     /// <summary>The pages of some partitions that also meet a condition.</summary>
-    /// <remarks>A base backup follows the hydration of a restored volume, so that the volume is restorable soon after that ends.</remarks>
+    /// <remarks>A base backup follows the copying of a remote base, so that the volume is restorable soon after that ends.</remarks>
     /// <exception cref="SegmentNotReadyException">The store lacks a partition, is behind the pin, or is being filled.</exception>
     public async IAsyncEnumerable<BasePages> ReadAsync(
-        string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, bool followsHydration,
+        string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, bool waitsForBase,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var pin = ledger.Horizon.BeginPinnedRead(id);
@@ -38,7 +37,7 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
                 (var scan, rest) = InStore(pin, store => List(store, rest.Value));
                 if (scan is null)
                 {
-                    await Pause.ForAsync(HydrationPoll, context.Time, cancellation).ConfigureAwait(false);
+                    await Pause.ForAsync(BasePoll, context.Time, cancellation).ConfigureAwait(false);
                     continue;
                 }
 
@@ -61,10 +60,10 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
 
         (PageScan? Scan, KeyRange? Left) List(PageStore store, KeyRange left)
         {
-            var copied = Hydration.CopiedBelow(store);
+            var remote = store.Base.Remote;
+            var copied = remote?.LocalBelow ?? KeyRange.All.End;
             bool lacksSome = copied.CompareTo(left.End) < 0, lacksAll = lacksSome && copied.CompareTo(left.First) <= 0;
-            if (context.Hydration.Current is { } running
-                && (!followsHydration || running != context.Hydration.Own || (lacksAll && running.Problem is not null)))
+            if (remote is not null && (!waitsForBase || store.Parent is not null || (lacksAll && remote.Problem is not null)))
             {
                 throw new SegmentNotReadyException(
                     NotReadyReason.NotApplied,

@@ -22,8 +22,8 @@ internal sealed class PageScan
         _at = at;
         using var view = new PageView(store, walk: true);
         view.Require(partitions);
-        var next = view.FirstPage(range.First, at, out bool isOld);
-        for (int looked = 0; next is { } key && range.Contains(key); next = view.NextPage(key, at, out isOld))
+        var next = view.FirstPage(range, at, out bool isOld);
+        for (int looked = 0; next is { } key; next = view.FirstPage(range.Past(key), at, out isOld))
         {
             if (_keys.Count == MostPages || looked++ == MostLooked)
             {

@@ -104,21 +104,14 @@ internal sealed class StoreReads(IReadOnlyList<GroupParts> groups)
 
     private static void AddPages(PageView view, Partitions wanted, BlockSet blocks, CancellationToken cancellation)
     {
-        var rows = view.Rows;
-        Span<byte> behind = stackalloc byte[StoreKeys.PageLength];
-        for (rows.Seek([StoreKeys.Page]); rows.Valid() && rows.GetKeySpan()[0] == StoreKeys.Page; rows.Seek(behind))
+        for (var rest = KeyRange.All; view.FirstOwnPage(rest) is { } key; rest = rest.Past(key))
         {
             cancellation.ThrowIfCancellationRequested();
-            var key = PageKey.Read(rows.GetKeySpan()[1..]);
             if (key.Fork == Fork.Main && wanted.Holds(key))
             {
                 blocks.Add(key.Rel, key.Block);
             }
-
-            StoreKeys.WritePage(behind, key, ulong.MaxValue, StoreKeys.AfterAll);
         }
-
-        PageStore.Check(rows);
     }
 
     /// <summary>A file that was dropped needs no blocks: its table has another file, or is gone.</summary>

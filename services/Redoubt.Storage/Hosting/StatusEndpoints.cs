@@ -175,7 +175,7 @@ internal static class StatusEndpoints
             Message = s.Message,
             Quarantined = segment.IsQuarantined,
             IsScrubbed = segment.IsScrubbed,
-            Hydrating = s.Hydrating ? new HydrationReport((long)s.HydratedPages, (long)s.PagesToHydrate, segment.HydrationProblem) : null,
+            Hydrating = s.Hydrating ? new HydrationReport((long)s.HydratedPages, (long)s.PagesToHydrate, segment.RestoreProblem) : null,
             Archive = segment.Archive is not { State: var a } ? null : new ArchiveReport
             {
                 End = new Lsn(a.End).ToString(),

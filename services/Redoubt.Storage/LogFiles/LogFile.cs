@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.LogFiles;
 
-/// <summary>One preallocated log file: a 4096-byte header, then enveloped frames. See docs/internals/storage.md for the layout.</summary>
+/// <summary>One preallocated log file: a 4096-byte header, then enveloped frames. See docs/internals/storage-log.md for the layout.</summary>
 internal sealed class LogFile : IDisposable
 {
     public const int HeaderLength = 4096;

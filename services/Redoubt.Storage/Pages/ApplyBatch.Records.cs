@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using Redoubt.Protocol;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
@@ -176,6 +177,12 @@ internal sealed partial class ApplyBatch
         Commit();
         Changed.Mark(KeyRange.Of(database), _lsn);
         AwaitPages?.Invoke();
+        if (!_store.Base.IsLocal(KeyRange.Of(template)))
+        {
+            // The view would refuse too, but only after a part of the copy.
+            throw new NeedsBaseException(KeyRange.Of(template));
+        }
+
         Made(new RelFileLocator(database, 0), _xid);
         Small(StoreKeys.Database, StoreKeys.Numbers(database.DbOid, database.SpcOid), []);
         ulong at = _lsn;
@@ -249,9 +256,8 @@ internal sealed partial class ApplyBatch
     private static List<PageKey> KeysOf(in PageView view, RelFileLocator rel, byte fork, uint blocks, ulong at)
     {
         var keys = new List<PageKey>();
-        for (var key = view.FirstPage(new PageKey(rel, (Fork)fork, 0), at, out _);
-             key is { } found && found.Rel == rel && (byte)found.Fork == fork && found.Block < blocks;
-             key = view.NextPage(found, at, out _))
+        var range = KeyRange.From(new PageKey(rel, (Fork)fork, 0), blocks);
+        for (; view.FirstPage(range, at, out _) is { } found; range = range.Past(found))
         {
             keys.Add(found);
         }

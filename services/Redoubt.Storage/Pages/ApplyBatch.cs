@@ -77,7 +77,7 @@ internal sealed partial class ApplyBatch : IDisposable
     /// <summary>End of the last entry added: beyond <see cref="Applied"/> while a record's parts come.</summary>
     public ulong Position { get; private set; }
 
-    /// <summary>Waits until all pages of a database that is about to be copied are in the store; null: they are.</summary>
+    /// <summary>Runs before a database is copied, to bring its pages. Without them, <see cref="Bases.NeedsBaseException"/> follows.</summary>
     public Action? AwaitPages { get; init; }
 
     /// <summary>Where the entries that were added here have changed pages, whether or not their rows are written.</summary>

@@ -1,4 +1,5 @@
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
@@ -6,8 +7,8 @@ namespace Redoubt.Storage.Pages;
 
 /// <summary>Removes versions that no read at or above the horizon, nor at a snapshot's LSN below it, can need: walks the store in slices, over and over.</summary>
 /// <remarks>
-/// A page costs by its rows, not by the pins: only points that have rows between them and the point before are visited. In a branch, the
-/// row that a chain begins with goes only for a later image, first change or cut, and cuts stay: the parent's page never shows again.
+/// A page costs by its rows, not by the pins: only points that have rows between them and the point before are visited. Over a base, the
+/// row that a chain begins with goes only for a later image, first change or cut, and cuts stay: the base's page never shows again.
 /// </remarks>
 internal sealed class Collector
 {
@@ -22,6 +23,7 @@ internal sealed class Collector
     private byte[] _cursor = [];
     private ulong _passHorizon;
     private ulong _passSettled;
+    private bool _passKeepsCuts;
     private ulong[] _passRetained = [];
     private ulong[] _points = [];
     private RelFileLocator _heap;
@@ -53,13 +55,16 @@ internal sealed class Collector
     {
         if (_cursor.Length == 0)
         {
-            if (horizon <= _passHorizon && Settled <= _passSettled && retained.AsSpan().SequenceEqual(_passRetained))
+            // Only a walk that begins over an empty base sees every page that a cut hides.
+            bool keepsCuts = store.Base is not EmptyBase;
+            if (horizon <= _passHorizon && Settled <= _passSettled && retained.AsSpan().SequenceEqual(_passRetained)
+                && (keepsCuts || !_passKeepsCuts))
             {
                 return 0;
             }
 
-            (_passHorizon, _passRetained, _passSettled) = (horizon, retained, Settled);
-            _cuts = store.Parent is null ? CutsBelow(store, horizon) : [];
+            (_passHorizon, _passRetained, _passSettled, _passKeepsCuts) = (horizon, retained, Settled, keepsCuts);
+            _cuts = keepsCuts ? [] : CutsBelow(store, horizon);
             _hiding.Clear();
         }
 
@@ -181,6 +186,10 @@ internal sealed class Collector
                 RowValue.WriteImage(image, packed.AsSpan(0, length));
                 batch.Put(imageKey, image);
             }
+        }
+        catch (SegmentNotReadyException)
+        {
+            // The chain begins in a base that cannot be read now.
         }
         catch (StoreCorruptException e) when (!e.IsStore)
         {
@@ -336,7 +345,7 @@ internal sealed class Collector
             }
             catch (SegmentNotReadyException)
             {
-                // The chain begins in a parent that cannot be read now. A later walk makes the image.
+                // The chain begins in a base that cannot be read now. A later walk makes the image.
             }
             catch (StoreCorruptException e) when (!e.IsStore)
             {

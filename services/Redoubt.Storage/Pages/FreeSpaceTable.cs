@@ -22,6 +22,9 @@ internal sealed class FreeSpaceTable(PageStore store)
     private PageReader? _reader;
     private byte[] _cursor = [StoreKeys.FreeSpaceStale];
 
+    /// <summary>A remote base sends its free space after its last page, and no thread here may wait for one of them.</summary>
+    private bool IsUnknown => store.Base.Remote is not null;
+
     /// <summary>Writes a batch of rows, and that these blocks' free space is stale now.</summary>
     public void Write(WriteBatch batch, Dictionary<HeapStripe, StaleBlocks> marks)
     {
@@ -70,6 +73,11 @@ internal sealed class FreeSpaceTable(PageStore store)
     /// <returns>False: the end of the table was reached.</returns>
     public bool RefreshSome(PgVersion version, int pages, List<PageKey> damaged)
     {
+        if (IsUnknown)
+        {
+            return false;
+        }
+
         while (pages > 0)
         {
             HeapStripe stripe;
@@ -104,6 +112,11 @@ internal sealed class FreeSpaceTable(PageStore store)
     public bool ReadBlocks(
         PgVersion version, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known, List<PageKey> damaged, TimeSpan patience, CancellationToken cancellation)
     {
+        if (IsUnknown)
+        {
+            return false;
+        }
+
         long began = Stopwatch.GetTimestamp();
         bool any = InheritedSpace.ReadBlocks(store, rel, first, categories, known, patience / 2, cancellation);
         uint last = (uint)Math.Min(uint.MaxValue, first + (long)categories.Length - 1);
@@ -158,7 +171,7 @@ internal sealed class FreeSpaceTable(PageStore store)
     public bool ReadSlots(in RelFileLocator rel, ulong blocksPerSlot, ulong first, Span<byte> categories)
     {
         ulong begin = first * blocksPerSlot, end = begin + ((ulong)categories.Length * blocksPerSlot);
-        if (begin > uint.MaxValue)
+        if (begin > uint.MaxValue || IsUnknown)
         {
             return false;
         }

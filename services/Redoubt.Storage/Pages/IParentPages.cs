@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
@@ -12,6 +13,9 @@ internal interface IParentPages
 
     /// <summary>The partitions that the parent and its ancestors hold; all while that is not known.</summary>
     Partitions Held => Partitions.All;
+
+    /// <summary>What lies under the parent's own rows.</summary>
+    IPageBase Base { get; }
 
     /// <summary>Major version of the parent's WAL.</summary>
     PgVersion Version { get; }

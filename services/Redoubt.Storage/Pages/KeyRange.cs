@@ -8,6 +8,15 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
     /// <summary>Every page.</summary>
     public static KeyRange All => new(default, After(new RelFileLocator(uint.MaxValue, uint.MaxValue, uint.MaxValue)));
 
+    /// <summary>The pages of all SLRUs. They come before those of relations.</summary>
+    public static KeyRange Slrus => Of(default(RelFileLocator));
+
+    public bool IsEmpty => First.CompareTo(End) >= 0;
+
+    /// <summary>The lowest key above a page's.</summary>
+    public static PageKey Next(in PageKey key) =>
+        key.Block < uint.MaxValue ? key with { Block = key.Block + 1 } : key with { Fork = key.Fork + 1, Block = 0 };
+
     /// <summary>All forks of a relation.</summary>
     public static KeyRange Of(in RelFileLocator rel) => new(new PageKey(rel, Fork.Main, 0), After(rel));
 
@@ -20,6 +29,12 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
         new(first, first with { Block = first.Block + Math.Min(blocks, uint.MaxValue - first.Block) });
 
     public bool Contains(in PageKey key) => First.CompareTo(key) <= 0 && key.CompareTo(End) < 0;
+
+    /// <summary>The part at or above a key.</summary>
+    public KeyRange NotBelow(in PageKey key) => First.CompareTo(key) < 0 ? this with { First = key } : this;
+
+    /// <summary>The part above a key; all of it for null.</summary>
+    public KeyRange Past(PageKey? key) => key is { } last ? NotBelow(Next(last)) : this;
 
     private static PageKey After(in RelFileLocator rel) => new(rel, (Fork)byte.MaxValue, uint.MaxValue);
 }

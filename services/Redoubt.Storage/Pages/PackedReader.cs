@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
@@ -24,12 +25,13 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
 
     /// <summary>Reads pages. Consecutive ones are a scan's: they take one pass of the iterator, and are not kept.</summary>
     /// <param name="at">Which store, at which read point.</param>
-    /// <param name="hot">Null while the store may get older versions of its pages.</param>
+    /// <param name="hot">Null when no page is kept in memory.</param>
     /// <param name="keys">Of the pages.</param>
     /// <param name="reply">Gets them: <see cref="PageStream.MostPackedBytes"/> for each.</param>
+    /// <param name="misses">If it has any afterwards, the reply is void.</param>
     /// <returns>Bytes of the reply.</returns>
     /// <exception cref="StoreCorruptException">A page cannot be made.</exception>
-    public int Read(in HotPages.View at, HotPages? hot, ReadOnlySpan<PageKey> keys, Span<byte> reply)
+    public int Read(in HotPages.View at, HotPages? hot, ReadOnlySpan<PageKey> keys, Span<byte> reply, ref BaseMisses misses)
     {
         PageView? rows = null;
         int length = 0, detours = 0;
@@ -51,11 +53,12 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
                 }
                 else
                 {
-                    rows ??= new PageView(at.Store);
+                    rows ??= new PageView(at.Store, fetched: misses.Fetched);
                     bool readsOn = isScan && detours < MostDetours;
                     isAtPage = readsOn && _reader.TryReadOn(rows.Value, key, at.ReadPoint, isAtPage && follows, _page);
                     detours += readsOn && !isAtPage ? 1 : 0;
-                    size = (isAtPage ? _reader.HasRows : _reader.Read(rows.Value, key, at.ReadPoint, _page)) ? Pack(key, packed) : 0;
+                    bool isMade = isAtPage ? _reader.HasRows : misses.Note(key, _reader.Find(rows.Value, key, at.ReadPoint, _page));
+                    size = isMade ? Pack(key, packed) : 0;
                     if (!isScan && size > 0)
                     {
                         hot?.Add(at, key, _reader.VersionLsn, packed[..size]);
@@ -82,7 +85,7 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
             heat.Mark(key);
         }
 
-        var stored = _reader.StoredPacked;
+        var stored = _reader.StoredPacked.Span;
         if (stored.IsEmpty
             && RocksNative.LZ4_compress_fast(_page, packed, _page.Length, packed.Length - 1, Acceleration) is > 0 and int size)
         {

@@ -1,10 +1,11 @@
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
 /// <summary>Makes pages out of images and changes. Keeps its buffers; one at a time per instance.</summary>
-/// <remarks>In a branch, a chain without an image, a first change or a cut at its beginning goes on in the parent at the pin.
+/// <remarks>A chain without an image, a first change or a cut at its beginning goes on in the store's base.
 /// Each change is redone by the major version whose WAL it came from.</remarks>
 internal sealed class PageReader(PgVersion version)
 {
@@ -22,7 +23,7 @@ internal sealed class PageReader(PgVersion version)
 
     /// <summary>Reads in the parent of a branch.</summary>
     private PageReader? _parent;
-    private bool _isInherited;
+    private BasePage _inherited;
 
     /// <summary>The last call left the parent's iterator at the next page's first row.</summary>
     private bool _isParentThere;
@@ -37,20 +38,28 @@ internal sealed class PageReader(PgVersion version)
     public bool HasRows { get; private set; }
 
     /// <summary>The page of the last read, if it is stored packed and has not changed since; otherwise empty.</summary>
-    public ReadOnlySpan<byte> StoredPacked =>
+    public ReadOnlyMemory<byte> StoredPacked =>
         ChainLength > 0 ? default
-        : _isInherited ? _parent!.StoredPacked
-        : _image.Length < PackedPage.MostBytes ? _bytes.AsSpan(_image.Offset, _image.Length) : default;
+        : _inherited.Answer == PageAnswer.Page ? _inherited.Packed
+        : _image.Length < PackedPage.MostBytes ? _bytes.AsMemory(_image.Offset, _image.Length) : default;
+
+    /// <summary>As <see cref="Find"/>, for a caller that cannot fetch from a remote base.</summary>
+    /// <returns>False when there is no version.</returns>
+    /// <exception cref="NeedsBaseException">The page needs that base.</exception>
+    public bool Read(in PageView view, in PageKey key, ulong readPoint, Span<byte> page) => Find(view, key, readPoint, page) switch
+    {
+        PageAnswer.NeedsBase => throw new NeedsBaseException(KeyRange.From(key, 1)),
+        var answer => answer == PageAnswer.Page,
+    };
 
     /// <summary>Makes the newest version at or below <paramref name="readPoint"/>.</summary>
     /// <param name="view">Of the store.</param>
     /// <param name="key">The page.</param>
     /// <param name="readPoint">R.</param>
     /// <param name="page">8192 bytes; all zero when there is no version.</param>
-    /// <returns>False when there is no version.</returns>
     /// <exception cref="StoreCorruptException">A row fails its CRC, or redo refuses a change. The bytes of <paramref name="page"/> mean nothing.</exception>
     /// <exception cref="SegmentNotReadyException">It needs the page of a parent that cannot be read now.</exception>
-    public bool Read(in PageView view, in PageKey key, ulong readPoint, Span<byte> page)
+    public PageAnswer Find(in PageView view, in PageKey key, ulong readPoint, Span<byte> page)
     {
         Reset();
         view.Require(key);
@@ -96,24 +105,14 @@ internal sealed class PageReader(PgVersion version)
             PageStore.Check(iterator);
         }
 
-        if (!_hasBase && floor == 0 && view.Parent is { } parent)
+        if (!_hasBase && floor == 0 && !Inherit(view.Base.Read(key, ref _parent, page)))
         {
-            var (inherited, at) = parent.Open();
-            try
-            {
-                (_parent ??= new PageReader(parent.Version)).Read(inherited, key, at, page);
-            }
-            catch (StoreCorruptException e)
-            {
-                throw parent.Blame(key, e);
-            }
-
-            Inherit(_parent);
+            return PageAnswer.NeedsBase;
         }
 
         _changes.Reverse();
-        Make(view.Parent, key, page);
-        return HasRows;
+        Make(view.Base, key, page);
+        return HasRows ? PageAnswer.Page : PageAnswer.Absent;
     }
 
     /// <summary>Makes the same as <see cref="Read"/>, but moves the iterator forwards, to the next page's first row.</summary>
@@ -122,7 +121,7 @@ internal sealed class PageReader(PgVersion version)
     /// <param name="readPoint">R.</param>
     /// <param name="isThere">The last call on this view was for the page before, and returned true.</param>
     /// <param name="page">8192 bytes.</param>
-    /// <returns>False if the page has many old versions, or some row is damaged, perhaps one that is not needed: <see cref="Read"/> it.</returns>
+    /// <returns>False if the page has many old versions or needs a remote base, or some row is damaged, perhaps one that is not needed: <see cref="Read"/> it.</returns>
     public bool TryReadOn(in PageView view, in PageKey key, ulong readPoint, bool isThere, Span<byte> page)
     {
         bool isParentThere = isThere && _isParentThere;
@@ -159,19 +158,17 @@ internal sealed class PageReader(PgVersion version)
                 PageStore.Check(iterator);
             }
 
-            if (!_hasBase && floor == 0 && view.Parent is { } parent)
+            if (!_hasBase && floor == 0)
             {
-                var (inherited, at) = parent.Open();
-                if (!(_parent ??= new PageReader(parent.Version)).TryReadOn(inherited, key, at, isParentThere, page))
+                if (view.Base.TryReadOn(key, ref _parent, isParentThere, page) is not { } inherited || !Inherit(inherited))
                 {
                     return false;
                 }
 
                 _isParentThere = true;
-                Inherit(_parent);
             }
 
-            Make(view.Parent, key, page);
+            Make(view.Base, key, page);
             return true;
         }
         catch (StoreCorruptException)
@@ -204,17 +201,20 @@ internal sealed class PageReader(PgVersion version)
     {
         _changes.Clear();
         (_used, _image, VersionLsn, HasRows, ChainLength) = (0, default, 0, false, 0);
-        (_hasBase, _isInherited, _isParentThere) = (false, false, false);
+        (_hasBase, _inherited, _isParentThere) = (false, default, false);
     }
 
-    /// <summary>The caller's page now holds what the parent's reader has made.</summary>
-    private void Inherit(PageReader parent) =>
-        (_isInherited, HasRows, VersionLsn) = (true, HasRows || parent.HasRows, Math.Max(VersionLsn, parent.VersionLsn));
-
-    /// <summary>Applies the changes, which are in the order of their LSNs, to the image or to the parent's page.</summary>
-    private void Make(ParentView? parent, in PageKey key, Span<byte> page)
+    /// <summary>Takes what the base has made in the caller's page. False: it has to be fetched first.</summary>
+    private bool Inherit(BasePage page)
     {
-        if (_image.Length == 0 && !_isInherited)
+        (_inherited, HasRows, VersionLsn) = (page, HasRows || page.Answer == PageAnswer.Page, Math.Max(VersionLsn, page.Version));
+        return page.Answer != PageAnswer.NeedsBase;
+    }
+
+    /// <summary>Applies the changes, which are in the order of their LSNs, to the image or to the base's page.</summary>
+    private void Make(IBaseView under, in PageKey key, Span<byte> page)
+    {
+        if (_image.Length == 0 && _inherited.Answer != PageAnswer.Page)
         {
             page.Clear();
         }
@@ -223,13 +223,13 @@ internal sealed class PageReader(PgVersion version)
             throw new StoreCorruptException($"the image of {key} at or before {new Lsn(VersionLsn)} cannot be unpacked");
         }
 
-        ulong parentsUpTo = parent?.LogEnd ?? 0;
+        var shared = under.SharedLog;
         foreach (var (offset, length, lsn) in _changes)
         {
             try
             {
                 var change = BlockChange.Decode(key, new Lsn(lsn), _bytes.AsSpan(offset, length));
-                PageRedo.Apply(parent is not null && lsn <= parentsUpTo ? parent.Version : version, change, page);
+                PageRedo.Apply(lsn <= shared.End ? shared.Version : version, change, page);
             }
             catch (Exception e) when (e is RedoException or WalFormatException)
             {

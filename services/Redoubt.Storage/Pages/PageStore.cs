@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Redoubt.Protocol;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
@@ -19,6 +20,7 @@ internal sealed class PageStore : IDisposable
     private const string FillingFile = "filling";
     private static long _eras;
     private readonly IRowStore _rows;
+    private readonly bool _isFilled;
     private CutTable _cuts = CutTable.Empty;
     private (ulong Hits, ulong Misses) _cacheCounts;
     private int _users = 1;
@@ -26,7 +28,7 @@ internal sealed class PageStore : IDisposable
     private Action? _closed;
 
     private PageStore(string folder, RocksCache cache, long writeBufferBytes, bool isFilled)
-        : this(folder, new RocksDb(folder, cache, writeBufferBytes, isFilled)) => IsFilled = isFilled;
+        : this(folder, new RocksDb(folder, cache, writeBufferBytes, isFilled)) => _isFilled = isFilled;
 
     private PageStore(string folder, IRowStore rows)
     {
@@ -37,17 +39,20 @@ internal sealed class PageStore : IDisposable
 
     public string Folder { get; }
 
-    /// <summary>Pages come as files. When all are there, it is to be opened again: until then it collects less than it could.</summary>
-    public bool IsFilled { get; }
+    /// <summary>Its pages came as files, and all are there. Until it is opened again, it collects less than it could.</summary>
+    public bool WantsReopening => _isFilled && Base is not RemoteBase;
 
     /// <summary>Truncations and drops, as they are now. To read pages, take a <see cref="PageView"/>.</summary>
     public CutTable Cuts => Volatile.Read(ref _cuts);
 
     /// <summary>Has the pages that this store, a branch's, has not written; null: it is no branch's.</summary>
-    public IParentPages? Parent { get; private set; }
+    public IParentPages? Parent => (Base as ParentBase)?.Parent;
 
-    /// <summary>LSN of the pin that the store was seeded at; null: it was not seeded.</summary>
-    public ulong? ParentAt { get; private set; }
+    /// <summary>What lies under its rows. A store finds a remote base by itself, and is given a parent.</summary>
+    public IPageBase Base { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = EmptyBase.Instance;
+
+    /// <summary>Whether <see cref="Take"/> works.</summary>
+    public bool TakesFiles => _rows is RocksDb;
 
     /// <summary>Held by whoever looks at old rows and then replaces them: the collector, and the repair of a page at a pin.</summary>
     public Lock Rewriting { get; } = new();
@@ -66,9 +71,6 @@ internal sealed class PageStore : IDisposable
 
     /// <summary>LSN that a crash now would come back to, at least.</summary>
     public ulong FlushedApplied { get; private set; }
-
-    /// <summary>By chance, of this opening: what was not flushed before it is applied again into other runs.</summary>
-    public long Opening { get; } = Random.Shared.NextInt64();
 
     /// <summary>Bytes on disk.</summary>
     public long Bytes => (Files.GetNumber("rocksdb.total-sst-files-size") ?? 0) + (Files.GetNumber("rocksdb.total-blob-file-size") ?? 0);
@@ -96,7 +98,7 @@ internal sealed class PageStore : IDisposable
     /// <param name="folder">Where.</param>
     /// <param name="cache">For its blocks.</param>
     /// <param name="writeBufferBytes">Of what is not in a table yet.</param>
-    /// <param name="isSeed">It is a new one whose pages come as files from now on (<see cref="Take"/>), until <see cref="StoreKeys.Hydrated"/> is gone and it is opened again.</param>
+    /// <param name="isSeed">It is a new one whose pages come as files from now on (<see cref="Take"/>), until its remote base has ended and it is opened again.</param>
     /// <exception cref="StoreCorruptException">RocksDB refuses it, or it has a newer format.</exception>
     public static PageStore Open(string folder, RocksCache cache, long writeBufferBytes, bool isSeed = false)
     {
@@ -117,7 +119,7 @@ internal sealed class PageStore : IDisposable
 
             bool isFilled = File.Exists(filling);
             store = new PageStore(folder, cache, writeBufferBytes, isFilled);
-            if (isFilled && !isSeed && store.Get(StoreKeys.Hydrated) is null)
+            if (isFilled && !isSeed && HydrationMark.Read(store) is null)
             {
                 store.Dispose();
                 store = null;
@@ -144,9 +146,9 @@ internal sealed class PageStore : IDisposable
     /// <summary>Opens a store on rows that are not RocksDB's.</summary>
     public static PageStore Open(string folder, IRowStore rows) => new PageStore(folder, rows).Load();
 
-    /// <summary>Sets <see cref="Parent"/>, before the first read.</summary>
+    /// <summary>Connects <see cref="Base"/> with the parent of a branch or the source of a restore, before the first read.</summary>
     /// <exception cref="StoreCorruptException">It is a branch's, and gets no parent or another one: pages would be wrong.</exception>
-    public void ReadThrough(IParentPages? parent)
+    public void ReadThrough(IParentPages? parent, IPageSource? source = null)
     {
         var mark = BranchMark.Read(this);
         if (mark is not null && mark.PinId != parent?.PinId)
@@ -154,7 +156,24 @@ internal sealed class PageStore : IDisposable
             throw new StoreCorruptException($"page store {Folder} belongs to branch {mark.PinId}, and cannot be read without its parent");
         }
 
-        (Parent, ParentAt) = (parent, mark?.At);
+        if (Base is RemoteBase remote)
+        {
+            remote.Source = source;
+        }
+        else if (parent is not null)
+        {
+            Base = new ParentBase(parent, mark?.At);
+        }
+    }
+
+    /// <summary>Comes before its rows or files are copied into another store, which would not have its remote base.</summary>
+    /// <exception cref="NeedsBaseException">Its base is remote.</exception>
+    public void RequireWhole()
+    {
+        if (Base is RemoteBase remote)
+        {
+            throw new NeedsBaseException(KeyRange.All.NotBelow(remote.LocalBelow));
+        }
     }
 
     /// <summary>The applied LSN as of the last write.</summary>
@@ -402,6 +421,7 @@ internal sealed class PageStore : IDisposable
     {
         LoadCuts();
         Held.Load();
+        Base = HydrationMark.Read(this) is { } mark ? new RemoteBase(this, mark) : EmptyBase.Instance;
         FlushedApplied = ReadApplied();
         Stamps.StampAll(FlushedApplied);
         return this;

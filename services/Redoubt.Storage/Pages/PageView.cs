@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
@@ -13,12 +14,14 @@ internal readonly struct PageView : IDisposable
     /// <param name="store">The store.</param>
     /// <param name="scan">A pass over much, which should not push out of the cache what is read often.</param>
     /// <param name="walk">Only keys are wanted: large values are empty.</param>
-    public PageView(PageStore store, bool scan = false, bool walk = false)
+    /// <param name="fetched">What the reader has fetched from a remote base.</param>
+    public PageView(PageStore store, bool scan = false, bool walk = false, FetchedPages? fetched = null)
     {
-        Parent = store.Parent is { } parent ? new ParentView(parent, store.ParentAt, scan, walk) : null;
-
-        // The cuts first: collecting removes rows before it removes the cut that hides them.
+        // The cuts first: a cut is removed only after the rows that it hides, and after a remote base has ended.
         _cuts = store.Cuts;
+
+        // The base before the rows: it calls a page copied only after that page is written.
+        Base = store.Base.View(scan, walk, fetched);
         Rows = walk ? store.NewWalk() : store.NewIterator(scan);
         Held = store.Held.Now;
     }
@@ -29,8 +32,8 @@ internal readonly struct PageView : IDisposable
     /// <summary>The partitions whose rows are all in this view.</summary>
     public Partitions Held { get; }
 
-    /// <summary>Null: the store is no branch's.</summary>
-    public ParentView? Parent { get; }
+    /// <summary>What lies under the rows.</summary>
+    public IBaseView Base { get; }
 
     /// <inheritdoc cref="CutTable.Floor"/>
     public ulong Floor(in PageKey key, ulong readPoint) => _cuts.Floor(key, readPoint);
@@ -54,53 +57,41 @@ internal readonly struct PageView : IDisposable
             throw HeldPartitions.Refusal(Held, listed);
         }
 
-        Parent?.Open().View.Require(listed);
+        Base.Require(listed);
     }
 
-    /// <summary>The first page at or after a key that has rows, here or in an ancestor; null: there is none.</summary>
-    /// <param name="from">The key.</param>
+    /// <summary>The first page of a range that has rows or is in the base; null: there is none.</summary>
+    /// <param name="range">The keys.</param>
     /// <param name="readPoint">R.</param>
     /// <param name="isOld">False when all of its rows are newer than R, and the ancestors' newer than their pins: it has no version.</param>
-    /// <exception cref="SegmentNotReadyException">The parent cannot be read now.</exception>
-    public PageKey? FirstPage(in PageKey from, ulong readPoint, out bool isOld)
+    /// <exception cref="SegmentNotReadyException">The parent cannot be read now, or the answer needs a remote base.</exception>
+    public PageKey? FirstPage(KeyRange range, ulong readPoint, out bool isOld)
     {
-        Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
-        StoreKeys.WritePage(seek, from, 0, 0);
-        Rows.Seek((ReadOnlySpan<byte>)seek);
-        PageKey? own = IsAt([StoreKeys.Page]) ? PageKey.Read(Rows.GetKeySpan()[1..]) : null;
+        var own = FirstOwnPage(range);
         isOld = own is not null && StoreKeys.PageLsn(Rows.GetKeySpan()) <= readPoint;
-        if (Parent is null)
+        if (Base.FirstPage(own is { } key ? range with { End = KeyRange.Next(key) } : range, out bool wasOld) is not { } inherited)
         {
             return own;
         }
 
-        var (view, at) = Parent.Open();
-        try
-        {
-            if (view.FirstPage(from, at, out bool wasOld) is not { } inherited || own?.CompareTo(inherited) < 0)
-            {
-                return own;
-            }
-
-            isOld = wasOld || (isOld && own == inherited);
-            return inherited;
-        }
-        catch (StoreCorruptException e)
-        {
-            throw Parent.Blame(null, e);
-        }
+        isOld = wasOld || (isOld && own == inherited);
+        return inherited;
     }
 
     /// <summary>As <see cref="FirstPage"/>, but after a key; null: from the beginning.</summary>
-    public PageKey? NextPage(PageKey? after, ulong readPoint, out bool isOld) => FirstPage(
-        after is not { } key ? default
-        : key.Block < uint.MaxValue ? key with { Block = key.Block + 1 }
-        : key with { Fork = key.Fork + 1, Block = 0 },
-        readPoint,
-        out isOld);
+    public PageKey? NextPage(PageKey? after, ulong readPoint, out bool isOld) => FirstPage(KeyRange.All.Past(after), readPoint, out isOld);
+
+    /// <summary>The first page of a range that has rows in this store, whatever its base has.</summary>
+    public PageKey? FirstOwnPage(KeyRange range)
+    {
+        Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
+        StoreKeys.WritePage(seek, range.First, 0, 0);
+        Rows.Seek((ReadOnlySpan<byte>)seek);
+        return IsAt([StoreKeys.Page]) && PageKey.Read(Rows.GetKeySpan()[1..]) is var key && range.Contains(key) ? key : null;
+    }
 
     /// <summary>Whether a read of the page finds a version; the page is not made.</summary>
-    /// <exception cref="SegmentNotReadyException">The parent cannot be read now.</exception>
+    /// <exception cref="SegmentNotReadyException">The parent cannot be read now, or the answer needs a remote base.</exception>
     public bool HasVersion(in PageKey key, ulong readPoint)
     {
         Span<byte> newest = stackalloc byte[StoreKeys.PageLength];
@@ -112,27 +103,14 @@ internal readonly struct PageView : IDisposable
             return true;
         }
 
-        if (Parent is null || floor != 0)
-        {
-            return false;
-        }
-
-        var (view, at) = Parent.Open();
-        try
-        {
-            return view.HasVersion(key, at);
-        }
-        catch (StoreCorruptException e)
-        {
-            throw Parent.Blame(null, e);
-        }
+        return floor == 0 && Base.HasVersion(key);
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         Rows.Dispose();
-        Parent?.Dispose();
+        Base.Dispose();
     }
 
     private bool IsAt(ReadOnlySpan<byte> prefix)

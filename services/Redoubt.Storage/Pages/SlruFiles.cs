@@ -15,7 +15,7 @@ internal static class SlruFiles
         yield return 0;
         for (ulong next = PagesPerFile; next <= uint.MaxValue;)
         {
-            if (view.FirstPage(PageKey.Slru(slru, (uint)next), readPoint, out _) is not { } found || found.Fork != slru)
+            if (view.FirstPage(KeyRange.From(PageKey.Slru(slru, (uint)next)), readPoint, out _) is not { } found)
             {
                 yield break;
             }

@@ -43,9 +43,6 @@ internal static class StoreKeys
     /// <summary>In a store that release 0a67590 rebuilt: up to this LSN, images stand between changes that are still to be applied.</summary>
     public static readonly byte[] ImagesAhead = "Mimages"u8.ToArray();
 
-    /// <summary>Up to which key the pages of another volume's snapshot are copied; not there: the store is whole.</summary>
-    public static readonly byte[] Hydrated = "Mhydrated"u8.ToArray();
-
     public static void WritePage(Span<byte> to, in PageKey key, ulong lsn, ushort ordinal)
     {
         to[0] = Page;

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Redoubt.Archive;
 using Redoubt.Control.Restores;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pages;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Restore;
@@ -13,9 +14,9 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
 {
     /// <summary>Packs that are read ahead, so that the store, the checking and the disk work at the same time.</summary>
     private const int Ahead = 3;
-    private readonly RecentPacks _packs = new();
-    private readonly RecentPacks _changes = new();
-    private BaseManifest? _manifest;
+    private readonly Downloads<PagePack> _packs = new();
+    private readonly Downloads<PagePack> _changes = new();
+    private readonly Downloads<BaseManifest> _manifest = new();
 
     public ulong LogEnd => point.At;
 
@@ -45,18 +46,21 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
     {
         var pages = new ReadOnlyMemory<byte>[keys.Length / PageKey.EncodedLength];
         var manifest = await ManifestAsync(cancellation).ConfigureAwait(false);
-        for (int i = 0; i < pages.Length; i++)
+        var byPart = Enumerable.Range(0, pages.Length).GroupBy(i => IndexOf(manifest.Parts, KeyAt(i))).Where(wanted => wanted.Key >= 0);
+        await Task.WhenAll(byPart.Select(wanted => TakeAsync(manifest.Parts[wanted.Key], wanted))).ConfigureAwait(false);
+        return pages;
+
+        ReadOnlySpan<byte> KeyAt(int i) => keys.Span.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
+
+        async Task TakeAsync(PagePart part, IEnumerable<int> wanted)
         {
-            var key = keys.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
-            if (IndexOf(manifest.Parts, key.Span) is >= 0 and int part
-                && await _packs.GetAsync(manifest.Parts[part].Id, () => ReadAsync(manifest, manifest.Parts[part], cancellation), cancellation).ConfigureAwait(false) is var pack
-                && pack.IndexOf(key.Span) is >= 0 and int at)
+            var pack = await _packs.GetAsync(part.Id, () => ReadAsync(manifest, part, CancellationToken.None), cancellation).ConfigureAwait(false);
+            foreach (int i in wanted)
             {
-                pages[i] = pack.Pages.Span[at];
+                // A copy, or the page would keep its whole pack in memory.
+                pages[i] = pack.IndexOf(KeyAt(i)) is >= 0 and int at ? pack.Pages.Span[at].ToArray() : default;
             }
         }
-
-        return pages;
     }
 
     public async IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, [EnumeratorCancellation] CancellationToken cancellation)
@@ -143,42 +147,13 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
             for (int i = Math.Max(0, IndexOf(changes.Parts, pack.KeyAt(0))); i <= last; i++)
             {
                 string id = changes.Parts[i].Id;
-                pack.Take(await _changes.GetAsync(id, async () => PagePack.Parse(await archive.ReadPartAsync(group, id, cancellation).ConfigureAwait(false)), cancellation).ConfigureAwait(false));
+                pack.Take(await _changes.GetAsync(id, async () => PagePack.Parse(await archive.ReadPartAsync(group, id, CancellationToken.None).ConfigureAwait(false)), cancellation).ConfigureAwait(false));
             }
         }
 
         return pack;
     }
 
-    private async Task<BaseManifest> ManifestAsync(CancellationToken cancellation) =>
-        _manifest ??= await archive.ReadBaseAsync(point.Base, group, cancellation).ConfigureAwait(false);
-
-    /// <summary>The packs that were read last: whoever reads a page reads its neighbours soon.</summary>
-    private sealed class RecentPacks
-    {
-        private const int Most = 6;
-        private readonly SemaphoreSlim _gate = new(1);
-        private readonly List<(string Id, PagePack Pack)> _packs = [];
-
-        public async Task<PagePack> GetAsync(string id, Func<Task<PagePack>> read, CancellationToken cancellation)
-        {
-            await _gate.WaitAsync(cancellation).ConfigureAwait(false);
-            try
-            {
-                int at = _packs.FindIndex(p => p.Id == id);
-                var found = at >= 0 ? _packs[at] : (id, await read().ConfigureAwait(false));
-                if (at >= 0 || _packs.Count == Most)
-                {
-                    _packs.RemoveAt(Math.Max(at, 0));
-                }
-
-                _packs.Add(found);
-                return found.Item2;
-            }
-            finally
-            {
-                _gate.Release();
-            }
-        }
-    }
+    private Task<BaseManifest> ManifestAsync(CancellationToken cancellation) =>
+        _manifest.GetAsync("", () => archive.ReadBaseAsync(point.Base, group, CancellationToken.None), cancellation);
 }

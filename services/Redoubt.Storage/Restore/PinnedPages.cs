@@ -62,7 +62,6 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
 
             chunk.Pages = blocks / (ulong)options.Shape.Groups;
             var page = new byte[PageRedo.PageSize];
-            var row = new byte[StoreKeys.PageLength];
             PageKey? after = null;
             do
             {
@@ -73,8 +72,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
                     await reads.ReadPinnedAsync(pin, new[] { key }, page, found, cancellation).ConfigureAwait(false);
                     if (found[0] == 1)
                     {
-                        StoreKeys.WritePage(row, key, pin.At, StoreKeys.AfterAll);
-                        rows.Add(row, RowValue.OfImage(page));
+                        rows.AddImage(key, pin.At, page);
                     }
                 }
             }
@@ -140,7 +138,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
         var keys = new List<PageKey>();
         for (int looked = 0; keys.Count < PagesPerChunk && looked < MostLooked; looked++)
         {
-            if (view.NextPage(after, pin.At, out bool isOld) is not { } key || !key.IsSlru)
+            if (view.FirstPage(KeyRange.Slrus.Past(after), pin.At, out bool isOld) is not { } key)
             {
                 return (keys, null);
             }

@@ -44,7 +44,7 @@ internal sealed class RegroupedPages(IReadOnlyList<IVolumePages> source, int gro
                 for (bool isLast = false; !isLast;)
                 {
                     var rows = new StoreRows();
-                    Seeding.RequireSound(parts[from].Current);
+                    StoreRows.RequireSound(parts[from].Current);
                     StoreRows.ForEach(parts[from].Current.Rows.Span, (key, value) => Take(rows, sizes, from, end, key, value));
                     isLast = parts[from].Current.Last;
                     yield return Chunk(head, rows, isLast: false);

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pages.Bases;
 
 namespace Redoubt.Storage.Restore;
 
@@ -34,9 +35,20 @@ internal abstract class RestoreSource : IDisposable
     /// <exception cref="RpcException">Nobody answers.</exception>
     public abstract Task<T> AskAsync<T>(int group, Func<IVolumePages, Task<T>> ask, CancellationToken cancellation);
 
+    /// <summary>One group, for the remote base of its store.</summary>
+    public IPageSource Of(int group) => new GroupSource(this, group);
+
     /// <summary>The pages that the source's primary uses; null when they are not known.</summary>
     public virtual Task<StoredWorkingSet?> WorkingSetAsync(CancellationToken cancellation) => Task.FromResult<StoredWorkingSet?>(null);
 
     /// <inheritdoc/>
     public abstract void Dispose();
+
+    private sealed class GroupSource(RestoreSource source, int group) : IPageSource
+    {
+        public string Name => source.Name;
+
+        public Task<T> AskAsync<T>(Func<IRemotePages, Task<T>> ask, CancellationToken cancellation) =>
+            source.AskAsync(group, ask, cancellation);
+    }
 }

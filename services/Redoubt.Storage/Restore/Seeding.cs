@@ -6,6 +6,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
@@ -15,7 +16,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Restore;
 
 /// <summary>Makes the segments of a copy of a volume that begins with a snapshot of another one: everything but the pages of relations, which
-/// <see cref="Hydration"/> copies while the volume is used.</summary>
+/// the store reads from its <see cref="RemoteBase"/>.</summary>
 internal static class Seeding
 {
     public const int FirstGeneration = 1;
@@ -101,15 +102,6 @@ internal static class Seeding
         }
     }
 
-    /// <exception cref="StoreCorruptException">The chunk is damaged.</exception>
-    public static void RequireSound(BaseChunk chunk)
-    {
-        if (Crc32C.Compute(chunk.Rows.Span) != chunk.Crc32C)
-        {
-            throw new StoreCorruptException("the source sent a damaged chunk");
-        }
-    }
-
     /// <summary>The file of a segment whose log begins where a pin is.</summary>
     public static SegmentFile FileAt(SnapshotPin end, VolumeOptions options, int group) => new SegmentFile
     {
@@ -144,7 +136,7 @@ internal static class Seeding
             throw new StoreCorruptException("the source ended early");
         }
 
-        RequireSound(first);
+        StoreRows.RequireSound(first);
         RequireFit(options, first);
         string restore = $"from {new Lsn(pin.At)} to {source}\n";
         bool resumes = Directory.Exists(path) && File.Exists(resume) && await File.ReadAllTextAsync(resume, cancellation).ConfigureAwait(false) == restore;
@@ -171,8 +163,9 @@ internal static class Seeding
                 throw new StoreCorruptException($"{path} has lost the rows of the base backup");
             }
 
-            var log = new SeedingLog.Source(
-                pages.LogEnd, pages.LogAsync, AwaitPages: () => SeedingLog.CopyAll(store, pages, pin.At, progress, cancellation));
+            // A database that the log copies by files needs its template's pages now.
+            var log = new SeedingLog.Source(pages.LogEnd, pages.LogAsync, AwaitPages: () =>
+                store.Base.Remote?.Copy(pages, options.Node.HydrationFileBytes, count => progress.Copied(count), cancellation));
             end = await SeedingLog.ApplyAsync(options, group, store, log, SnapshotPin.Of(pin), progress, cancellation).ConfigureAwait(false);
             ForgetSlots(store, end.At, batch);
             store.Flush();
@@ -192,7 +185,7 @@ internal static class Seeding
         bool complete;
         do
         {
-            RequireSound(chunks.Current);
+            StoreRows.RequireSound(chunks.Current);
             StoreRows.ForEach(chunks.Current.Rows.Span, batch.Put);
             store.Write(batch);
             batch.Clear();
@@ -205,10 +198,10 @@ internal static class Seeding
             throw new StoreCorruptException("the source ended early");
         }
 
+        RemoteBase.Begin(store, first.Pin.At, first.Pages);
         var number = new byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(number, first.Pin.GroupEnd);
         batch.Put(StoreKeys.Applied, number);
-        batch.Put(StoreKeys.Hydrated, Hydration.Begin(first.Pin.At, first.Pages));
         store.Write(batch);
     }
 

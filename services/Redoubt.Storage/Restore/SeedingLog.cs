@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Redoubt.Protocol;
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Restore;
@@ -88,31 +87,9 @@ internal static class SeedingLog
         return (end, start);
     }
 
-    /// <summary>A database is copied, by files: all pages that it may have are needed now.</summary>
-    public static void CopyAll(PageStore store, IVolumePages pages, ulong at, SeedingProgress progress, CancellationToken cancellation)
-    {
-        if (store.Get(StoreKeys.Hydrated) is null)
-        {
-            return;
-        }
-
-        using var batch = new WriteBatch();
-        foreach (var chunk in pages.AllAsync(default, cancellation).ToBlockingEnumerable(cancellation))
-        {
-            var held = chunk.Only(store.Held.Record());
-            StoreRows.PutImages(batch, at, held.Keys.Span, held.Pages.Span);
-            store.Write(batch);
-            batch.Clear();
-            progress.Copied(chunk.Pages.Length);
-        }
-
-        batch.Delete(StoreKeys.Hydrated);
-        store.Write(batch);
-    }
-
     /// <summary>The log to apply.</summary>
     /// <param name="End">As <see cref="IVolumePages.LogEnd"/>.</param>
     /// <param name="ReadAsync">As <see cref="IVolumePages.LogAsync"/>.</param>
     /// <param name="AwaitPages">As <see cref="ApplyBatch.AwaitPages"/>.</param>
-    internal sealed record Source(ulong End, Func<ulong, CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> ReadAsync, Action AwaitPages);
+    internal sealed record Source(ulong End, Func<ulong, CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> ReadAsync, Action? AwaitPages = null);
 }

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pages;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Restore;

@@ -2,6 +2,7 @@ using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
@@ -30,6 +31,9 @@ internal sealed class Applier : IDisposable
     private bool _isOpen = true;
     private bool _disposed;
     private volatile bool _awaitsFlush;
+
+    /// <summary>The pages of a remote base that the next record copies. Other volumes use the thread until they have come.</summary>
+    private KeyRange _awaitedPages;
 
     /// <param name="context">Of the segment.</param>
     /// <param name="ledger">What may be applied.</param>
@@ -141,6 +145,12 @@ internal sealed class Applier : IDisposable
                 _apply.Commit();
                 StoreWorks();
                 _context.Metrics.Applied(bytes);
+            }
+            catch (NeedsBaseException e)
+            {
+                _awaitedPages = e.Range;
+                RestartBatch();
+                return false;
             }
             catch (Exception e)
             {
@@ -254,7 +264,7 @@ internal sealed class Applier : IDisposable
     private List<LogRun> TakeRuns(out ulong limit)
     {
         limit = 0;
-        if (_ledger.Store.ApplyFailure is not null && Environment.TickCount64 < _retryAt)
+        if ((_ledger.Store.ApplyFailure is not null && Environment.TickCount64 < _retryAt) || !_lease.Store.Base.IsLocal(_awaitedPages))
         {
             return [];
         }
@@ -309,13 +319,17 @@ internal sealed class Applier : IDisposable
 
         string failure = $"WAL cannot be applied after {new Lsn(_apply.Applied)}: {e.Message}";
         _ledger.Store.SuspectStoreAfter(e);
+        RestartBatch();
+        _ledger.Store.ApplyFailure = failure;
+    }
 
-        // What the failed batch left in memory must not leak into a later one. What it has written itself counts.
+    /// <summary>What a failed batch left in memory must not leak into a later one. What it has written itself counts.</summary>
+    private void RestartBatch()
+    {
         var old = _apply;
         Volatile.Write(ref _apply, NewBatch());
         old.Dispose();
         AppliedUpTo();
-        _ledger.Store.ApplyFailure = failure;
     }
 
     private void AppliedUpTo()
@@ -345,7 +359,7 @@ internal sealed class Applier : IDisposable
         {
             CloseFailedStore();
         }
-        else if (_isOpen && _lease.Store.IsFilled && _context.Hydration.Current is null)
+        else if (_isOpen && _lease.Store.WantsReopening)
         {
             CloseStore();
         }
@@ -408,8 +422,5 @@ internal sealed class Applier : IDisposable
         return flushed;
     }
 
-    private ApplyBatch NewBatch() => new(_lease.Store, _context.Router, _context.Group, _context.Options.PgVersion, _context.Heat)
-    {
-        AwaitPages = _context.Parent is { } parent ? parent.RequireAllPages : () => _context.Hydration.Current?.WaitUntilDone(),
-    };
+    private ApplyBatch NewBatch() => new(_lease.Store, _context.Router, _context.Group, _context.Options.PgVersion, _context.Heat);
 }

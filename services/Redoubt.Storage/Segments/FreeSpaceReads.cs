@@ -33,7 +33,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
                 await Task.Delay(delay, cancellation).ConfigureAwait(false);
             }
 
-            return context.Hydration.Current is null ? Read(request, cancellation) : new GetFreeSpaceReply();
+            return Read(request, cancellation);
         }
         finally
         {
@@ -45,11 +45,6 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
     /// <returns>True when there is more to do at once.</returns>
     public bool RefreshSafely()
     {
-        if (context.Hydration.Current is not null)
-        {
-            return false;
-        }
-
         long now = Environment.TickCount64;
         long due = now - _freeSpaceAt, cost = HeapStripe.Blocks * 1_000L * context.Budget.Slowdown;
         if (due * context.Options.Node.FreeSpacePagesPerSecond < cost || now < _freeSpacePassAt)

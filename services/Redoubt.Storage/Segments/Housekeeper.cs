@@ -37,11 +37,6 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Makes images of some pages with long chains. False: there are none.</summary>
     public bool CoalesceSome(int pages)
     {
-        if (context.Hydration.Current is not null)
-        {
-            return false;
-        }
-
         bool any = false;
         var reader = new PageReader(context.Options.PgVersion);
         var page = new byte[PageRedo.PageSize];
@@ -53,7 +48,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             {
                 ulong at = store.ReadApplied();
                 using var view = new PageView(store);
-                if (reader.Read(view, key, at, page) && reader.ChainLength > context.Options.Node.CoalesceAfter / 2)
+                if (reader.Find(view, key, at, page) == PageAnswer.Page && reader.ChainLength > context.Options.Node.CoalesceAfter / 2)
                 {
                     store.PutImage(key, reader.VersionLsn, page);
                     context.Metrics.Coalesced(1);
@@ -130,7 +125,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         // What was merged since the last time may have left garbage; perhaps nothing is written, and so flushed, any more.
         store.CollectBlobs(context.Space.Room.Free);
         store.FitMerges(context.Space.Room.Free);
-        if ((horizon > 0 || context.Window is not null) && context.Hydration.Current is null)
+        if (horizon > 0 || context.Window is not null)
         {
             Collect(lease, horizon, applier.Rows);
         }

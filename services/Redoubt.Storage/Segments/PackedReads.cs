@@ -2,12 +2,13 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Redoubt.Protocol;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
 /// <summary>Pages at an LSN, packed for a compute's page stream.</summary>
-internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, PageReads reads)
+internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PageReads reads)
 {
     private readonly ConcurrentBag<PackedReader> _readers = [];
 
@@ -29,14 +30,14 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
                 await Task.Delay(delay).ConfigureAwait(false);
             }
 
-            var hydration = context.Hydration.Current;
-            if (hydration is not null)
+            BaseMisses misses = default;
+            int? read;
+            while ((read = TryRead(at, keys.Span, reply.Span, ref misses)) is not null && misses.Any)
             {
-                await hydration.EnsureAsync(keys, CancellationToken.None).ConfigureAwait(false);
+                await misses.FetchAsync(slot.Base, CancellationToken.None).ConfigureAwait(false);
             }
 
-            int length = TryRead(at, hydration is null ? context.Hot : null, keys.Span, reply.Span)
-                ?? await RepairAsync(at, keys, reply).ConfigureAwait(false);
+            int length = read ?? await RepairAsync(at, keys, reply).ConfigureAwait(false);
             context.Metrics.Read(Stopwatch.GetElapsedTime(began), keys.Length);
             return length;
         }
@@ -47,7 +48,7 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
     }
 
     /// <summary>Null if a page is damaged.</summary>
-    private int? TryRead(in ReadAt at, HotPages? hot, ReadOnlySpan<PageKey> keys, Span<byte> reply)
+    private int? TryRead(in ReadAt at, ReadOnlySpan<PageKey> keys, Span<byte> reply, ref BaseMisses misses)
     {
         using var lease = reads.Acquire(at.CompleteAt);
         var reader = _readers.TryTake(out var pooled)
@@ -55,8 +56,9 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
             : new PackedReader(context.Options.PgVersion, context.Heat, context.Options.Node.CoalesceAfter);
         try
         {
-            int length = reader.Read(new HotPages.View(lease.Store, at.ReadPoint, applied: at.CompleteAt), hot, keys, reply);
-            context.Metrics.ReadHot(reader.Hits);
+            var view = new HotPages.View(lease.Store, at.ReadPoint, applied: at.CompleteAt);
+            int length = reader.Read(view, context.Hot, keys, reply, ref misses);
+            context.Metrics.ReadHot(misses.Any ? 0 : reader.Hits);
             return length;
         }
         catch (StoreCorruptException)

@@ -6,6 +6,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments.Ledger;
 using Redoubt.Storage.Snapshots;
@@ -88,12 +89,15 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
     /// <summary>Reads pages after <see cref="BeginAsync"/>, and repairs those that are damaged.</summary>
     public async ValueTask ReadBegunAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> pages, Memory<byte> found, CancellationToken cancellation)
     {
-        if (context.Hydration.Current is { } hydration)
+        BaseMisses misses = default;
+        var damaged = ReadPages(keys.Span, at, pages.Span, found.Span, ref misses);
+        while (misses.Any)
         {
-            await hydration.EnsureAsync(keys, cancellation).ConfigureAwait(false);
+            await misses.FetchAsync(slot.Base, cancellation).ConfigureAwait(false);
+            damaged = ReadPages(keys.Span, at, pages.Span, found.Span, ref misses);
         }
 
-        if (ReadPages(keys.Span, at, pages.Span, found.Span) is { } damaged)
+        if (damaged is not null)
         {
             foreach (var (index, badRow, error) in damaged)
             {
@@ -108,19 +112,17 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
     public async IAsyncEnumerable<PageChecksums> ChecksumPagesAsync(
         ChecksumPagesRequest request, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
     {
-        if (context.Hydration.Current is not null)
-        {
-            throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{context.Name} is still being copied from a snapshot: not all of its pages are known; ask again when that is done");
-        }
-
         await BeginAsync(request.Epoch, request.ReadPoint, request.CompleteAt, cancellation).ConfigureAwait(false);
         try
         {
-            PageKey? after = null;
-            while (ChecksumSome(ref after, request.ReadPoint, request.CompleteAt, Partitions.AllBut(request.SkippedPartitions)) is { } chunk)
+            var wanted = Partitions.AllBut(request.SkippedPartitions);
+            await foreach (var (range, fetched) in slot.Base.ScanAsync(wanted, cancellation).ConfigureAwait(false))
             {
-                cancellation.ThrowIfCancellationRequested();
-                yield return chunk;
+                for (var rest = range; ChecksumSome(ref rest, fetched, request.ReadPoint, request.CompleteAt, wanted) is { } chunk;)
+                {
+                    cancellation.ThrowIfCancellationRequested();
+                    yield return chunk;
+                }
             }
         }
         finally
@@ -206,19 +208,21 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         }
     }
 
-    private List<(int Index, bool BadRow, StoreCorruptException Error)>? ReadPages(ReadOnlySpan<PageKey> keys, in ReadAt at, Span<byte> pages, Span<byte> found)
+    private List<(int Index, bool BadRow, StoreCorruptException Error)>? ReadPages(
+        ReadOnlySpan<PageKey> keys, in ReadAt at, Span<byte> pages, Span<byte> found, ref BaseMisses misses)
     {
         List<(int, bool, StoreCorruptException)>? damaged = null;
         using var lease = Acquire(at.CompleteAt);
         var reader = _readers.TryTake(out var pooled) ? pooled : new PageReader(context.Options.PgVersion);
         try
         {
-            using var view = new PageView(lease.Store);
+            using var view = new PageView(lease.Store, fetched: misses.Fetched);
             for (int i = 0; i < keys.Length; i++)
             {
                 try
                 {
-                    found[i] = reader.Read(view, keys[i], at.ReadPoint, pages.Slice(i * PageRedo.PageSize, PageRedo.PageSize)) ? (byte)1 : (byte)0;
+                    var answer = reader.Find(view, keys[i], at.ReadPoint, pages.Slice(i * PageRedo.PageSize, PageRedo.PageSize));
+                    found[i] = misses.Note(keys[i], answer) ? (byte)1 : (byte)0;
                     if (reader.ChainLength > context.Options.Node.CoalesceAfter)
                     {
                         context.Heat.Mark(keys[i]);
@@ -238,20 +242,20 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         return damaged;
     }
 
-    private PageChecksums? ChecksumSome(ref PageKey? after, ulong readPoint, ulong completeAt, Partitions wanted)
+    private PageChecksums? ChecksumSome(ref KeyRange rest, FetchedPages? fetched, ulong readPoint, ulong completeAt, Partitions wanted)
     {
         const int PagesPerChunk = 1024;
         using var lease = Acquire(completeAt);
-        using var view = new PageView(lease.Store, scan: true);
+        using var view = new PageView(lease.Store, scan: true, fetched: fetched);
         view.Require(wanted);
         var keys = new byte[PagesPerChunk * PageKey.EncodedLength];
         var crcs = new byte[PagesPerChunk * 4];
         int looked = 0, count = 0;
         var reader = new PageReader(context.Options.PgVersion);
         var page = new byte[PageRedo.PageSize];
-        for (; looked < PagesPerChunk && view.NextPage(after, readPoint, out _) is { } key; looked++)
+        for (; looked < PagesPerChunk && view.FirstPage(rest, readPoint, out _) is { } key; looked++)
         {
-            after = key;
+            rest = rest.Past(key);
             if (wanted.Holds(key) && reader.Read(view, key, readPoint, page))
             {
                 key.Write(keys.AsSpan(count * PageKey.EncodedLength));

@@ -1,7 +1,7 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Restore;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
@@ -30,21 +30,10 @@ internal sealed class ParentSegment(
 
     public Partitions Held => slot.Peek()?.Held ?? Partitions.All;
 
-    /// <summary>Whether the root still lacks pages of the volume that it is restored from.</summary>
-    public HydrationState Hydration => context.Hydration;
+    public IPageBase Base => slot.Base;
 
     /// <summary>Null: unknown here.</summary>
     private SnapshotPin? Pin => ledger.FindPin(pinId);
-
-    /// <summary>For the copy of a database. A branch does not wait for a restore: it shares its threads with other branches.</summary>
-    /// <exception cref="SegmentNotReadyException">The root's pages are still being restored.</exception>
-    public void RequireAllPages()
-    {
-        if (Hydration.Current is not null)
-        {
-            throw Refusal("is still being restored, and lacks pages at the pin");
-        }
-    }
 
     /// <summary>The pin, whose versions this copy keeps.</summary>
     /// <exception cref="SegmentNotReadyException">It does not.</exception>

@@ -60,7 +60,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
         using var view = new PageView(lease.Store);
         try
         {
-            _ = ledger.Store.Applied >= pin.GroupEnd && reader.Read(view, key, pin.At, page);
+            _ = ledger.Store.Applied >= pin.GroupEnd && reader.Find(view, key, pin.At, page) == PageAnswer.Page;
             return null;
         }
         catch (StoreCorruptException e)

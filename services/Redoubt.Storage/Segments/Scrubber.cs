@@ -14,10 +14,10 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     /// <summary>While the process is idle, a pass takes a day at most.</summary>
     private const long IdlePassSeconds = 86_400;
     private const long IdleMinBytes = 256 << 10;
+    private readonly RowScrub _rows = new();
     private ulong? _lastAtStart;
     private long _rowBytes;
     private long _readRowBytes;
-    private byte[] _rowsAt = [StoreKeys.Page];
     private LogPlace _logAt;
     private long _logBudget;
     private bool _readAllOnce;
@@ -82,40 +82,12 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
         var bad = new List<PageKey>();
         using (var lease = slot.Acquire())
         {
-            using var scan = lease.Store.NewIterator(scan: true);
-            long bytes = 0;
-            bool ended = true;
-            for (scan.Seek(_rowsAt); scan.Valid() && scan.GetKeySpan()[0] == StoreKeys.Page; scan.Next())
-            {
-                var key = scan.GetKeySpan();
-                if (bytes >= budget)
-                {
-                    _rowsAt = key.ToArray();
-                    ended = false;
-                    break;
-                }
-
-                var value = scan.GetValueSpan();
-                bytes += key.Length + value.Length;
-                var page = PageKey.Read(key[1..]);
-                try
-                {
-                    RowValue.Open(page, StoreKeys.PageLsn(key), value, out _);
-                }
-                catch (StoreCorruptException)
-                {
-                    bad.Add(page);
-                }
-            }
-
-            PageStore.Check(scan);
+            var (bytes, ended) = _rows.Slice(lease.Store, budget, bad);
             _readRowBytes += bytes;
             context.Metrics.ScrubbedRows(bytes);
             if (ended)
             {
-                lease.Store.CheckFiles();
                 _rowRounds++;
-                _rowsAt = [StoreKeys.Page];
                 (_rowBytes, _readRowBytes) = (_readRowBytes, 0);
             }
         }

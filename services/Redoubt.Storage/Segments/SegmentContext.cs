@@ -2,7 +2,6 @@ using Redoubt.Protocol;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments.Ledger;
 
 namespace Redoubt.Storage.Segments;
@@ -42,15 +41,8 @@ internal sealed record SegmentContext(
     /// <summary>Blocks a thread that may until something is done; a simulation lets its time pass meanwhile.</summary>
     public Action<Task> Wait { get; init; } = static task => task.GetAwaiter().GetResult();
 
-    /// <summary>Whether pages of another volume's snapshot are still being copied.</summary>
-    public HydrationState Hydration { get; } = new();
-
     /// <summary>What a branch reads through to; null: this is no branch's segment.</summary>
-    public ParentSegment? Parent
-    {
-        get;
-        init => (field, Hydration.Parent) = (value, value?.Hydration);
-    }
+    public ParentSegment? Parent { get; init; }
 
     /// <summary>The process's; null: no page is kept in memory.</summary>
     public HotPages? Hot { get; init; }

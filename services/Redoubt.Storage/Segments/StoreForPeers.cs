@@ -12,11 +12,6 @@ internal sealed class StoreForPeers(SegmentContext context, StoreSlot slot, LogR
     /// <exception cref="SegmentNotReadyException">The store is not whole yet.</exception>
     public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> Read(IEnumerable<StoreFile> held)
     {
-        if (context.Hydration.Own is not null)
-        {
-            throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{context.Name} is still being copied from a snapshot; it can be copied itself when that is done");
-        }
-
         var byName = held.ToLookup(f => f.Name);
         string folder = StoreFolders.NewCheckpoint(context.Folder);
         try
@@ -24,6 +19,7 @@ internal sealed class StoreForPeers(SegmentContext context, StoreSlot slot, LogR
             ulong at;
             using (var lease = slot.Acquire())
             {
+                lease.Store.RequireWhole();
                 retention.Promise(at = lease.Store.FlushedApplied);
                 lease.Store.Checkpoint(folder);
             }

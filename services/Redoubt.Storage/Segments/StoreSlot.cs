@@ -1,6 +1,7 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Rocks;
 
 namespace Redoubt.Storage.Segments;
@@ -16,6 +17,7 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
     private static readonly TimeSpan ClosePatience = TimeSpan.FromSeconds(5);
     private readonly Lock _swapping = new();
     private Held? _held;
+    private volatile PageStore? _latest;
     private ManualResetEventSlim? _closing;
     private bool _disposed;
 
@@ -27,6 +29,15 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
 
     /// <summary>Of a branch: each of its stores reads through to this one.</summary>
     public IParentPages? Parent { get; init; }
+
+    /// <summary>Of a restored root: where the pages of a remote base come from.</summary>
+    public IPageSource? Source { get; init; }
+
+    /// <summary>The base of the store that was opened last, also while it is reopened.</summary>
+    public IPageBase Base => _latest?.Base ?? throw new InvalidOperationException("no page store was opened");
+
+    /// <summary>False while the store's own base is remote.</summary>
+    public bool IsWhole => Base is not RemoteBase;
 
     /// <summary>Bytes on disk of the store that is open; 0 when none is.</summary>
     public long Bytes
@@ -106,7 +117,7 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
         var store = open(path);
         try
         {
-            store.ReadThrough(Parent);
+            store.ReadThrough(Parent, Source);
             return store;
         }
         catch (Exception e)
@@ -144,7 +155,8 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
             }
 
             var old = _held;
-            Volatile.Write(ref _held, new Held(wanted, Open(StoreFolders.Of(folder, wanted))));
+            _latest = Open(StoreFolders.Of(folder, wanted));
+            Volatile.Write(ref _held, new Held(wanted, _latest));
             old?.Store.Retire(() => remove(old.Store.Folder));
         }
     }

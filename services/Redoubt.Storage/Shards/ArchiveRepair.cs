@@ -127,7 +127,7 @@ internal sealed class ArchiveRepair(
             }
 
             isWal = true;
-            var log = new SeedingLog.Source(pages.LogEnd, pages.LogAsync, AwaitPages: () => context.Parent?.RequireAllPages());
+            var log = new SeedingLog.Source(pages.LogEnd, pages.LogAsync);
             await SeedingLog.ApplyAsync(context.Options, context.Group, store, log, begin, new SeedingProgress(groups: 1), cancellation)
                 .ConfigureAwait(false);
         }

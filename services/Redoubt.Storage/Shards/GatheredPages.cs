@@ -85,7 +85,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
     public async IAsyncEnumerable<PinnedPagesChunk> AllAsync(
         FetchPinnedPagesRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var pages in ReadAsync(request, followsHydration: false, cancellation).ConfigureAwait(false))
+        await foreach (var pages in ReadAsync(request, waitsForBase: false, cancellation).ConfigureAwait(false))
         {
             yield return Chunk(pages, isLast: false);
         }
@@ -101,7 +101,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
             First = Encode(range.First),
             End = Encode(range.End),
         },
-        followsHydration: true,
+        waitsForBase: true,
         cancellation);
 
     /// <exception cref="RpcException">The holder ends its stream early, or is silent for long.</exception>
@@ -134,7 +134,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         return chunk;
     }
 
-    private IAsyncEnumerable<BasePages> ReadAsync(FetchPinnedPagesRequest request, bool followsHydration, CancellationToken cancellation)
+    private IAsyncEnumerable<BasePages> ReadAsync(FetchPinnedPagesRequest request, bool waitsForBase, CancellationToken cancellation)
     {
         var wanted = Partitions.AllBut(request.SkippedPartitions);
         var foreign = Foreign(request.OwnOnly, wanted);
@@ -147,7 +147,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         if (own != Partitions.None || parts.Count == 0)
         {
             parts.Add(local.ReadAsync(
-                request.Pin, range, own, key => router.GroupOf(key) == request.OnlyGroup, followsHydration, cancellation));
+                request.Pin, range, own, key => router.GroupOf(key) == request.OnlyGroup, waitsForBase, cancellation));
         }
 
         return parts.Aggregate((a, b) => PageMerge.MergeAsync(a, b, cancellation));
@@ -187,7 +187,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
             using var call = peer.Snapshots.GetBase(request, deadline: DateTime.UtcNow + StreamTimeout, cancellationToken: cancellation);
             await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation).ConfigureAwait(false))
             {
-                Seeding.RequireSound(chunk);
+                StoreRows.RequireSound(chunk);
                 StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
                 {
                     if (PartitionRows.Of(key).Overlaps(shard))

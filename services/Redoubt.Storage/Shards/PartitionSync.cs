@@ -64,7 +64,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         }
 
         string? keeps = context.Seat is null ? await NarrowAsync(states, cancellation).ConfigureAwait(false) : null;
-        if (pages.HasLeftovers && context.Hydration.Own is null)
+        if (pages.HasLeftovers && slot.IsWhole)
         {
             _work = SafelyAsync(() => context.Disk.Ahead(() => Shed(cancellation)), cancellation);
         }
@@ -98,7 +98,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
     {
         string? kept = null;
         var mine = ledger.State();
-        mine.Hydrating = context.Hydration.Own is not null;
+        mine.Hydrating = !slot.IsWhole;
         var holders = new Holders(mine.Configuration, context.Options.Index, states);
         foreach (var shard in Partitions.Shards.Where((mine.Pages() - mine.Configuration.AssignedTo(context.Options.Index)).Covers))
         {

@@ -34,7 +34,7 @@ internal sealed class Widening(
     {
         var mine = ledger.State();
         var missing = (ledger.Shards.Assigned & (context.Parent?.Held ?? Partitions.All)) - mine.Pages();
-        if (missing == Partitions.None || ledger.Status.Need() == PeerNeed.Pages || context.Hydration.Own is not null
+        if (missing == Partitions.None || ledger.Status.Need() == PeerNeed.Pages || !slot.IsWhole
             || mine.Applied < SegmentCore.FirstRecordLsn || !ledger.Shards.RebuildFolder.Wait(0, cancellation))
         {
             return;
@@ -70,7 +70,7 @@ internal sealed class Widening(
     /// <summary>Takes the store of a peer that has all of this copy's partitions, for the sake of its pins.</summary>
     public async Task RegainAsync(Peer source, SegmentState state, CancellationToken cancellation)
     {
-        if (ledger.Status.Need() == PeerNeed.Pages || context.Hydration.Own is not null
+        if (ledger.Status.Need() == PeerNeed.Pages || !slot.IsWhole
             || !ledger.Shards.RebuildFolder.Wait(0, cancellation))
         {
             return;
@@ -177,6 +177,7 @@ internal sealed class Widening(
     private (int Generation, ulong At, bool HasOwn) Merge(PageStore copy, CancellationToken cancellation)
     {
         using var lease = slot.Acquire();
+        lease.Store.RequireWhole();
         using var view = new PageView(lease.Store, scan: true);
         view.Rows.Seek(StoreKeys.Applied);
         ulong at = view.Rows.Valid() && view.Rows.GetKeySpan().SequenceEqual(StoreKeys.Applied)
@@ -204,10 +205,7 @@ internal sealed class Widening(
     /// <summary>Applies this copy's log to the new store, up to exactly an LSN.</summary>
     private void Replay(PageStore copy, ulong to, CancellationToken cancellation)
     {
-        using var batch = new ApplyBatch(copy, context.Router, context.Group, context.Options.PgVersion, new PageHeat(int.MaxValue))
-        {
-            AwaitPages = context.Parent is { } parent ? parent.RequireAllPages : null,
-        };
+        using var batch = new ApplyBatch(copy, context.Router, context.Group, context.Options.PgVersion, new PageHeat(int.MaxValue));
         foreach (var run in ledger.Chain.RunsBetween(batch.Position, to))
         {
             cancellation.ThrowIfCancellationRequested();

@@ -1,6 +1,7 @@
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Peers;
+using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Segments.Ledger;
 using Redoubt.Storage.Shards;
@@ -26,11 +27,12 @@ internal sealed partial class Segment
     /// <inheritdoc cref="LedgerPins.RehearsePut"/>
     public void RehearsePin() => _ledger.Pins.RehearsePut();
 
-    /// <inheritdoc cref="Hydration.Problem"/>
-    public string? HydrationProblem => _context.Hydration.Current?.Problem;
+    /// <inheritdoc cref="Pages.Bases.RemoteBase.Problem"/>
+    public string? RestoreProblem => _parts.Slot.Base.Remote?.Problem;
 
-    /// <inheritdoc cref="Hydration.Run"/>
-    public void RunHydration(CancellationToken cancellation) => _context.Hydration.Own?.Run(cancellation);
+    /// <inheritdoc cref="RestoreJob.Run"/>
+    public void RunRestore(RestoreSource source, CancellationToken cancellation) =>
+        new RestoreJob(_context, _ledger, _parts.Slot, source).Run(cancellation);
 
     /// <inheritdoc cref="GatheredPages.BaseAsync"/>
     public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation) =>

@@ -92,7 +92,7 @@ internal sealed partial class Segment : IDisposable
     public bool IsIdle => _context.Budget.IsIdle;
 
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
-    public bool HasWork => _ledger.Status.HasWork || _context.Hydration.Current is not null || _parts.Housekeeper.IsCollecting
+    public bool HasWork => _ledger.Status.HasWork || _parts.Slot.Base.Remote is not null || _parts.Housekeeper.IsCollecting
         || Window?.IsBehind == true || (_parts.Scrubber.IsUrgent && _context.Seat is null);
 
     /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
@@ -355,7 +355,7 @@ internal sealed partial class Segment : IDisposable
         state.Idle = IsIdle;
         state.Zone = _context.Options.Node.Zone;
         state.Archives = _archive?.Works ?? false;
-        if (_context.Hydration.Current is { Progress: var (done, total), Problem: var problem })
+        if (_parts.Slot.Base.Remote is { Progress: var (done, total), Problem: var problem })
         {
             (state.Hydrating, state.HydratedPages, state.PagesToHydrate) = (true, done, Math.Max(total, done));
             state.Message = state.Message.Length > 0 ? state.Message

@@ -1,3 +1,4 @@
+using Redoubt.Processes;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
@@ -14,7 +15,7 @@ namespace Redoubt.Storage.Volumes;
 internal static class SegmentFactory
 {
     /// <exception cref="LogFiles.LogFormatException">The folder is another volume's, damaged, or of a newer format.</exception>
-    /// <exception cref="Processes.ConfigurationException">The configured shape is not the volume's.</exception>
+    /// <exception cref="ConfigurationException">The configured shape is not the volume's, or a restore lacks its source.</exception>
     public static SegmentParts Open(SegmentInputs inputs)
     {
         var context = inputs.Context;
@@ -25,7 +26,7 @@ internal static class SegmentFactory
         {
             slot = inputs.OpenStore(ledger);
             ledger.Shards.PeekPages = slot.Peek;
-            context.Hydration.Current = Hydration.Of(context, ledger, slot, inputs.Source);
+            RequireSource(slot);
             applier = new Applier(context, ledger, slot, inputs.Hurry);
             return Connect(inputs, ledger, slot, applier);
         }
@@ -38,6 +39,16 @@ internal static class SegmentFactory
             applier?.Dispose();
             slot?.Dispose();
             throw;
+        }
+    }
+
+    private static void RequireSource(StoreSlot slot)
+    {
+        using var lease = slot.Acquire();
+        if (!slot.IsWhole && slot.Source is null)
+        {
+            throw new ConfigurationException(
+                $"{lease.Store.Folder} is not fully restored yet, and REDOUBT_RESTORE_FILE does not name its source.");
         }
     }
 
@@ -68,7 +79,7 @@ internal static class SegmentFactory
             Applier = applier,
             PinRepair = repair.Pins,
             Reads = reads,
-            Packed = new PackedReads(context, ledger, reads),
+            Packed = new PackedReads(context, ledger, slot, reads),
             FreeSpace = new FreeSpaceReads(context, ledger, slot, reads),
             Bootstrap = new BootstrapReads(ledger, reads, counters),
             Counters = counters,

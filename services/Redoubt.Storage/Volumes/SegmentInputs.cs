@@ -1,6 +1,5 @@
 using Redoubt.Archive;
 using Redoubt.Storage.Peers;
-using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Volumes;
@@ -18,9 +17,6 @@ internal sealed record SegmentInputs(SegmentContext Context, PeerSet Peers)
 
     /// <summary>The same when a read waits.</summary>
     public Action Hurry { get; init; } = static () => { };
-
-    /// <summary>What a root is restored from, while that is needed.</summary>
-    public RestoreSource? Source { get; init; }
 
     /// <summary>A root keeps its WAL until it is archived.</summary>
     public bool HasArchive { get; init; }

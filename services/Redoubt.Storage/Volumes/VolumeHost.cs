@@ -96,9 +96,9 @@ internal sealed class VolumeHost : IDisposable
         {
             _tasks.Add(Task.Run(() => segment.RunGossipAsync(stopping)));
             _tasks.Add(Task.Run(() => segment.RunPinSyncAsync(stopping)));
-            if (Parts.Source is not null)
+            if (Parts.Source is { } source)
             {
-                _tasks.Add(Scheduler.Background.RunAsync(() => segment.RunHydration(stopping)));
+                _tasks.Add(Scheduler.Background.RunAsync(() => segment.RunRestore(source, stopping)));
             }
 
             if (segment.Archive is { } archive)

@@ -96,7 +96,6 @@ internal sealed record VolumeParts
         return new SegmentInputs(context, Peers)
         {
             OpenStore = ledger => OpenStore(context, ledger),
-            Source = Source,
             HasArchive = Archive is not null,
             FindBackup = FindBackup ?? (() => Archive),
         };
@@ -106,7 +105,11 @@ internal sealed record VolumeParts
     private StoreSlot OpenStore(SegmentContext context, SegmentLedger ledger)
     {
         long bufferBytes = Math.Max(4 << 20, WriteBufferBytes / Options.Shape.Groups);
-        var slot = new StoreSlot(context.Folder, Cache, bufferBytes, () => ledger.Store.Generation) { Parent = context.Parent };
+        var slot = new StoreSlot(context.Folder, Cache, bufferBytes, () => ledger.Store.Generation)
+        {
+            Parent = context.Parent,
+            Source = Source?.Of(context.Group),
+        };
         StoreFolders.RemoveOthers(context.Folder, ledger.Store.Generation);
 
         // RocksDB writes a new manifest when it opens, and may merge at once.

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Redoubt.Docs.Tests.Folders;
 
 /// <summary>Folders of the product do not import each other (docs/decisions/0174).</summary>
@@ -19,6 +21,15 @@ public sealed class FolderTests
                 .Select(file => $"{file.Path} hides imports behind a global using. Put the line into the files that need it."),
         ];
         Assert.True(problems.Length == 0, string.Join('\n', problems));
+    }
+
+    [Fact]
+    public void Only_the_pages_folder_knows_hydration_and_the_rows_of_pages()
+    {
+        const string Private = @"\b(Hydration|HydrationMark|RowValue|StoreKeys\.(Page\w*|WritePage|AfterAll|IsMadeImage))\b";
+        var users = Sources("services/Redoubt.Storage").Where(file => Regex.IsMatch(file.Text, Private)).Select(file => file.Path).ToList();
+        Assert.NotEmpty(users);
+        Assert.All(users, path => Assert.StartsWith("services/Redoubt.Storage/Pages/", path, StringComparison.Ordinal));
     }
 
     [Theory]

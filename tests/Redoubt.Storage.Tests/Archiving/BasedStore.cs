@@ -34,7 +34,7 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
     public TestStore Store { get; private set; }
 
     /// <summary>Reads <see cref="Newest"/>.</summary>
-    public ArchivedPages Archived => new(_archive, 0, new ArchivePoint("", null, Newest!.At, Newest.At));
+    public ArchivedPages Archived => ArchivedThrough(objects => objects);
 
     /// <summary>What the next base backup builds on.</summary>
     public BaseManifest? Newest { get; set; }
@@ -47,6 +47,10 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
 
     /// <summary>What peers would give for damaged pages.</summary>
     public Dictionary<PageKey, byte[]> Repairs { get; } = [];
+
+    /// <summary>Reads <see cref="Newest"/> through a wrapper of the object store.</summary>
+    public ArchivedPages ArchivedThrough(Func<IObjectStore, IObjectStore> wrap) =>
+        new(new VolumeArchive(wrap(_objects), new ObjectSeal(), "volume"), 0, new ArchivePoint("", null, Newest!.At, Newest.At));
 
     /// <summary>Goes on in a branch, which has no base backup yet.</summary>
     public void Branch() => (Store, Newest) = (_tree.Branch(Store), null);

@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
 using Redoubt.Wal;
@@ -38,7 +39,8 @@ public sealed class PackedReaderTests
         {
             foreach (var keys in PageStreamClient.WaysToAsk(all))
             {
-                int length = packer.Read(new HotPages.View(store, at, applied), hot, keys, reply);
+                BaseMisses misses = default;
+                int length = packer.Read(new HotPages.View(store, at, applied), hot, keys, reply, ref misses);
                 var packed = PageStreamClient.Split(reply.AsSpan(0, length));
                 hits += packer.Hits;
                 for (int i = 0; i < keys.Length; i++)

@@ -4,6 +4,7 @@ using Redoubt.Protocol.Configurations;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Tests.Branches.Pages;
 using Redoubt.Storage.Upgrades;
@@ -123,6 +124,10 @@ public sealed class PartialStoreTests : IDisposable
     private static void AssertRefused(Action read) =>
         Assert.Equal(NotReadyReason.NotHeld, Assert.Throws<SegmentNotReadyException>(read).Reason);
 
-    private void ReadPacked(params PageKey[] keys) => new PackedReader(TestStore.Version, new PageHeat(1000), longChain: 1000)
-        .Read(new HotPages.View(Root.Store, Root.End, Root.End), _tree.Hot, keys, new byte[PageStream.MaxReply]);
+    private void ReadPacked(params PageKey[] keys)
+    {
+        BaseMisses misses = default;
+        new PackedReader(TestStore.Version, new PageHeat(1000), longChain: 1000)
+            .Read(new HotPages.View(Root.Store, Root.End, Root.End), _tree.Hot, keys, new byte[PageStream.MaxReply], ref misses);
+    }
 }

@@ -9,7 +9,7 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>The catalog of a root's branches in one process: its parts, put together (docs/internals/branches.md).</summary>
+/// <summary>The catalog of a root's branches in one process: its parts, put together (docs/internals/branch-catalog.md).</summary>
 internal sealed class RootBranches
 {
     private readonly SegmentContext _context;

@@ -67,8 +67,7 @@ internal static class BranchSeeding
             WriteRows(store, parent, end);
             var source = new SeedingLog.Source(
                 at,
-                (from, c) => log!(group, Math.Max(from, end.GroupEnd), at, c),
-                AwaitPages: parent.RequireAllPages);
+                (from, c) => log!(group, Math.Max(from, end.GroupEnd), at, c));
             var progress = new SeedingProgress(options.Shape.Groups);
             var parents = options with { PgVersion = parent.Version };
             end = await SeedingLog.ApplyAsync(parents, group, store, source, end, progress, cancellation).ConfigureAwait(false);

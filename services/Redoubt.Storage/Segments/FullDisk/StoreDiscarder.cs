@@ -59,7 +59,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
         }
     }
 
-    private bool LacksSpace() => context.Hydration.Current is null && !ledger.Members.IsQuarantined
+    private bool LacksSpace() => slot.Base.Remote is null && !ledger.Members.IsQuarantined
         && (rebuild.InsufficientBytes > 0 || (context.Space.Room.State == DiskState.Full && ledger.State().State == SegmentStates.Failed));
 
     private async Task TryDiscardAsync(CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
@@ -102,8 +103,7 @@ public sealed class BranchSeedingTests
         Assert.Equal(
             await PageTests.ReadAsync(branch.Volume, 0, branch.Writer, made.Lsn, TestBranch.Key(2)),
             await PageTests.ReadAsync(early, 0, earlyWriter, made.Lsn, TestBranch.Key(2)));
-        var refused = await Assert.ThrowsAsync<RpcException>(() => ChecksumsAsync(early, made.Lsn));
-        Assert.Equal(Refusal.NotApplied, refused.Refusal());
+        Assert.Equal(expected, await ChecksumsAsync(early, made.Lsn));
 
         await volume.StopAsync(0);
         volume.Change = o => o with { RestoreFile = file };
@@ -116,6 +116,11 @@ public sealed class BranchSeedingTests
     private static async Task<PageChecksums> ChecksumsAsync(TestVolume volume, ulong at)
     {
         using var call = volume.Client(0).ChecksumPages(new() { Segment = volume.Id(), Epoch = 1, ReadPoint = at, CompleteAt = at });
-        return Assert.Single(await call.ResponseStream.ReadAllAsync().ToListAsync());
+        var chunks = await call.ResponseStream.ReadAllAsync().ToListAsync();
+        return new PageChecksums
+        {
+            Keys = ByteString.CopyFrom([.. chunks.SelectMany(chunk => chunk.Keys)]),
+            Crcs = ByteString.CopyFrom([.. chunks.SelectMany(chunk => chunk.Crcs)]),
+        };
     }
 }

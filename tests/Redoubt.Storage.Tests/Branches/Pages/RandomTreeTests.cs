@@ -1,4 +1,5 @@
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests.Branches.Pages;
@@ -16,6 +17,14 @@ public sealed class RandomTreeTests
     [InlineData(4)]
     public void Every_store_of_a_tree_equals_its_model(int seed) => Run(seed, steps: 250);
 
+    [Theory]
+    [Full]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void Every_store_over_a_remote_base_equals_its_model(int seed) => RunRestored(seed);
+
     [Fact]
     [Soak]
     public void Every_store_of_many_trees_equals_its_model()
@@ -24,14 +33,33 @@ public sealed class RandomTreeTests
         for (int seed = first; seed < first + 30; seed++)
         {
             Run(seed, steps: 400);
+            RunRestored(seed);
         }
     }
 
     private static void Run(int seed, int steps)
     {
         using var tree = new StoreTree();
-        var random = new Random(seed);
         tree.Root.Write(PageModel.ZeroCommitLog(0));
+        Run(tree, seed, steps);
+    }
+
+    private static void RunRestored(int seed)
+    {
+        using var origin = new StoreTree();
+        var random = new Random(~seed);
+        origin.Root.Write(PageModel.ZeroCommitLog(0));
+        origin.Root.Write([.. Enumerable.Range(1, 60).Select(fill => PageModel.Image(AnyKey(random), (byte)fill))]);
+        using var tree = new StoreTree(new TestSource(origin.Root.Pin()));
+        Run(tree, seed, steps: 120);
+    }
+
+    private static PageKey AnyKey(Random random) =>
+        new(new RelFileLocator(1663, (uint)random.Next(5, 7), (uint)random.Next(100, 102)), Fork.Main, (uint)random.Next(8));
+
+    private static void Run(StoreTree tree, int seed, int steps)
+    {
+        var random = new Random(seed);
         int step = 0;
         try
         {
@@ -49,10 +77,12 @@ public sealed class RandomTreeTests
         }
 
         // Without pins the root keeps no cut.
+        tree.Root.Hydrate();
         tree.Root.Pins.Clear();
         tree.Root.Write(PageModel.Poke(new PageKey(new RelFileLocator(1663, 5, 1), Fork.Main, 0), 0, 0));
         tree.Root.Collect();
         Assert.Empty(tree.Root.Rows(StoreKeys.Cut));
+        tree.Root.Check();
     }
 
     private static void Step(StoreTree tree, TestStore store, Random random)
@@ -78,6 +108,12 @@ public sealed class RandomTreeTests
             case 8 when random.Next(3) == 0:
                 store.Reopen();
                 break;
+            case < 12 when store.Store.Base.Remote is not null:
+                // A full check would fetch every page.
+                store.CheckScans();
+                store.Check(AnyKey(random));
+                store.Hydrate(random.Next(3), fileBytes: random.Next(1, 3 * PageRedo.PageSize));
+                break;
             case < 11:
                 store.Check();
                 break;
@@ -98,8 +134,8 @@ public sealed class RandomTreeTests
 
     private static void Change(TestStore store, Random random)
     {
-        var rel = new RelFileLocator(1663, (uint)random.Next(5, 7), (uint)random.Next(100, 102));
-        var key = new PageKey(rel, Fork.Main, (uint)random.Next(8));
+        var key = AnyKey(random);
+        var rel = key.Rel;
         uint clog = store.Pages.Keys.Where(k => k.IsSlru).Max(k => k.Block);
         uint xid = (clog * PageModel.XidsPerPage) + (uint)random.Next(1001, 30_000);
         switch (random.Next(100))
@@ -115,7 +151,7 @@ public sealed class RandomTreeTests
                 break;
             case < 28:
                 store.Add(PageModel.DropDatabase(6));
-                if (random.Next(3) > 0)
+                if (random.Next(3) > 0 && store.Store.Base.IsLocal(KeyRange.Of(new DatabaseId(1663, 5))))
                 {
                     store.Add(PageModel.CopyDatabase(6, 5));
                 }

@@ -9,7 +9,10 @@ internal sealed class StoreTree : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-tree-").FullName;
     private int _made;
 
-    public StoreTree() => Root = Add(null);
+    /// <param name="source">What the root is restored from; null: it begins empty.</param>
+    public StoreTree(TestSource? source = null) => (Source, Root) = (source, Add(null, source));
+
+    public TestSource? Source { get; }
 
     public RocksCache Cache { get; } = new(8 << 20);
 
@@ -24,9 +27,9 @@ internal sealed class StoreTree : IDisposable
     public TestStore Branch(TestStore parent) => Add(parent.Pin());
 
     /// <summary>A branch at a pin; null: the root.</summary>
-    public TestStore Add(TestPin? pin)
+    public TestStore Add(TestPin? pin, TestSource? source = null)
     {
-        Stores.Add(new TestStore(this, Path.Combine(_folder, $"store-{_made++}"), pin));
+        Stores.Add(new TestStore(this, Path.Combine(_folder, $"store-{_made++}"), pin, source));
         return Stores[^1];
     }
 

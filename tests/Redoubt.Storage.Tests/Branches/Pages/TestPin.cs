@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
@@ -18,6 +19,8 @@ internal sealed class TestPin(TestStore owner, SnapshotPin pin, ImmutableDiction
     public ImmutableDictionary<PageKey, byte[]> Pages => pages;
 
     public string PinId => pin.Id;
+
+    public IPageBase Base => owner.Store.Base;
 
     public PgVersion Version => PgVersion.Pg17;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Redoubt.Protocol;
 using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Tests.Packed;
 using Redoubt.Wal;
@@ -18,10 +19,16 @@ internal sealed class TestStore : IDisposable
     private ApplyBatch _batch = null!;
     private Collector _collector = new();
 
-    public TestStore(StoreTree tree, string folder, TestPin? origin)
+    public TestStore(StoreTree tree, string folder, TestPin? origin, TestSource? source)
     {
         (_tree, _folder, Origin) = (tree, folder, origin);
-        Store = PageStore.Open(folder, tree.Cache, 1 << 20);
+        Store = PageStore.Open(folder, tree.Cache, 1 << 20, isSeed: source is not null);
+        if (source is not null)
+        {
+            source.Seed(Store);
+            (Pages, End, Horizon) = (source.Pin.Pages, source.Pin.At, source.Pin.At);
+        }
+
         if (origin is not null)
         {
             origin.Owner.Commit();
@@ -30,7 +37,7 @@ internal sealed class TestStore : IDisposable
         }
 
         Start();
-        if (origin is null)
+        if (origin is null && source is null)
         {
             Add(LogEntryKind.Import, new ImportItemWriter().Control(ControlState.Blank(Version).Encode()).Span);
             Commit();
@@ -48,7 +55,7 @@ internal sealed class TestStore : IDisposable
     public ImmutableDictionary<PageKey, byte[]> Pages { get; private set; } = [];
 
     /// <summary>Every page that this store or an ancestor has ever had.</summary>
-    public SortedSet<PageKey> Seen => field ??= [.. Origin?.Owner.Seen ?? []];
+    public SortedSet<PageKey> Seen => field ??= [.. (Origin ?? _tree.Source?.Pin)?.Owner.Seen ?? []];
 
     public ulong End { get; private set; } = 0x1000000;
 
@@ -109,7 +116,7 @@ internal sealed class TestStore : IDisposable
         Store.Flush();
         Dispose();
         Store = PageStore.Open(_folder, _tree.Cache, 1 << 20);
-        Store.ReadThrough(Origin);
+        Store.ReadThrough(Origin, _tree.Source);
         Start();
     }
 
@@ -117,9 +124,35 @@ internal sealed class TestStore : IDisposable
     public byte[]? Read(PageKey key, ulong? at = null)
     {
         var page = new byte[PageRedo.PageSize];
-        using var view = new PageView(Store);
-        return new PageReader(Version).Read(view, key, at ?? End, page) ? page : null;
+        BaseMisses misses = default;
+        bool isMade;
+        do
+        {
+            using var view = new PageView(Store, fetched: misses.Fetched);
+            isMade = misses.Note(key, new PageReader(Version).Find(view, key, at ?? End, page));
+        }
+        while (Fetch(ref misses));
+        return isMade ? page : null;
     }
+
+    /// <summary>Copies so many chunks of the root's remote base, and is then interrupted.</summary>
+    public void Hydrate(int chunks = int.MaxValue, long fileBytes = 1)
+    {
+        var error = Record.Exception(() => Store.Base.Remote?.Copy(
+            _tree.Source!, fileBytes, _ => new CancellationToken(chunks-- == 0).ThrowIfCancellationRequested(), default));
+        Assert.True(error is null or OperationCanceledException, error?.ToString());
+    }
+
+    /// <summary>Compares a scan with the model, at the end and at each pin. It stores no page of a remote base.</summary>
+    public void CheckScans()
+    {
+        Commit();
+        CheckScan(End, Pages);
+        Pins.ForEach(pin => CheckScan(pin.At, pin.Pages));
+    }
+
+    /// <summary>Compares one page at the end with the model.</summary>
+    public void Check(PageKey key) => Same(End, Pages, key, Read(key));
 
     /// <summary>Keys of the store's own rows of a kind.</summary>
     public List<byte[]> Rows(byte kind)
@@ -156,47 +189,75 @@ internal sealed class TestStore : IDisposable
         Store.Dispose();
     }
 
-    private void Check(ulong at, ImmutableDictionary<PageKey, byte[]> pages)
+    private bool Fetch(ref BaseMisses misses)
     {
-        using var view = new PageView(Store);
-        var listed = new List<PageKey>();
-        for (PageKey? last = null; (last = view.NextPage(last, at, out bool isOld)) is { } key;)
+        if (!misses.Any)
         {
-            if (view.HasVersion(key, at))
+            return false;
+        }
+
+        misses.FetchAsync(Store.Base, default).GetAwaiter().GetResult();
+        return true;
+    }
+
+    private void CheckScan(ulong at, ImmutableDictionary<PageKey, byte[]> pages)
+    {
+        var (listed, page) = (new List<PageKey>(), new byte[PageRedo.PageSize]);
+        foreach (var (range, fetched) in Store.Base.ScanAsync(Partitions.All, default).ToBlockingEnumerable())
+        {
+            using var view = new PageView(Store, fetched: fetched);
+            for (var rest = range; view.FirstPage(rest, at, out bool isOld) is { } key; rest = rest.Past(key))
             {
-                Assert.True(isOld, $"{key} is listed as newer than {at:X}");
-                listed.Add(key);
+                Same(at, pages, key, new PageReader(Version).Read(view, key, at, page) ? page : null);
+                if (view.HasVersion(key, at))
+                {
+                    Assert.True(isOld, $"{key} is listed as newer than {at:X}");
+                    listed.Add(key);
+                }
             }
         }
 
         Assert.Equal(pages.Keys.Order(), listed);
+    }
+
+    private void Check(ulong at, ImmutableDictionary<PageKey, byte[]> pages)
+    {
+        CheckScan(at, pages);
         Assert.Equal(
             pages.Keys.Where(k => k.IsSlru).Select(k => k.Block / SlruFiles.PagesPerFile).Append(0U).Distinct().Order(),
             SlruFiles.At(Store, Fork.SlruXact, at));
-        foreach (var key in Seen)
-        {
-            Same(key, Read(key, at));
-        }
 
         // Ascending blocks are read forwards; the others go into the process's cache, and come out of it at the next check.
         var reader = new PackedReader(Version, new PageHeat(1000), longChain: 1000);
         foreach (var keys in Seen.Chunk(16).Concat(Seen.Reverse().Chunk(16)))
         {
-            var packed = PageStreamClient.Split(_reply.AsSpan(0, reader.Read(new HotPages.View(Store, at, End), _tree.Hot, keys, _reply)));
+            BaseMisses misses = default;
+            int length;
+            do
+            {
+                length = reader.Read(new HotPages.View(Store, at, End), _tree.Hot, keys, _reply, ref misses);
+            }
+            while (Fetch(ref misses));
+            var packed = PageStreamClient.Split(_reply.AsSpan(0, length));
             for (int i = 0; i < keys.Length; i++)
             {
-                Same(keys[i], packed[i].Length == 0 ? null : PageStreamClient.Unpack(packed[i]));
+                Same(at, pages, keys[i], packed[i].Length == 0 ? null : PageStreamClient.Unpack(packed[i]));
             }
         }
 
-        void Same(PageKey key, byte[]? page)
+        foreach (var key in Seen)
         {
-            int from = key.IsSlru ? 0 : PageModel.Header;
-            byte[]? expected = pages.GetValueOrDefault(key);
-            if (expected is null ? page is not null : page is null || !page.AsSpan(from).SequenceEqual(expected.AsSpan(from)))
-            {
-                Assert.Fail($"{key} at {at:X} of {_folder} differs: expected {expected?.Length} bytes, read {page?.Length}");
-            }
+            Same(at, pages, key, Read(key, at));
+        }
+    }
+
+    private void Same(ulong at, ImmutableDictionary<PageKey, byte[]> pages, PageKey key, byte[]? page)
+    {
+        int from = key.IsSlru ? 0 : PageModel.Header;
+        byte[]? expected = pages.GetValueOrDefault(key);
+        if (expected is null ? page is not null : page is null || !page.AsSpan(from).SequenceEqual(expected.AsSpan(from)))
+        {
+            Assert.Fail($"{key} at {at:X} of {_folder} differs: expected {expected?.Length} bytes, read {page?.Length}");
         }
     }
 

@@ -1,7 +1,7 @@
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
-namespace Redoubt.Storage.Restore;
+namespace Redoubt.Storage.Pages;
 
 /// <summary>Pages of relations that follow each other.</summary>
 /// <param name="Keys">n × 17 bytes.</param>

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
-using Redoubt.Storage.Pages;
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
-namespace Redoubt.Storage.Restore;
+namespace Redoubt.Storage.Pages;
 
 /// <summary>Store rows on their way: u16 key length, u32 value length, key, value.</summary>
 internal sealed class StoreRows
@@ -18,6 +18,14 @@ internal sealed class StoreRows
         key.CopyTo(row.AsSpan(6));
         value.CopyTo(row.AsSpan(6 + key.Length));
         _rows.Add(row);
+    }
+
+    /// <summary>Adds the row of a page's image at an LSN.</summary>
+    public void AddImage(in PageKey key, ulong at, ReadOnlySpan<byte> page)
+    {
+        Span<byte> row = stackalloc byte[StoreKeys.PageLength];
+        StoreKeys.WritePage(row, key, at, StoreKeys.AfterAll);
+        Add(row, RowValue.OfImage(page));
     }
 
     /// <summary>All rows, whole ones, in pieces of about so many bytes; one at least.</summary>
@@ -37,17 +45,29 @@ internal sealed class StoreRows
         while (next < _rows.Count);
     }
 
+    /// <exception cref="StoreCorruptException">The chunk is damaged.</exception>
+    public static void RequireSound(BaseChunk chunk)
+    {
+        if (Crc32C.Compute(chunk.Rows.Span) != chunk.Crc32C)
+        {
+            throw new StoreCorruptException("the source sent a damaged chunk");
+        }
+    }
+
     /// <summary>Puts images of pages into a batch.</summary>
     /// <param name="batch">Gets them.</param>
     /// <param name="at">Their LSN.</param>
     /// <param name="keys">n × 17 bytes.</param>
     /// <param name="pages">As many; empty: there is none.</param>
-    public static void PutImages(WriteBatch batch, ulong at, ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages) => PutImages(batch.Put, at, keys, pages);
+    public static void PutImages(WriteBatch batch, ulong at, ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages) =>
+        PutImages(batch.Put, at, keys, pages);
 
     /// <inheritdoc cref="PutImages(WriteBatch, ulong, ReadOnlySpan{byte}, ReadOnlySpan{ReadOnlyMemory{byte}})"/>
-    public static void PutImages(SortedFile file, ulong at, ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages) => PutImages(file.Put, at, keys, pages);
+    public static void PutImages(SortedFile file, ulong at, ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages) =>
+        PutImages(file.Put, at, keys, pages);
 
-    private static void PutImages(Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> put, ulong at, ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages)
+    private static void PutImages(
+        Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> put, ulong at, ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages)
     {
         Span<byte> row = stackalloc byte[StoreKeys.PageLength], value = stackalloc byte[RowValue.ImageLength];
         for (int i = 0; i < pages.Length; i++)
@@ -66,7 +86,8 @@ internal sealed class StoreRows
     {
         while (rows.Length > 0)
         {
-            int key = rows.Length < 6 ? 0 : BinaryPrimitives.ReadUInt16LittleEndian(rows), value = rows.Length < 6 ? 0 : BinaryPrimitives.ReadInt32LittleEndian(rows[2..]);
+            int key = rows.Length < 6 ? 0 : BinaryPrimitives.ReadUInt16LittleEndian(rows);
+            int value = rows.Length < 6 ? 0 : BinaryPrimitives.ReadInt32LittleEndian(rows[2..]);
             if (value < 0 || key == 0 || rows.Length - 6 < (long)key + value)
             {
                 throw new StoreCorruptException("a chunk of store rows ends in the middle of one");

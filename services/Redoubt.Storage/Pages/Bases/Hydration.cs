@@ -1,0 +1,163 @@
+using Redoubt.Protocol;
+using Redoubt.Storage.Rocks;
+
+namespace Redoubt.Storage.Pages.Bases;
+
+/// <summary>One attempt to copy all pages of a remote base into its store, in key order, from the stored cursor on.</summary>
+/// <remarks>
+/// Pages go into files that the store takes over as they are, below its other rows (docs/decisions/0097). The cursor is written after
+/// the pages, so a crash never leaves it ahead of them.
+/// </remarks>
+/// <param name="remote">The base.</param>
+/// <param name="fileBytes">After so many bytes the cursor is stored.</param>
+internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
+{
+    /// <summary>In the store's folder, until the store takes them over.</summary>
+    private static readonly string[] FileNames = ["hydrating-0.part", "hydrating-1.part"];
+
+    private HydrationMark _mark = remote.Mark;
+    private SortedFile? _file;
+    private int _files;
+    private Task _taking = Task.CompletedTask;
+
+    /// <summary>Blocks until the base has ended, or the store's partitions have changed, which needs another attempt.</summary>
+    /// <param name="pages">The base's pages.</param>
+    /// <param name="pace">Is told the number of pages in each chunk before it is written. It may wait, or throw.</param>
+    /// <param name="cancellation">Ends the reads of the source.</param>
+    /// <exception cref="StoreCorruptException">The store was closed, or the source's answer is damaged.</exception>
+    public void Copy(IRemotePages pages, Action<int> pace, CancellationToken cancellation)
+    {
+        var held = Partitions.None;
+        InStore(store => held = store.Held.Record());
+        var chunks = held == Partitions.None
+            ? [new PageImages(default, default, IsLast: true)]
+            : pages.AllAsync(_mark.Cursor, held, cancellation).ToBlockingEnumerable(cancellation);
+        foreach (var chunk in chunks.Select(all => all.Only(held)))
+        {
+            if (remote.Store.Held.Now != held)
+            {
+                return;
+            }
+
+            pace(chunk.Pages.Length);
+            InStore(store => Write(store, chunk, pages.ArePacked));
+            if (chunk.IsLast)
+            {
+                CopyFreeSpace(pages, held, cancellation);
+                Finish();
+                return;
+            }
+
+            AdvanceIfDue(chunk);
+        }
+
+        throw new StoreCorruptException("the source ended the copy of its pages early");
+    }
+
+    public void Dispose()
+    {
+        _file?.Dispose();
+        _taking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+    }
+
+    private void Write(PageStore store, PageImages chunk, bool arePacked)
+    {
+        if (!store.TakesFiles)
+        {
+            using var batch = new WriteBatch();
+            StoreRows.PutImages(batch, _mark.At, chunk.Keys.Span, chunk.Pages.Span);
+            store.Write(batch);
+        }
+        else if (!chunk.Pages.IsEmpty)
+        {
+            _file ??= new SortedFile(Path.Combine(store.Folder, FileNames[_files++ % FileNames.Length]), arePacked);
+            StoreRows.PutImages(_file, _mark.At, chunk.Keys.Span, chunk.Pages.Span);
+        }
+
+        _mark = _mark.After(chunk);
+        (remote.Progress, remote.Problem) = ((_mark.Pages, _mark.Total), null);
+    }
+
+    private void AdvanceIfDue(PageImages chunk)
+    {
+        var (file, mark) = (_file, _mark);
+        if (file?.Bytes >= fileBytes)
+        {
+            // One file becomes durable while the next is written.
+            _taking.GetAwaiter().GetResult();
+            _file = null;
+            _taking = Task.Run(() =>
+            {
+                using var owned = file;
+                Take(file, then: () => remote.Advance(mark));
+            });
+        }
+        else if (file is null && !chunk.Pages.IsEmpty)
+        {
+            InStore(_ => remote.Advance(mark));
+        }
+    }
+
+    private void Finish()
+    {
+        _taking.GetAwaiter().GetResult();
+        Take(_file, then: () =>
+        {
+            // An earlier attempt may have left one.
+            foreach (string path in FileNames.Select(name => Path.Combine(remote.Store.Folder, name)).Where(File.Exists))
+            {
+                File.Delete(path);
+            }
+
+            remote.End();
+        });
+    }
+
+    private void Take(SortedFile? file, Action then) => InStore(store =>
+    {
+        if (file is not null)
+        {
+            file.Finish();
+            store.Take(file);
+        }
+
+        then();
+    });
+
+    /// <summary>Nothing reads or refreshes free space over a remote base, so its rows can come last.</summary>
+    private void CopyFreeSpace(IRemotePages pages, Partitions held, CancellationToken cancellation)
+    {
+        using var batch = new WriteBatch();
+        foreach (var chunk in held == Partitions.None ? [] : pages.FreeSpaceAsync(cancellation).ToBlockingEnumerable(cancellation))
+        {
+            StoreRows.RequireSound(chunk);
+            StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
+            {
+                if (key[0] == StoreKeys.FreeSpace && PartitionRows.Of(key).Overlaps(held))
+                {
+                    batch.Put(key, value);
+                }
+            });
+            InStore(store => store.Write(batch));
+            batch.Clear();
+        }
+    }
+
+    /// <summary>The store is held only briefly, so that it can be reopened while the source is slow.</summary>
+    private void InStore(Action<PageStore> work)
+    {
+        if (!remote.Store.TryAcquire())
+        {
+            throw new StoreCorruptException("the page store was reopened: copying resumes from the last durable page");
+        }
+
+        try
+        {
+            work(remote.Store);
+        }
+        finally
+        {
+            remote.Store.Release();
+        }
+    }
+}

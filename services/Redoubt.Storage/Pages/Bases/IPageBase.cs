@@ -1,0 +1,14 @@
+namespace Redoubt.Storage.Pages.Bases;
+
+/// <summary>
+/// What lies under a store's rows. A chain of changes that begins with no image, first change or cut goes on here
+/// (docs/internals/page-bases.md).
+/// </summary>
+internal interface IPageBase
+{
+    /// <summary>The remote base of this store or of its root; null when all pages are on this disk.</summary>
+    RemoteBase? Remote { get; }
+
+    /// <summary>The base's part of a <see cref="PageView"/>. It is taken before the store's rows are, and does no I/O.</summary>
+    IBaseView View(bool scan, bool walk, FetchedPages? fetched);
+}

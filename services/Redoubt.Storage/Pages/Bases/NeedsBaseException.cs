@@ -1,0 +1,10 @@
+using Redoubt.Storage.Chain;
+
+namespace Redoubt.Storage.Pages.Bases;
+
+/// <summary>The answer depends on pages of a remote base that are neither copied nor fetched.</summary>
+internal sealed class NeedsBaseException(KeyRange range)
+    : SegmentNotReadyException(NotReadyReason.NotApplied, $"the restore has not yet copied all pages from {range.First} on")
+{
+    public KeyRange Range => range;
+}

@@ -1,0 +1,180 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using Redoubt.Protocol;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Rocks;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Pages.Bases;
+
+/// <summary>
+/// The base of a restored root: a snapshot or a base backup. Its pages become images at its LSN, below all changes, as reads fetch them
+/// and <see cref="Hydration"/> copies them. It belongs to one opening of its store. Thread-safe.
+/// </summary>
+internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBase
+{
+    private const int KeysPerCall = 64;
+    private const int MostAbsent = 100_000;
+
+    private readonly ConcurrentDictionary<PageKey, bool> _absent = [];
+
+    /// <summary>No image may be written once the base has ended: the cut that would hide it may be collected by then.</summary>
+    private readonly Lock _ending = new();
+    private volatile HydrationMark _mark = mark;
+
+    RemoteBase? IPageBase.Remote => this;
+
+    /// <summary>It may be closed. Use it between <see cref="PageStore.TryAcquire"/> and <see cref="PageStore.Release"/>.</summary>
+    public PageStore Store => store;
+
+    /// <summary>Without one, nothing can be fetched.</summary>
+    public IPageSource? Source { get; set; }
+
+    /// <summary>What the store's row says.</summary>
+    public HydrationMark Mark => _mark;
+
+    /// <inheritdoc cref="HydrationMark.At"/>
+    public ulong At => _mark.At;
+
+    /// <inheritdoc cref="HydrationMark.LocalBelow"/>
+    public PageKey LocalBelow => _mark.LocalBelow;
+
+    /// <summary>The pages that are copied, durably or not, and about how many there are.</summary>
+    public (ulong Done, ulong Total) Progress { get; set; } = (mark.Pages, mark.Total);
+
+    /// <summary>Why the copying is stalled; null when it is not.</summary>
+    public string? Problem { get; set; }
+
+    /// <summary>The store has all pages, durably, and its base is empty.</summary>
+    public bool HasEnded => store.Base != this;
+
+    /// <summary>Puts a remote base under a new store.</summary>
+    /// <param name="store">It has no page of a relation.</param>
+    /// <param name="at">The LSN of the base.</param>
+    /// <param name="pages">About how many pages the base has.</param>
+    public static void Begin(PageStore store, ulong at, ulong pages)
+    {
+        var mark = new HydrationMark(at, 0, pages, []);
+        mark.Write(store);
+        store.Base = new RemoteBase(store, mark);
+    }
+
+    public IBaseView View(bool scan, bool walk, FetchedPages? fetched) => new RemoteView(this, LocalBelow, fetched);
+
+    public bool IsKnownAbsent(in PageKey key) => _absent.ContainsKey(key);
+
+    /// <summary>Fetches pages for a reader that holds no view, and stores them for later readers.</summary>
+    /// <exception cref="SegmentNotReadyException">The source does not answer.</exception>
+    public async Task FetchAsync(IEnumerable<PageKey> keys, FetchedPages into, CancellationToken cancellation)
+    {
+        foreach (var some in keys.Chunk(KeysPerCall))
+        {
+            var encoded = new byte[some.Length * PageKey.EncodedLength];
+            for (int i = 0; i < some.Length; i++)
+            {
+                some[i].Write(encoded.AsSpan(i * PageKey.EncodedLength));
+            }
+
+            await AskAsync(some[0], async pages =>
+            {
+                var found = await pages.PagesAsync(encoded, cancellation).ConfigureAwait(false);
+                Remember(some, found, into);
+                PutImages(encoded, found);
+            }, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Runs a request at the source. Its failure does not count once the base has ended: the store answers then.</summary>
+    /// <exception cref="SegmentNotReadyException">The source does not answer.</exception>
+    public async Task AskAsync(PageKey wanted, Func<IRemotePages, Task> ask, CancellationToken cancellation)
+    {
+        var source = Source ?? throw new NeedsBaseException(KeyRange.From(wanted, 1));
+        try
+        {
+            await source.AskAsync(async pages =>
+            {
+                await ask(pages).ConfigureAwait(false);
+                return true;
+            }, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RpcException or StoreCorruptException)
+        {
+            if (!HasEnded)
+            {
+                string reason = e is RpcException rpc ? rpc.Reason() : e.Message;
+                throw new SegmentNotReadyException(
+                    NotReadyReason.NotApplied, $"{wanted} is not copied yet from {source.Name}, which does not answer: {reason}");
+            }
+        }
+    }
+
+    /// <inheritdoc cref="Hydration.Copy"/>
+    public void Copy(IRemotePages pages, long fileBytes, Action<int> pace, CancellationToken cancellation)
+    {
+        // A request may run again after its last page, when the source fails only then.
+        if (!HasEnded)
+        {
+            using var hydration = new Hydration(this, fileBytes);
+            hydration.Copy(pages, pace, cancellation);
+        }
+    }
+
+    /// <summary>Records that all pages up to a cursor have been written.</summary>
+    public void Advance(HydrationMark to)
+    {
+        to.Write(store);
+
+        // A crash leaves the files that the store has taken over, so it must not take the cursor back.
+        store.Flush();
+        _mark = to;
+    }
+
+    /// <summary>Records that all pages have been written, and makes the store's base empty.</summary>
+    public void End()
+    {
+        using var batch = new WriteBatch();
+        batch.Delete(HydrationMark.Key);
+        store.Write(batch);
+
+        // The source is released when the status shows no remote base, so that has to be durable first.
+        store.Flush();
+        lock (_ending)
+        {
+            store.Base = EmptyBase.Instance;
+        }
+    }
+
+    private void Remember(PageKey[] keys, ReadOnlyMemory<byte>[] pages, FetchedPages into)
+    {
+        for (int i = 0; i < keys.Length; i++)
+        {
+            into.Add(keys[i], pages[i]);
+            if (pages[i].IsEmpty && _absent.Count < MostAbsent)
+            {
+                _absent[keys[i]] = true;
+            }
+        }
+    }
+
+    private void PutImages(byte[] keys, ReadOnlyMemory<byte>[] pages)
+    {
+        using var batch = new WriteBatch();
+        StoreRows.PutImages(batch, At, keys, pages);
+        lock (_ending)
+        {
+            if (HasEnded || !store.TryAcquire())
+            {
+                return;
+            }
+
+            try
+            {
+                store.Write(batch);
+            }
+            finally
+            {
+                store.Release();
+            }
+        }
+    }
+}

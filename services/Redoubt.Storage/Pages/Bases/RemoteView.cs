@@ -1,0 +1,77 @@
+using Redoubt.Protocol;
+using Redoubt.Storage.Chain;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Pages.Bases;
+
+/// <summary>A remote base as one <see cref="PageView"/> sees it. It answers only what it can prove without the source.</summary>
+/// <param name="remote">The base.</param>
+/// <param name="localBelow">Below this key, the view's rows have every page of the base that a read can need.</param>
+/// <param name="fetched">What the reader has fetched.</param>
+internal sealed class RemoteView(RemoteBase remote, PageKey localBelow, FetchedPages? fetched) : IBaseView
+{
+    public BasePage Read(in PageKey key, ref PageReader? reader, Span<byte> page)
+    {
+        var answer = Find(key, out var image);
+        if (answer != PageAnswer.Page)
+        {
+            return new BasePage(answer);
+        }
+
+        // Damage in the source says nothing about this disk.
+        return PackedPage.TryUnpack(image.Span, page)
+            ? new BasePage(answer, remote.At, image.Length < PackedPage.MostBytes ? image : default)
+            : throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{key} from the source of the restore cannot be unpacked");
+    }
+
+    public bool HasVersion(in PageKey key) => Find(key, out _) switch
+    {
+        PageAnswer.NeedsBase => throw new NeedsBaseException(KeyRange.From(key, 1)),
+        var answer => answer == PageAnswer.Page,
+    };
+
+    public PageKey? FirstPage(KeyRange range, out bool isOld)
+    {
+        isOld = true;
+        var rest = range.NotBelow(localBelow);
+        if (fetched is not null && fetched.Range.Contains(rest.First))
+        {
+            if (fetched.FirstFrom(rest.First) is { } key && rest.Contains(key))
+            {
+                return key;
+            }
+
+            rest = rest.NotBelow(fetched.Range.End);
+        }
+
+        return rest.IsEmpty ? null : throw new NeedsBaseException(rest);
+    }
+
+    public void Require(Partitions listed)
+    {
+        if (fetched is not null && !fetched.Partitions.Covers(listed))
+        {
+            throw new NeedsBaseException(fetched.Range);
+        }
+    }
+
+    public void Dispose()
+    {
+    }
+
+    private PageAnswer Find(in PageKey key, out ReadOnlyMemory<byte> image)
+    {
+        image = default;
+        if (key.CompareTo(localBelow) < 0)
+        {
+            return PageAnswer.Absent;
+        }
+
+        if (fetched is not null && fetched.TryGet(key, out image))
+        {
+            return image.IsEmpty ? PageAnswer.Absent : PageAnswer.Page;
+        }
+
+        return remote.IsKnownAbsent(key) ? PageAnswer.Absent : PageAnswer.NeedsBase;
+    }
+}

@@ -1,0 +1,75 @@
+namespace Redoubt.Storage.Restore;
+
+/// <summary>
+/// Objects that are being downloaded, and the few that were used last: a reader of one page soon wants its neighbours. Readers of one
+/// object share a download, and different objects come in parallel. Thread-safe.
+/// </summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never made.")]
+internal sealed class Downloads<T>
+{
+    private const int MostKept = 6;
+
+    /// <summary>It bounds the memory: a pack takes up to 8 MiB.</summary>
+    private const int MostAtOnce = 16;
+
+    private readonly SemaphoreSlim _slots = new(MostAtOnce);
+    private readonly Lock _gate = new();
+
+    /// <summary>The one that was used last comes last.</summary>
+    private readonly List<(string Id, TaskCompletionSource<T> Result)> _entries = [];
+
+    /// <param name="id">Names the object.</param>
+    /// <param name="download">Runs to its end when this reader leaves, because others may wait for it. A failure is not kept.</param>
+    /// <param name="cancellation">Ends only the wait.</param>
+    public Task<T> GetAsync(string id, Func<Task<T>> download, CancellationToken cancellation)
+    {
+        TaskCompletionSource<T>? known, result;
+        lock (_gate)
+        {
+            known = _entries.Find(entry => entry.Id == id).Result;
+            result = known ?? new TaskCompletionSource<T>();
+            _entries.Remove((id, result));
+            _entries.Add((id, result));
+        }
+
+        if (known is null)
+        {
+            _ = RunAsync(id, download, result);
+        }
+
+        return result.Task.WaitAsync(cancellation);
+    }
+
+    private async Task RunAsync(string id, Func<Task<T>> download, TaskCompletionSource<T> result)
+    {
+        var running = InSlotAsync(download);
+        await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            if (!running.IsCompletedSuccessfully)
+            {
+                _entries.Remove((id, result));
+            }
+
+            while (_entries.Count(entry => entry.Result.Task.IsCompleted) >= MostKept)
+            {
+                _entries.RemoveAt(_entries.FindIndex(entry => entry.Result.Task.IsCompleted));
+            }
+        }
+
+        result.SetFromTask(running);
+    }
+
+    private async Task<T> InSlotAsync(Func<Task<T>> download)
+    {
+        await _slots.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            return await download().ConfigureAwait(false);
+        }
+        finally
+        {
+            _slots.Release();
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
+using Redoubt.Storage.Tests.Branches.Pages;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Tests.Bases;
+
+/// <summary>A store in RocksDB whose base is a snapshot of six pages, none of which is copied.</summary>
+public sealed class RemoteBaseTests : IDisposable
+{
+    private static readonly RelFileLocator Table = new(1663, 5, 100);
+    private readonly StoreTree _origin = new();
+    private readonly StoreTree _tree;
+    private readonly TestSource _source;
+
+    public RemoteBaseTests()
+    {
+        _origin.Root.Write([PageModel.ZeroCommitLog(0), .. Enumerable.Range(0, 6).Select(i => PageModel.Image(Key(i), (byte)(i + 1)))]);
+        _tree = new StoreTree(_source = new TestSource(_origin.Root.Pin()));
+    }
+
+    private TestStore Root => _tree.Root;
+
+    public void Dispose()
+    {
+        _tree.Dispose();
+        _origin.Dispose();
+    }
+
+    [Fact]
+    public void A_reader_that_does_not_fetch_gets_an_error_and_never_zeros()
+    {
+        Root.Write(PageModel.Poke(Key(1), 0, 9));
+        foreach (var store in new[] { Root, _tree.Branch(Root) })
+        {
+            using var view = new PageView(store.Store);
+            var (reader, page) = (new PageReader(TestStore.Version), new byte[PageRedo.PageSize]);
+            Assert.Equal(PageAnswer.NeedsBase, reader.Find(view, Key(0), store.End, page));
+            Assert.False(reader.TryReadOn(view, Key(0), store.End, isThere: false, page));
+            Assert.Throws<NeedsBaseException>(() => reader.Read(view, Key(1), store.End, page));
+            Assert.Throws<NeedsBaseException>(() => view.HasVersion(Key(0), store.End));
+            Assert.Throws<NeedsBaseException>(() => view.FirstPage(KeyRange.Of(Table), store.End, out _));
+            Assert.Throws<NeedsBaseException>(() => store.Write(PageModel.CopyDatabase(6, 5)));
+        }
+
+        Assert.Throws<NeedsBaseException>(Root.Store.RequireWhole);
+    }
+
+    [Fact]
+    public void Only_a_page_that_depends_on_the_source_is_refused_while_that_is_away()
+    {
+        Root.Hydrate(chunks: 1);
+        Root.Write(PageModel.Image(Key(2), 9), PageModel.Truncate(Table, 5));
+        Root.Check(Key(3));
+        Root.Reopen();
+        _source.IsAway = true;
+        Assert.All([Key(0), Key(1), Key(2), Key(3), Key(5), PageModel.CommitLog(0), PageModel.CommitLog(7)], key => Root.Check(key));
+        Assert.Contains("does not answer: away", Assert.Throws<SegmentNotReadyException>(() => Root.Read(Key(4))).Message);
+        Assert.Throws<SegmentNotReadyException>(Root.CheckScans);
+    }
+
+    [Fact]
+    public void Garbage_is_collected_but_a_cut_stays_until_a_whole_walk_has_followed_the_last_page()
+    {
+        Root.Write(PageModel.Image(Key(0), 7));
+        Root.Write(PageModel.Image(Key(0), 8), PageModel.Truncate(Table, 2));
+        Root.Write([.. Enumerable.Range(0, 20).Select(i => PageModel.Poke(Key(1), i, 9))]);
+        Root.Write([.. Enumerable.Range(20, 20).Select(i => PageModel.Poke(Key(1), i, 9))]);
+        Assert.Empty(Root.Collect());
+        Assert.Single(Root.Rows(StoreKeys.Page), row => PageKey.Read(row.AsSpan(1)) == Key(0));
+        Root.CheckScans();
+
+        Root.Hydrate();
+        Root.Check();
+        Root.Collect();
+        Assert.Empty(Root.Rows(StoreKeys.Cut));
+        Root.Reopen();
+        Root.Check();
+    }
+
+    [Fact]
+    public async Task A_late_answer_of_the_source_does_not_bring_back_a_truncated_page()
+    {
+        var answer = new TaskCompletionSource();
+        _source.Delay = answer.Task;
+        var fetch = Root.Store.Base.Remote!.FetchAsync([Key(4)], new FetchedPages(), default);
+        Root.Write(PageModel.Truncate(Table, 2));
+        Root.Hydrate();
+        Root.Collect();
+        Assert.Empty(Root.Rows(StoreKeys.Cut));
+        answer.SetResult();
+        await fetch;
+        Root.Check();
+    }
+
+    [Fact]
+    public void A_scan_stores_no_page_and_a_read_stores_its_own()
+    {
+        int rows = Root.Rows(StoreKeys.Page).Count;
+        _tree.Branch(Root).CheckScans();
+        Assert.Equal(rows, Root.Rows(StoreKeys.Page).Count);
+        _tree.Branch(Root).Check();
+        Assert.Equal(rows + 6, Root.Rows(StoreKeys.Page).Count);
+    }
+
+    private static PageKey Key(int block) => new(Table, Fork.Main, (uint)block);
+}
