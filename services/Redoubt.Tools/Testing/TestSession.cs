@@ -15,18 +15,22 @@ namespace Redoubt.Tools.Testing;
 /// <param name="recordsCosts">Whether to rewrite the table of costs.</param>
 internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset? end, string? since, bool recordsCosts)
 {
+    /// <summary>A slow machine finishes the quick tier late: cutting it off would say nothing about the change.</summary>
+    private static readonly TimeSpan CiOvertime = TimeSpan.FromMinutes(20);
+
     /// <returns>The command's exit status.</returns>
     /// <exception cref="CliException">Something is missing, the build failed, or no test has the name.</exception>
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
-        var allowedSkips = Environment.GetEnvironmentVariable("CI") is { Length: > 0 } and not ("0" or "false")
-            ? new AllowedSkips(File.ReadLines(InCheckout(AllowedSkips.File)))
-            : null;
+        bool isCi = Environment.GetEnvironmentVariable("CI") is { Length: > 0 } and not ("0" or "false");
+        var allowedSkips = isCi ? new AllowedSkips(File.ReadLines(InCheckout(AllowedSkips.File))) : null;
         var budgets = new CpuBudgets(File.ReadLines(InCheckout(CpuBudgets.File)))
         {
             IsDevelopmentBuild = Environment.GetEnvironmentVariable("REDOUBT_IMAGE_BUILD") != "release",
         };
-        var budgeted = end is { } time ? new BudgetedRun(time, await Change.FindAsync(RepositoryLayout.Root, since, cancellation)) : null;
+        var budgeted = end is { } time
+            ? new BudgetedRun(time, await Change.FindAsync(RepositoryLayout.Root, since, cancellation), isCi ? CiOvertime : TimeSpan.Zero)
+            : null;
         await InstallAsync(cancellation);
         using var clients = new ClientLinks();
         await BuildAsync(cancellation);
@@ -51,8 +55,8 @@ internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset?
         await WriteCostsAsync(run, logs, cancellation);
         var warnings = run.ByTest.Select(r => budgets.Warning(r.Test, r.Result)).OfType<string>();
         TestReport.Write(Console.Out, run.Results, logs, [.. budgeted?.Describe(leftOut) ?? [], .. warnings]);
-        return leftOut.Any(test => test.Tier == TestTier.Quick)
-            ? throw new CliException("The time was up before the quick tier ended; give --budget more time.")
+        return leftOut.FirstOrDefault(test => test.Tier == TestTier.Quick) is { } unfinished
+            ? throw new CliException($"The time was up before the quick tier ended, at {unfinished.Name}; give --budget more time.")
             : run.Results.Any(r => r.Outcome == TestOutcome.Failed) ? CliException.Failed : 0;
     }
 

@@ -6,13 +6,15 @@ namespace Redoubt.Tools.Testing.Budget;
 /// <summary><c>./redoubt test --budget</c>: the quick tier, then rounds of the other classes for as long as the time lasts.</summary>
 /// <param name="end">When the run has to be over.</param>
 /// <param name="change">What is tested first.</param>
-internal sealed class BudgetedRun(DateTimeOffset end, Change change)
+/// <param name="overtime">How much longer the quick tier may take. No other test gets that time.</param>
+internal sealed class BudgetedRun(DateTimeOffset end, Change change, TimeSpan overtime)
 {
     /// <summary>A shorter round would spend its time on starting suites and fixtures.</summary>
     private static readonly TimeSpan ShortestRound = TimeSpan.FromSeconds(45);
 
     private readonly TestAreas _areas = new(File.ReadLines(Path.Combine(RepositoryLayout.Root, TestAreas.File)));
     private readonly CostTable _costs = new(File.ReadLines(Path.Combine(RepositoryLayout.Root, CostTable.File)));
+    private string _times = "";
 
     /// <summary>The first class that the last run left out, where the rotation goes on. A fresh clone starts by its commit.</summary>
     private static string RotationFile => Path.Combine(RepositoryLayout.Home, "test-rotation");
@@ -29,8 +31,10 @@ internal sealed class BudgetedRun(DateTimeOffset end, Change change)
         string[] touched = [.. (change.Files ?? []).SelectMany(_areas.OfPath).Distinct().Order(StringComparer.Ordinal)];
         Console.WriteLine($"{change.Description}{(touched.Length == 0 ? "" : $", in the areas {string.Join(", ", touched)}")}");
 
-        using var cut = new CancellationTokenSource(Left > TimeSpan.Zero ? Left : TimeSpan.Zero);
-        await run.RunAsync([.. tests.Where(test => test.Tier == TestTier.Quick)], cut.Token, cancellation);
+        using CancellationTokenSource cut = CancelAfter(Left), quickCut = CancelAfter(Left + overtime);
+        var atStart = Left;
+        await run.RunAsync([.. tests.Where(test => test.Tier == TestTier.Quick)], quickCut.Token, cancellation);
+        _times = $"The builds left {atStart.TotalMinutes:0} min, and the quick tier took {(atStart - Left).TotalMinutes:0}.";
         for (double slowness = 1; Left > ShortestRound && queue.Take(Left / slowness, Left) is ({ Count: > 0 } round, var expected);)
         {
             var classes = round.DistinctBy(test => test.Class).ToList();
@@ -56,7 +60,10 @@ internal sealed class BudgetedRun(DateTimeOffset end, Change change)
     public IEnumerable<string> Describe(IReadOnlyList<TestMethod> leftOut) => leftOut.GroupBy(test => test.Class)
         .Select(tests => $"LEFT OUT {tests.Key}: {tests.Count()} {(tests.Count() == 1 ? "test" : "tests")}"
             + (RelevanceOf(tests.First()) == Relevance.Untouched ? "" : ", touched by the change"))
+        .Append(_times)
         .Append(leftOut.Count == 0 ? "The budget left nothing out." : $"The budget left out {leftOut.Count} tests; --full runs them all.");
+
+    private static CancellationTokenSource CancelAfter(TimeSpan time) => new(time > TimeSpan.Zero ? time : TimeSpan.Zero);
 
     private Relevance RelevanceOf(TestMethod test) => change.Files is { } files ? _areas.RelevanceOf(test, files) : Relevance.Untouched;
 }
