@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;
@@ -142,6 +144,32 @@ public sealed class SnapshotTests : IDisposable
             Assert.NotEqual(after, changed);
             await ExecuteAsync(restored, "VACUUM FREEZE");
             await SucceedAsync("verify", "cluster", "--dir", made);
+        }
+        finally
+        {
+            await StopAsync(made, old);
+        }
+    }
+
+    [Fact]
+    public async Task A_restored_cluster_is_verified_before_its_pages_are_copied()
+    {
+        string old = Folder("old"), made = Folder("made");
+        try
+        {
+            // At 1 MB a second the copying takes over two minutes.
+            string uri = await ClusterTemplate.UpAsync(old);
+            await ExecuteAsync(uri, "CREATE TABLE t WITH (fillfactor = 10) AS SELECT id, repeat('x', 500) FROM generate_series(1, 16000) id");
+            await SucceedAsync("snapshot", "create", "one", "--dir", old);
+            string[] restore = ["snapshot", "restore", "one", "--as", "made", "--as-dir", made, "--dir", old, "--port", FreePort(), "--detach"];
+            var restored = await Tool.RunAsync(
+                RepositoryLayout.DotnetHost, [RepositoryLayout.Service("Redoubt.Cli") + ".dll", .. restore],
+                environment: Variables(("REDOUBT_REBUILD_MB_PER_S", "1")));
+            Assert.True(restored.ExitCode == 0, restored.Error);
+
+            await ExecuteAsync(await UriAsync(made), "UPDATE t SET id = -id WHERE ctid < '(50,0)'");
+            await SucceedAsync("verify", "cluster", "--dir", made);
+            Assert.NotNull(ClusterSpec.Load(new ClusterPaths(made).Spec)!.RestoredFrom);
         }
         finally
         {
