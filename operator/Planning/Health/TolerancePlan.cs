@@ -1,7 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
-using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Health;
@@ -48,7 +47,7 @@ internal static class TolerancePlan
         bool isInDoubt = draft.KeptIncomplete.Any(row => row.Id == kept.VolumeId && row.Holders < kept.Shape.Copies);
         var places = kept.Copies.Zip(new KeptClaims(draft, kept).Copies, (copy, reported) => new FaultTolerance.Place(
             copy.Name, kept.Moves.LocalNode(copy)?.Name() ?? copy.Name, copy.Zone,
-            Counts: copy.Claim?.IsBound() == true && (!isInDoubt || reported.IsIntact)));
+            Counts: copy.Claim?.Status?.Phase == "Bound" && (!isInDoubt || reported.IsIntact)));
         var tolerance = FaultTolerance.Of([.. places], hasNodes: true, kept.Shape.WriteQuorum, []);
         return tolerance with { Limit = tolerance.Limit is { } limit ? $"in the kept volume {kept.VolumeId}, {limit}" : null };
     }
