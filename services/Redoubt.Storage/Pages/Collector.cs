@@ -20,6 +20,7 @@ internal sealed class Collector
 
     /// <summary>LSNs of cuts that hide a row which an earlier pin needs, as far as this walk has come.</summary>
     private readonly HashSet<ulong> _hiding = [];
+    private PageStore? _store;
     private byte[] _cursor = [];
     private ulong _passHorizon;
     private ulong _passSettled;
@@ -43,7 +44,7 @@ internal sealed class Collector
     public int Visits { get; private set; }
 
     /// <summary>Looks at so many rows; removes what may go below <paramref name="horizon"/>.</summary>
-    /// <param name="store">The store; another one needs another collector.</param>
+    /// <param name="store">The store; in another one, the walk begins again.</param>
     /// <param name="version">Of the pages.</param>
     /// <param name="horizon">Where the oldest read may be.</param>
     /// <param name="retained">Read points below it that must stay, ascending.</param>
@@ -53,6 +54,12 @@ internal sealed class Collector
     /// <exception cref="StoreCorruptException">A block of the store itself is damaged.</exception>
     public long Slice(PageStore store, PgVersion version, ulong horizon, ulong[] retained, int rows, List<PageKey> damaged)
     {
+        if (store != _store)
+        {
+            // A reopened store may have lost this walk's deletions. Their pages would come back when the walk removes its cuts.
+            (_store, _cursor, _passHorizon, _passSettled, _passRetained, _passKeepsCuts) = (store, [], 0, 0, [], false);
+        }
+
         if (_cursor.Length == 0)
         {
             // Only a walk that begins over an empty base sees every page that a cut hides.

@@ -23,8 +23,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private const long ManyRemoved = 20_000;
     private const long ManyRemovedWhenLow = 500;
     private readonly Lock _upkeepGate = new();
-    private Collector _collector = new();
-    private int _collects = -1;
+    private readonly Collector _collector = new();
     private long _collectRows;
     private long _rowsSeen;
     private long _removed;
@@ -168,13 +167,6 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Looks at twice as many rows as were written since the last time: a store that looks at fewer than are written grows for ever.</summary>
     private void Collect(StoreLease lease, ulong horizon, long rowsWritten)
     {
-        if (lease.Generation != _collects)
-        {
-            // Where a walk of another store stood says nothing of this one.
-            _collector = new Collector();
-            _collects = lease.Generation;
-        }
-
         bool low = context.Budget.MustFreeSpace;
         int slices = low ? CollectSlicesWhenLow : 1;
         _collectRows = Math.Min(low ? MaxCollectRowsWhenLow : MaxCollectRows, _collectRows + Math.Max(slices * CollectSliceRows, 2 * (rowsWritten - _rowsSeen)));
