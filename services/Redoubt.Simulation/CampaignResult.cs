@@ -16,15 +16,21 @@ public sealed class CampaignResult
     /// <summary>The same for <see cref="Profile.Branches"/> and its goals.</summary>
     public const int BranchCoverageFrom = 40;
 
+    /// <summary>The same for <see cref="Profile.Restores"/>.</summary>
+    public const int RestoreCoverageFrom = 100;
+
     /// <summary>How often each coverage goal was reached.</summary>
     public IEnumerable<(Goal Goal, long Times)> Coverage => Enum.GetValues<Goal>().Select(goal => (goal, _reached[(int)goal]));
 
     /// <summary>Goals that fail the campaign. A light schedule is shorter than a lease.</summary>
     public IEnumerable<Goal> Missed(Profile profile) =>
-        Coverage.Where(c => c.Times == 0).Select(c => c.Goal).Where(goal => profile == Profile.Shards
-            ? goal >= Goal.ShardDropped && Schedules >= ShardCoverageFrom
-            : profile == Profile.Branches ? goal is >= Goal.BranchOfBranch and < Goal.ShardDropped && Schedules >= BranchCoverageFrom
-            : goal < Goal.BranchOfBranch && Schedules >= CoverageFrom && !(profile.IsLight && goal == Goal.LeaseLost));
+        Coverage.Where(c => c.Times == 0).Select(c => c.Goal).Where(goal => goal switch
+        {
+            >= Goal.FetchedForRoot => profile == Profile.Restores && Schedules >= RestoreCoverageFrom,
+            >= Goal.ShardDropped => profile == Profile.Shards && Schedules >= ShardCoverageFrom,
+            >= Goal.BranchOfBranch => profile == Profile.Branches && Schedules >= BranchCoverageFrom,
+            _ => Schedules >= CoverageFrom && (profile == Profile.Full || (profile == Profile.Light && goal != Goal.LeaseLost)),
+        });
 
     public int Schedules { get; private set; }
 

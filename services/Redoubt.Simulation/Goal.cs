@@ -130,4 +130,34 @@ public enum Goal
 
     /// <summary>A copy removed WAL that a third holder had not flushed.</summary>
     HolderLeftBehind,
+
+    /// <summary>A read fetched pages of a remote base. This and the following goals need <see cref="Profile.Restores"/>.</summary>
+    FetchedForRoot,
+
+    /// <summary>A branch's read fetched pages of its root's base.</summary>
+    FetchedForBranch,
+
+    /// <summary>A read at a pin fetched pages.</summary>
+    FetchedAtPin,
+
+    /// <summary>The source answered a fetch after the base had ended.</summary>
+    FetchedAfterTheEnd,
+
+    /// <summary>A read was refused because the source did not answer.</summary>
+    RefusedWithoutSource,
+
+    /// <summary>The last page was copied during a scan.</summary>
+    BaseEndedInScan,
+
+    /// <summary>A store with a remote base had a cut below its horizon.</summary>
+    CutKeptOverBase,
+
+    /// <summary>A process died while it stored the cursor or ended the base.</summary>
+    CrashWhileCopying,
+
+    /// <summary>An empty disk was seeded after the volume had been written.</summary>
+    SeededAgain,
+
+    /// <summary>An empty disk found no source, and was left to a rebuild.</summary>
+    StartedWithoutSource,
 }

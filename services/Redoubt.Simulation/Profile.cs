@@ -20,6 +20,9 @@ public sealed record Profile(string Name, TimeSpan Faults, TimeSpan LastWrites, 
     /// <summary>Long histories of six copies whose layout of pages keeps changing, with the real retention of the log.</summary>
     public static Profile Shards { get; } = new("shards", TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(1), IsLight: false, 5);
 
+    /// <summary>Light histories of a root that is restored from a snapshot meanwhile.</summary>
+    public static Profile Restores { get; } = new("restores", TimeSpan.FromSeconds(7), TimeSpan.FromSeconds(0.3), IsLight: true, 4);
+
     /// <summary>The profile of a name; null: there is none.</summary>
-    public static Profile? Named(string name) => Array.Find([Full, Light, Branches, Shards], p => p.Name == name);
+    public static Profile? Named(string name) => Array.Find([Full, Light, Branches, Shards, Restores], p => p.Name == name);
 }

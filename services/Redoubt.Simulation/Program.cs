@@ -2,7 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Simulation;
 
-// Runs schedules of the storage protocol's simulation: --seed N (default: by chance), --schedules K (default 1 with a seed, 500 without), --profile full|light|branches|shards.
+// Runs schedules of the storage protocol's simulation: --seed N (default: by chance), --schedules K (default 1 with a seed, 500 without),
+// --profile full|light|branches|shards|restores.
 int? seed = Number("--seed");
 int schedules = Number("--schedules") ?? (seed is null ? 500 : 1);
 int first = seed ?? Random.Shared.Next(1_000_000_000);

@@ -1,6 +1,7 @@
 using Redoubt.Protocol;
 using Redoubt.Simulation.Branches;
 using Redoubt.Simulation.Machine;
+using Redoubt.Simulation.Restores;
 using Redoubt.Simulation.Volume;
 using Redoubt.Storage;
 
@@ -60,7 +61,8 @@ public sealed partial class Schedule
             LongestDelayMs = _profile.IsLight ? 400 : 2000,
             Patience = TimeSpan.FromSeconds(_profile.IsLight ? 0.3 : 5),
         };
-        _truth = new Truth(_shape.Groups);
+        var restored = _profile == Profile.Restores ? new BaseModel(_shape.Groups, _random) : null;
+        _truth = restored?.Root ?? new Truth(_shape.Groups);
         _archived = seed % 3 == 0 && !_profile.IsLight && !hasShards ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
         _nodes = new StorageNode[_shape.Copies];
         bool haveBranches = shape is null ? seed % _profile.BranchesEvery == 0 : _profile == Profile.Branches;
@@ -87,8 +89,9 @@ public sealed partial class Schedule
         bool isSwarm = _random.Next(2) == 0;
         _faultKinds = [.. Enumerable.Range(0, FaultKinds).Where(kind => !isSwarm || kind == 9 || _random.Next(3) == 0)];
         _snapshots = new Snapshots(_shape, _time, _network, _random, _nodes, _processes, _truth, Violated, trace);
-        Tree = !_processes.HaveBranches ? null
-            : new BranchTree(new World(_shape, _time, _network, _random, _processes, _issuer, trace), _truth);
+        var world = new World(_shape, _time, _network, _random, _processes, _issuer, trace);
+        Tree = _processes.HaveBranches ? new BranchTree(world, _truth) : null;
+        _processes.Restore = restored is null ? null : new RootRestore(world, restored);
     }
 
     public int Seed { get; }
@@ -132,6 +135,8 @@ public sealed partial class Schedule
     /// <summary>Its branches; null: it has none.</summary>
     internal BranchTree? Tree { get; }
 
+    private RootRestore? Restoring => _processes.Restore;
+
     /// <summary>How often a coverage goal was reached.</summary>
     public int Reached(Goal goal) => _processes.Probes[goal];
 
@@ -152,7 +157,9 @@ public sealed partial class Schedule
         NewWriter();
         NextFault();
         _processes.Probes.Fault = Seed % 2 == 0 ? FaultAt : null;
-        if (_profile.IsLight)
+
+        // A restore needs writers that live long enough to raise the horizon.
+        if (_profile.IsLight && Restoring is null)
         {
             NextWriter();
         }
@@ -162,7 +169,8 @@ public sealed partial class Schedule
             new ShardFaults(_processes, _issuer, _time, _random, () => !_isPeace && IsStill, StartSafely).Begin(_profile.Faults);
         }
 
-        _snapshots.Start();
+        // An early snapshot keeps every cut from the collector.
+        _snapshots.Start(Restoring is null ? TimeSpan.FromSeconds(1) : _profile.Faults);
         _branchUser = Tree is null ? null : new BranchUser(Tree, _snapshots, MayDamage, _profile.IsLight ? 250 : 700);
         _branchUser?.Start();
         _archived?.NextFault();
@@ -178,8 +186,8 @@ public sealed partial class Schedule
             NextFaultyRequest();
         }
 
-        // The model of branches cannot go back.
-        var disaster = Seed % 4 == 3 && Tree is null ? new Disaster(this, _time, _random, _profile.Faults) : null;
+        // The models of branches and of a restore cannot go back.
+        var disaster = Seed % 4 == 3 && Tree is null && Restoring is null ? new Disaster(this, _time, _random, _profile.Faults) : null;
         while (_violation is null && _time.Failure is null && !IsOver() && _time.Step())
         {
             Events++;
@@ -199,6 +207,7 @@ public sealed partial class Schedule
         _watch.Look();
         _shardWatch?.Look();
         Tree?.Look();
+        Restoring?.Look();
     }
 
     private void StartStorage()
@@ -243,7 +252,8 @@ public sealed partial class Schedule
     private bool IsOver() => _isPeace && Events % (_profile.IsLight ? 16 : 64) == 0 && (_replacing.Count == 0 || _time.Now > _profile.Faults + Peace) && (_time.Now > _profile.Faults + Peace ? Fails(WhatIsNotWhole()) : _isOver && _writers[^1].IsIdle && WhatIsNotWhole() is null);
 
     internal string? WhatIsNotWhole() =>
-        WhatCopyIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong() ?? _branchUser?.WhatIsLeft;
+        Restoring?.WhatIsLeft() ?? WhatCopyIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong() ?? _branchUser?.WhatIsLeft
+        ?? Restoring?.WhatIsWrong();
 
     internal string? WhatCopyIsNotWhole() => _issuer.IsSettled ? _watch.WhatIsNotWhole() : "the issuer has not settled";
 
@@ -276,7 +286,7 @@ public sealed partial class Schedule
             IsSlow = _profile.IsLight,
 
             // The archive's model knows no truncation.
-            Truncates = Tree is not null && _archived is null,
+            Truncates = (Tree is not null || Restoring is not null) && _archived is null,
         };
         _writers.ForEach(older => older.IsOvertaken = true);
         _writers.Add(writer);
@@ -311,6 +321,7 @@ public sealed partial class Schedule
             group.Scrub(8 << 10);
         }));
         Attempt(() => Tree?.KeepHouse(node, flush, trim, mark));
+        Restoring?.KeepHouse(node);
         if (node.Disk is { IsDead: true } && node.IsUp)
         {
             Restart(node, power: _random.Next(2) == 0);
@@ -646,6 +657,7 @@ public sealed partial class Schedule
         _network.Mend();
         _network.CutOff(Issuer.Number, false);
         _archived?.MakePeace();
+        Restoring?.MakePeace();
         foreach (var node in _processes.All)
         {
             _network.CutOff(node.Number, false);

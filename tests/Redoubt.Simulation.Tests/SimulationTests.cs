@@ -61,6 +61,17 @@ public sealed class SimulationTests
         Assert.InRange(result.Acknowledged, 100 * schedules, long.MaxValue);
     }
 
+    [Fact]
+    public void A_restored_volume_equals_its_model_while_its_base_is_copied()
+    {
+        int schedules = Tier.IsSoak ? 3000 : 4, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Restores);
+        var failures = result.Failures.Take(10).Select(f => $"./redoubt simulate --profile restores --seed {f.Seed}: {f.Violation}");
+        Assert.True(result.Failures.Count == 0, string.Join('\n', failures));
+        Assert.Empty(result.Missed(Profile.Restores));
+        Assert.Contains(result.Coverage, reached => reached is { Goal: Goal.FetchedForRoot, Times: > 0 });
+    }
+
     [Theory]
     [InlineData(7)]
     [InlineData(37)] // with branches

@@ -15,10 +15,11 @@ internal static class SimulateCommand
         var profile = new Option<string>("--profile")
         {
             Description = "full: long histories with trimming and the archive. light: short ones with many recoveries. "
-                + "branches: trees of branches. shards: three copies of each page, with changes of the layout.",
+                + "branches: trees of branches. shards: three copies of each page, with changes of the layout. "
+                + "restores: a volume that is in use while it is restored.",
             DefaultValueFactory = _ => "full",
         };
-        profile.AcceptOnlyFromAmong("full", "light", "branches", "shards");
+        profile.AcceptOnlyFromAmong("full", "light", "branches", "shards", "restores");
         var command = new Command(
             "simulate", "Run the storage protocol in the deterministic simulator. A failure prints its seed.\n\nExample: ./redoubt simulate --seed 42 --trace")
         {

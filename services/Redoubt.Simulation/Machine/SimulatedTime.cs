@@ -8,6 +8,7 @@ internal sealed class SimulatedTime : TimeProvider
     private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _events = new();
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private long _order;
+    private bool _isLent;
 
     /// <summary>Since the simulation began.</summary>
     public TimeSpan Now { get; private set; }
@@ -18,13 +19,24 @@ internal sealed class SimulatedTime : TimeProvider
 
     public override long GetTimestamp() => Now.Ticks;
 
-    /// <summary>The thread waits for another one that does its work.</summary>
-    public bool IsLent { get; set; }
+    /// <summary>Runs work in which this thread waits for another one.</summary>
+    public T Lend<T>(Func<T> work)
+    {
+        _isLent = true;
+        try
+        {
+            return work();
+        }
+        finally
+        {
+            _isLent = false;
+        }
+    }
 
     /// <summary>Does something later.</summary>
     public void After(TimeSpan delay, Action action)
     {
-        if (Environment.CurrentManagedThreadId != _thread && !IsLent)
+        if (Environment.CurrentManagedThreadId != _thread && !_isLent)
         {
             throw new InvalidOperationException("something of the simulation ran on another thread: it is not the history of its seed");
         }

@@ -7,7 +7,7 @@ namespace Redoubt.Simulation.Volume;
 /// <summary>
 /// What the simulated database holds. Each group has a relation of two pages with four cells each; the model calls a cell a page. A
 /// record is a generic WAL record that sets one cell in each of its groups, so a page is right only if redo has seen all its changes.
-/// A row beyond the last cell stands for a record that truncates the relation of its one group.
+/// A row beyond the last cell stands for a record that truncates the relation of its one group, or drops its database.
 /// </summary>
 internal static class Cells
 {
@@ -22,11 +22,17 @@ internal static class Cells
     private const byte ShortData = 255;     // XLR_BLOCK_ID_DATA_SHORT
     private const byte SmgrTruncate = 0x20; // XLOG_SMGR_TRUNCATE
     private const int TruncateLength = 20;  // xl_smgr_truncate
+    private const byte DbaseDrop = 0x20;    // XLOG_DBASE_DROP
+    private const int DropLength = 12;      // xl_dbase_drop_rec with one tablespace
+
+    /// <summary>The row of a drop. The two before it truncate to no block and to one.</summary>
+    private const int Drop = Writer.Pages + 2;
 
     /// <summary>The cells that a row changes, with their values afterwards.</summary>
     public static IEnumerable<Row> Changes(Row row) => row.Page < Writer.Pages
         ? [row]
-        : Enumerable.Range(0, Writer.Pages).Skip((row.Page - Writer.Pages) * PerPage).Select(cell => new Row(row.End, cell, 0));
+        : Enumerable.Range(0, Writer.Pages).Skip(row.Page == Drop ? 0 : (row.Page - Writer.Pages) * PerPage)
+            .Select(cell => new Row(row.End, cell, 0));
 
     /// <summary>The page that holds a cell of a group.</summary>
     public static PageKey KeyOf(GroupRouter router, int group, int cell)
@@ -52,6 +58,21 @@ internal static class Cells
         return end == 0 ? null : new Row(end, cell, BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]));
     }
 
+    /// <summary>The page that redo makes of the last changes of its cells; null: none has a value.</summary>
+    public static byte[]? Image(IEnumerable<Row> cells)
+    {
+        byte[]? image = null;
+        foreach (var row in cells.Where(row => row.Value != 0).OrderBy(row => row.End))
+        {
+            image ??= new byte[PageRedo.PageSize];
+            BinaryPrimitives.WriteUInt64LittleEndian(image, ulong.RotateLeft(row.End, 32)); // pd_lsn
+            BinaryPrimitives.WriteUInt64LittleEndian(image.AsSpan(OffsetOf(row.Page)), row.End);
+            BinaryPrimitives.WriteInt64LittleEndian(image.AsSpan(OffsetOf(row.Page) + 8), row.Value);
+        }
+
+        return image;
+    }
+
     /// <summary>What the entry that ends a record does.</summary>
     public static Row RowOf(in LogEntry entry) =>
         new(entry.End.Value, entry.Body[^TrailerLength], BinaryPrimitives.ReadInt64LittleEndian(entry.Body[^8..]));
@@ -63,10 +84,17 @@ internal static class Cells
         var bytes = new MemoryStream();
         using var record = new BinaryWriter(bytes);
         record.Write(new byte[WalRecord.HeaderLength]);
-        bool truncates = row.Page >= Writer.Pages;
-        if (truncates)
+        var rel = KeyOf(router, groups[0], 0).Rel;
+        var kind = ((byte)0, RmgrId.Generic);
+        if (row.Page == Drop)
         {
-            var rel = KeyOf(router, groups[0], 0).Rel;
+            kind = (DbaseDrop, RmgrId.Database);
+            record.Write([ShortData, DropLength + TrailerLength]);
+            Array.ForEach([rel.DbOid, 1u, rel.SpcOid], record.Write);
+        }
+        else if (row.Page >= Writer.Pages)
+        {
+            kind = (SmgrTruncate, RmgrId.Storage);
             record.Write([ShortData, TruncateLength + TrailerLength]);
             Array.ForEach([(uint)(row.Page - Writer.Pages), rel.SpcOid, rel.DbOid, rel.RelNumber, 1u], record.Write);
         }
@@ -79,7 +107,7 @@ internal static class Cells
         record.Write(row.Value);
         byte[] whole = bytes.ToArray();
         BinaryPrimitives.WriteInt32LittleEndian(whole, whole.Length);
-        (whole[16], whole[17]) = truncates ? (SmgrTruncate, RmgrId.Storage) : ((byte)0, RmgrId.Generic);
+        (whole[16], whole[17]) = kind;
         return whole;
     }
 

@@ -11,6 +11,7 @@ using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
@@ -35,7 +36,7 @@ internal sealed class GroupCopy
 
     public GroupCopy(VolumeOptions options, int group, SimulatedDisk disk, SimulatedTime time, NodeClock clock, Random random, IEnumerable<Peer> peers, Peer self,
         Func<Peer, int, CancellationToken, Task<byte[]>> copyOf, VolumeArchive? archive, ArchiveOptions? archiving, ILogger logger,
-        bool isTight, BranchSeat? seat = null, ParentSegment? parent = null)
+        bool isTight, BranchSeat? seat = null, ParentSegment? parent = null, IPageSource? restoredFrom = null)
     {
         string folder = $"{options.DataDir}/group-{group}";
         disk.CreateFolder(folder);
@@ -56,7 +57,7 @@ internal sealed class GroupCopy
         _time = time;
         _logger = logger;
         Group = group;
-        Pages = new SimulatedPages(context, set, disk, copyOf);
+        Pages = new SimulatedPages(context, set, disk, copyOf, restoredFrom);
         _parts = Pages.Parts;
 
         // Only the retention is short of space: a third holder is then given up at once, and otherwise never.
@@ -111,6 +112,7 @@ internal sealed class GroupCopy
     {
         var state = Ledger.State();
         state.Archives = _archive?.Works ?? false;
+        state.Hydrating = !Pages.Slot.IsWhole;
         return state;
     }
 
@@ -158,18 +160,8 @@ internal sealed class GroupCopy
 
     public Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation) => _parts.PeerSync.CatchUpAsync(request, cancellation);
 
-    public IReadOnlyList<LogChunk> FetchLog(FetchLogRequest request)
-    {
-        _time.IsLent = true;
-        try
-        {
-            return [.. _parts.LogForPeers.ReadAsync(request, CancellationToken.None).ToBlockingEnumerable()];
-        }
-        finally
-        {
-            _time.IsLent = false;
-        }
-    }
+    public IReadOnlyList<LogChunk> FetchLog(FetchLogRequest request) =>
+        _time.Lend(() => _parts.LogForPeers.ReadAsync(request, CancellationToken.None).ToBlockingEnumerable().ToList());
 
     /// <summary>A page as of a read point, with all checks that a read must pass.</summary>
     public long ReadPage(ulong epoch, int page, ulong readPoint, ulong completeAt)

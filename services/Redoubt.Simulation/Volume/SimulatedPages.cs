@@ -2,6 +2,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
@@ -25,16 +26,21 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     private readonly Func<Peer, int, CancellationToken, Task<byte[]>> _copyOf;
     private readonly StoreSlot _slot;
     private readonly Applier _applier;
+    private readonly Collector _collector = new();
     private MemoryRows _rows = null!;
-    private Collector _collector = null!;
 
     public SimulatedPages(
-        SegmentContext context, PeerSet peers, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf)
+        SegmentContext context, PeerSet peers, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf,
+        IPageSource? source)
     {
         (_context, _disk, _copyOf) = (context, disk, copyOf);
         Parts = SegmentFactory.Open(new SegmentInputs(context, peers)
         {
-            OpenStore = ledger => new StoreSlot(context.Folder, Open, _ => { }, () => ledger.Store.Generation) { Parent = context.Parent },
+            OpenStore = ledger => new StoreSlot(context.Folder, Open, _ => { }, () => ledger.Store.Generation)
+            {
+                Parent = context.Parent,
+                Source = source,
+            },
             Rebuild = this,
         });
         (_ledger, _slot, _applier) = (Parts.Ledger, Parts.Slot, Parts.Applier);
@@ -132,7 +138,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     /// <summary>All rows, for a peer.</summary>
     public byte[] Copy()
     {
-        _ = Store;
+        Store.RequireWhole();
         return _rows.Encode();
     }
 
@@ -183,7 +189,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
     private PageStore Open(string folder)
     {
-        (_rows, _collector) = (new MemoryRows(_disk, folder), new Collector());
+        _rows = new MemoryRows(_disk, folder);
         return PageStore.Open(folder, _rows);
     }
 }

@@ -28,7 +28,7 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
     public (string Name, ulong At)? Any() => _made.Count == 0 ? null : _made[random.Next(_made.Count)] is var made ? (made.Name, made.At) : null;
 
     /// <summary>Begins to work.</summary>
-    public void Start() => time.After(TimeSpan.FromMilliseconds(random.Next(100, 1000)), Work);
+    public void Start(TimeSpan within) => time.After(TimeSpan.FromMilliseconds(random.Next(100, (int)within.TotalMilliseconds)), Work);
 
     /// <summary>Only reads from now on.</summary>
     public void MakeNoMore() => _isOver = true;

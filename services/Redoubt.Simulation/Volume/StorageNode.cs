@@ -124,12 +124,14 @@ internal sealed class StorageNode(
         };
         options = processes.HaveBranches || processes.HaveShards ? options with { GossipEvery = TimeSpan.FromMilliseconds(400) } : options;
         int life = Life;
+        processes.Restore?.Seed(options.Root, _disk);
 
         // As OpenTenant: all groups share the addresses of the other processes.
         Peer[] peers = [.. Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf)];
         GroupCopy[] groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupCopy(
             options.Root, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(options.Volume),
-            archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace), processes.AreTight))];
+            archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace), processes.AreTight,
+            restoredFrom: processes.Restore?.SourceOf(g)))];
         Branches = !processes.HaveBranches ? null : new BranchHost(this, groups, peers, PeerOf(index), time, processes, (branch, g, seat, parent) =>
             new GroupCopy(branch, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(branch.Volume), null, null,
                 new TraceLogger($"{_name} branch {branch.Volume[..4]}", time, trace), processes.AreTight, seat, parent));

@@ -1,3 +1,5 @@
+using Redoubt.Simulation.Restores;
+
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>All storage processes there ever were, by address.</summary>
@@ -17,6 +19,9 @@ internal sealed class StorageNodes(StorageNode[] configured)
 
     /// <summary>Their disks are so full that they keep WAL for two holders only.</summary>
     public bool AreTight { get; init; }
+
+    /// <summary>Null: the root begins empty.</summary>
+    public RootRestore? Restore { get; set; }
 
     /// <summary>By volume id, of the branches whose creation was answered.</summary>
     public Dictionary<string, Truth> Truths { get; } = [];

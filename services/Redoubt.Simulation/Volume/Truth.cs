@@ -18,7 +18,7 @@ internal sealed class Truth(int groups)
     /// <summary>Everything up to here is acknowledged, or was recovered, and may never be lost.</summary>
     public ulong End { get; private set; }
 
-    /// <summary>Of a branch: where its own WAL begins.</summary>
+    /// <summary>Of a branch or a restored root: where its own WAL begins.</summary>
     public ulong Origin { get; private init; }
 
     /// <summary>Records acknowledged.</summary>
@@ -56,10 +56,16 @@ internal sealed class Truth(int groups)
         }
 
         _forkedAt = Math.Max(_forkedAt, at);
-        var branch = new Truth(groups) { Origin = at };
-        records.ForEach(branch.Keep);
-        Array.Clear(branch._durable);
-        return branch;
+        return After(groups, at, records);
+    }
+
+    /// <summary>A volume that begins at an LSN, with the records of another one.</summary>
+    public static Truth After(int groups, ulong at, List<Record> records)
+    {
+        var truth = new Truth(groups) { Origin = at };
+        records.ForEach(truth.Keep);
+        Array.Clear(truth._durable);
+        return truth;
     }
 
     /// <summary>Remembers what clients have been told so far.</summary>
@@ -173,8 +179,11 @@ internal sealed class Truth(int groups)
     public bool Has(ulong end) => _log.ContainsKey(end);
 
     /// <summary>The value of a page as of an LSN that is durable.</summary>
-    public long Value(int group, int page, ulong at) =>
-        _pages.TryGetValue((group, page), out var rows) ? rows.FindLast(r => r.End <= at).Value : 0;
+    public long Value(int group, int page, ulong at) => Newest(group, page, at).Value;
+
+    /// <summary>The change that gave it that value; the default if there is none.</summary>
+    public Row Newest(int group, int page, ulong at) =>
+        _pages.TryGetValue((group, page), out var rows) ? rows.FindLast(r => r.End <= at) : default;
 
     /// <summary>Records of a group.</summary>
     public IEnumerable<Record> Records(int group) => _log.Values.Where(r => (r.Mask & (1UL << group)) != 0);

@@ -324,9 +324,9 @@ internal sealed class Writer : IVolumeOpenerEvents, IVolumeOwner
         }
 
         int page = _random.Next(Pages);
-        if (Truncates && !hasParts && _end >= VdlRecovery.FirstRecord && _random.Next(12) == 0)
+        if (Truncates && !hasParts && _end >= VdlRecovery.FirstRecord && _random.Next(_processes.Restore is null ? 12 : 20) == 0)
         {
-            (page, mask) = (Pages + _random.Next(2), mask & (0 - mask));
+            (page, mask) = (Pages + _random.Next(_processes.Restore is null ? 2 : 3), mask & (0 - mask));
         }
 
         // No two volumes have the same value: their epochs are alike.
