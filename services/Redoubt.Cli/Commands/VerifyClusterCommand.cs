@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
+using Grpc.Core;
+using Npgsql;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.CommandLine;
 using Redoubt.Local;
@@ -7,6 +9,7 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Gateway;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Verify;
+using Redoubt.Protocol;
 
 namespace Redoubt.Cli.Commands;
 
@@ -63,7 +66,17 @@ internal static class VerifyClusterCommand
                 Console.WriteLine(line);
             }
         });
-        await verifier.RunAsync(cancellation);
+        try
+        {
+            await verifier.RunAsync(cancellation);
+        }
+        catch (Exception e) when (e is RpcException or NpgsqlException or HttpRequestException or TimeoutException or OperationCanceledException
+            && !cancellation.IsCancellationRequested)
+        {
+            string reason = e is RpcException refusal ? refusal.Reason() : e.Message;
+            throw new CliException($"The verification did not finish ({reason.TrimEnd('.')}); see ./redoubt status, and try again.");
+        }
+
         if (json)
         {
             var result = new { verifier.PagesCompared, verifier.Mismatches, verifier.AmcheckErrors, Lsn = verifier.At.ToString() };
