@@ -160,7 +160,7 @@ public sealed partial class PageTests
     }
 
     [Fact]
-    public async Task The_copy_of_a_database_waits_for_its_template_without_a_thread_and_without_a_failure()
+    public async Task The_copy_of_a_database_fetches_its_template_and_blocks_no_thread_while_the_source_is_away()
     {
         await using var source = await TestVolume.StartAsync(1);
         await using var old = await OpenAsync(source, [0]);
@@ -168,9 +168,6 @@ public sealed partial class PageTests
         var made = await MakeSnapshotAsync(source, old, "origin");
         await using var volume = await TestVolume.StartAsync(1, change: o => o with { RestoreFile = RestoreFileOf(source, made), RebuildBytesPerSecond = 1 });
         await source.StopAsync(0);
-        await volume.StopAsync(0);
-        volume.Change = o => o with { RestoreFile = RestoreFileOf(source, made) };
-        await volume.StartAsync(0);
         await using var writer = new TestWriter(volume, 1);
         await writer.OpenAsync([0], above: made.Lsn, groupEnd: made.Lsn);
         await AppendAsync(writer, [0], Branches.Pages.PageModel.CopyDatabase(77, Key(0).Rel.DbOid).Record);
@@ -182,7 +179,7 @@ public sealed partial class PageTests
 
         await source.StartAsync(0);
         await volume.UntilAppliedAsync(0, writer.End);
-        await TestVolume.Until(async () => !(await volume.StateAsync(0)).Hydrating, "all is copied");
+        Assert.True((await volume.StateAsync(0)).Hydrating);
         Assert.Equal(3, (await ReadAsync(volume, 0, writer, writer.End, Key(0) with { Rel = Key(0).Rel with { DbOid = 77 } }))![100]);
     }
 

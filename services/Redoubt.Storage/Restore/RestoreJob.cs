@@ -84,7 +84,7 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
             ledger.Store.SuspectStore();
         }
 
-        remote.Problem = error is RpcException rpc ? rpc.Reason() : error.Message;
-        context.BackgroundFailed($"copying pages of {source.Name}: {remote.Problem}");
+        remote.Problem = $"{source.Name}: {(error is RpcException rpc ? rpc.Reason() : error.Message)}";
+        context.BackgroundFailed($"copying pages of {remote.Problem}");
     }
 }

@@ -25,15 +25,13 @@ internal sealed class Applier : IDisposable
     private StoreLease _lease;
     private ApplyBatch _apply;
     private readonly StoreFailure _failure;
+    private readonly TemplateFetch _template;
     private readonly Repeated _repeated = new();
     private long _retryAt;
     private byte[] _buffer = [];
     private bool _isOpen = true;
     private bool _disposed;
     private volatile bool _awaitsFlush;
-
-    /// <summary>The pages of a remote base that the next record copies. Other volumes use the thread until they have come.</summary>
-    private KeyRange _awaitedPages;
 
     /// <param name="context">Of the segment.</param>
     /// <param name="ledger">What may be applied.</param>
@@ -46,6 +44,7 @@ internal sealed class Applier : IDisposable
         _slot = slot;
         _hurry = hurry;
         _failure = new StoreFailure(context.Folder);
+        _template = new TemplateFetch(context, hurry);
         _lease = slot.Acquire();
         _apply = NewBatch();
         AppliedUpTo();
@@ -148,7 +147,7 @@ internal sealed class Applier : IDisposable
             }
             catch (NeedsBaseException e)
             {
-                _awaitedPages = e.Range;
+                _template.Begin(e.Range.First.Rel.Database, _lease.Store.Base);
                 RestartBatch();
                 return false;
             }
@@ -241,6 +240,7 @@ internal sealed class Applier : IDisposable
             }
 
             _disposed = true;
+            _template.Dispose();
             if (!_isOpen)
             {
                 _apply.Dispose();
@@ -264,7 +264,7 @@ internal sealed class Applier : IDisposable
     private List<LogRun> TakeRuns(out ulong limit)
     {
         limit = 0;
-        if ((_ledger.Store.ApplyFailure is not null && Environment.TickCount64 < _retryAt) || !_lease.Store.Base.IsLocal(_awaitedPages))
+        if ((_ledger.Store.ApplyFailure is not null && Environment.TickCount64 < _retryAt) || _template.IsPending(_lease.Store.Base))
         {
             return [];
         }

@@ -95,6 +95,20 @@ public sealed class RemoteBaseTests : IDisposable
     }
 
     [Fact]
+    public async Task A_database_that_was_fetched_ahead_is_copied_without_the_source_and_says_nothing_of_others()
+    {
+        Root.Write(PageModel.Poke(Key(1), 0, 9), PageModel.Truncate(Table, 5));
+        await Root.Store.Base.Remote!.FetchAsync(new DatabaseId(1663, 4), default);
+        Assert.False(Root.Store.Base.IsLocal(KeyRange.Of(Table)));
+        await Root.Store.Base.Remote!.FetchAsync(Table.Database, default);
+        _source.IsAway = true;
+        var branch = _tree.Branch(Root);
+        branch.Write(PageModel.CopyDatabase(6, 5));
+        _source.IsAway = false;
+        branch.Check();
+    }
+
+    [Fact]
     public void A_scan_stores_no_page_and_a_read_stores_its_own()
     {
         int rows = Root.Rows(StoreKeys.Page).Count;

@@ -8,8 +8,7 @@ namespace Redoubt.Storage.Pages.Bases;
 internal static class BaseScan
 {
     /// <summary>Whether a view can list and read a range without fetched pages.</summary>
-    public static bool IsLocal(this IPageBase pages, KeyRange range) =>
-        pages.Remote is not { } remote || range.NotBelow(remote.LocalBelow).IsEmpty;
+    public static bool IsLocal(this IPageBase pages, KeyRange range) => pages.Remote?.Local.Covers(range) ?? true;
 
     /// <summary>Divides all keys into ascending ranges, each with what a view needs to list and read it.</summary>
     /// <exception cref="Chain.SegmentNotReadyException">The source does not answer.</exception>
@@ -51,7 +50,7 @@ internal static class BaseScan
     {
         try
         {
-            await remote.AskAsync(done.LocalBelow, async source =>
+            await remote.AskAsync("a part of the volume", async source =>
             {
                 await foreach (var chunk in source.AllAsync(done.Cursor, wanted, cancellation).ConfigureAwait(false))
                 {

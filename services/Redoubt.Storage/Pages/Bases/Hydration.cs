@@ -75,7 +75,12 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
         }
 
         _mark = _mark.After(chunk);
-        (remote.Progress, remote.Problem) = ((_mark.Pages, _mark.Total), null);
+
+        // Pages that an earlier attempt had reached do not show that its problem is gone.
+        if (_mark.Pages > remote.Progress.Done || chunk.IsLast)
+        {
+            (remote.Progress, remote.Problem) = ((_mark.Pages, _mark.Total), null);
+        }
     }
 
     private void AdvanceIfDue(PageImages chunk)

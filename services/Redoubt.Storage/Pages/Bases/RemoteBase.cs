@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
@@ -21,6 +22,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     /// <summary>No image may be written once the base has ended: the cut that would hide it may be collected by then.</summary>
     private readonly Lock _ending = new();
     private volatile HydrationMark _mark = mark;
+    private ImmutableHashSet<DatabaseId> _databases = [];
 
     RemoteBase? IPageBase.Remote => this;
 
@@ -38,6 +40,8 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
 
     /// <inheritdoc cref="HydrationMark.LocalBelow"/>
     public PageKey LocalBelow => _mark.LocalBelow;
+
+    public LocalKeys Local => new(LocalBelow, Volatile.Read(ref _databases));
 
     /// <summary>The pages that are copied, durably or not, and about how many there are.</summary>
     public (ulong Done, ulong Total) Progress { get; set; } = (mark.Pages, mark.Total);
@@ -59,7 +63,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
         store.Base = new RemoteBase(store, mark);
     }
 
-    public IBaseView View(bool scan, bool walk, FetchedPages? fetched) => new RemoteView(this, LocalBelow, fetched);
+    public IBaseView View(bool scan, bool walk, FetchedPages? fetched) => new RemoteView(this, Local, fetched);
 
     public bool IsKnownAbsent(in PageKey key) => _absent.ContainsKey(key);
 
@@ -75,20 +79,43 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
                 some[i].Write(encoded.AsSpan(i * PageKey.EncodedLength));
             }
 
-            await AskAsync(some[0], async pages =>
+            await AskAsync(some[0].ToString(), async pages =>
             {
                 var found = await pages.PagesAsync(encoded, cancellation).ConfigureAwait(false);
                 Remember(some, found, into);
-                PutImages(encoded, found);
+                _ = TryPutImages(encoded, found);
             }, cancellation).ConfigureAwait(false);
         }
     }
 
+    /// <summary>Copies the pages of one database ahead of their turn. A reopened store does not know that it has them all.</summary>
+    /// <exception cref="SegmentNotReadyException">The source does not answer.</exception>
+    public Task FetchAsync(DatabaseId database, CancellationToken cancellation) => AskAsync($"database {database.DbOid}", async pages =>
+    {
+        // No page has the first key of a database, whose relation number is 0.
+        var (range, held, after) = (KeyRange.Of(database), store.Held.Now, new byte[PageKey.EncodedLength]);
+        range.First.Write(after);
+        await foreach (var chunk in pages.AllAsync(after, held, cancellation).ConfigureAwait(false))
+        {
+            var own = chunk.Only(held);
+            if (!TryPutImages(own.Keys.Span, own.Pages.Span))
+            {
+                return;
+            }
+
+            if (chunk.IsLast || (!chunk.Pages.IsEmpty && !range.Contains(PageKey.Read(chunk.Keys.Span[^PageKey.EncodedLength..]))))
+            {
+                ImmutableInterlocked.Update(ref _databases, known => known.Add(database));
+                return;
+            }
+        }
+    }, cancellation);
+
     /// <summary>Runs a request at the source. Its failure does not count once the base has ended: the store answers then.</summary>
     /// <exception cref="SegmentNotReadyException">The source does not answer.</exception>
-    public async Task AskAsync(PageKey wanted, Func<IRemotePages, Task> ask, CancellationToken cancellation)
+    public async Task AskAsync(string wanted, Func<IRemotePages, Task> ask, CancellationToken cancellation)
     {
-        var source = Source ?? throw new NeedsBaseException(KeyRange.From(wanted, 1));
+        var source = Source ?? throw new NeedsBaseException(KeyRange.All);
         try
         {
             await source.AskAsync(async pages =>
@@ -156,7 +183,8 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
         }
     }
 
-    private void PutImages(byte[] keys, ReadOnlyMemory<byte>[] pages)
+    /// <returns>False when the base has ended, or its store is closed.</returns>
+    private bool TryPutImages(ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages)
     {
         using var batch = new WriteBatch();
         StoreRows.PutImages(batch, At, keys, pages);
@@ -164,12 +192,13 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
         {
             if (HasEnded || !store.TryAcquire())
             {
-                return;
+                return false;
             }
 
             try
             {
                 store.Write(batch);
+                return true;
             }
             finally
             {

@@ -6,9 +6,9 @@ namespace Redoubt.Storage.Pages.Bases;
 
 /// <summary>A remote base as one <see cref="PageView"/> sees it. It answers only what it can prove without the source.</summary>
 /// <param name="remote">The base.</param>
-/// <param name="localBelow">Below this key, the view's rows have every page of the base that a read can need.</param>
+/// <param name="local">What the view's rows have of it.</param>
 /// <param name="fetched">What the reader has fetched.</param>
-internal sealed class RemoteView(RemoteBase remote, PageKey localBelow, FetchedPages? fetched) : IBaseView
+internal sealed class RemoteView(RemoteBase remote, LocalKeys local, FetchedPages? fetched) : IBaseView
 {
     public BasePage Read(in PageKey key, ref PageReader? reader, Span<byte> page)
     {
@@ -33,7 +33,7 @@ internal sealed class RemoteView(RemoteBase remote, PageKey localBelow, FetchedP
     public PageKey? FirstPage(KeyRange range, out bool isOld)
     {
         isOld = true;
-        var rest = range.NotBelow(localBelow);
+        var rest = range.NotBelow(local.Below);
         if (fetched is not null && fetched.Range.Contains(rest.First))
         {
             if (fetched.FirstFrom(rest.First) is { } key && rest.Contains(key))
@@ -44,7 +44,7 @@ internal sealed class RemoteView(RemoteBase remote, PageKey localBelow, FetchedP
             rest = rest.NotBelow(fetched.Range.End);
         }
 
-        return rest.IsEmpty ? null : throw new NeedsBaseException(rest);
+        return local.Covers(rest) ? null : throw new NeedsBaseException(rest);
     }
 
     public void Require(Partitions listed)
@@ -62,7 +62,7 @@ internal sealed class RemoteView(RemoteBase remote, PageKey localBelow, FetchedP
     private PageAnswer Find(in PageKey key, out ReadOnlyMemory<byte> image)
     {
         image = default;
-        if (key.CompareTo(localBelow) < 0)
+        if (local.Contains(key))
         {
             return PageAnswer.Absent;
         }

@@ -1,5 +1,4 @@
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Pages.Bases;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests.Branches.Pages;
@@ -151,8 +150,9 @@ public sealed class RandomTreeTests
                 break;
             case < 28:
                 store.Add(PageModel.DropDatabase(6));
-                if (random.Next(3) > 0 && store.Store.Base.IsLocal(KeyRange.Of(new DatabaseId(1663, 5))))
+                if (random.Next(3) > 0 && (store.Store.Base.Remote is null || random.Next(6) == 0))
                 {
+                    store.Store.Base.Remote?.FetchAsync(new DatabaseId(1663, 5), default).GetAwaiter().GetResult();
                     store.Add(PageModel.CopyDatabase(6, 5));
                 }
 

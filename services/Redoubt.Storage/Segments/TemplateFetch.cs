@@ -1,0 +1,70 @@
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>
+/// Fetches from a remote base the database that the next WAL record copies. Other volumes use the applying thread meanwhile.
+/// The applier calls it under its lock.
+/// </summary>
+/// <param name="context">The segment's.</param>
+/// <param name="wake">Wakes the applying thread.</param>
+internal sealed class TemplateFetch(SegmentContext context, Action wake) : IDisposable
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+    private readonly CancellationTokenSource _closing = new();
+    private Task _fetching = Task.CompletedTask;
+    private DatabaseId? _template;
+
+    public void Begin(DatabaseId template, IPageBase pages)
+    {
+        _template = template;
+        _ = IsPending(pages);
+    }
+
+    /// <summary>True while the template's pages are missing. A fetch that has failed begins again.</summary>
+    public bool IsPending(IPageBase pages)
+    {
+        if (_template is not { } template || pages.Remote is not { } remote || remote.Local.Covers(KeyRange.Of(template)))
+        {
+            _template = null;
+            return false;
+        }
+
+        if (_fetching.IsCompleted)
+        {
+            var closing = _closing.Token;
+            _fetching = Task.Run(() => FetchAsync(remote, template, closing), closing);
+        }
+
+        return true;
+    }
+
+    public void Dispose()
+    {
+        _closing.Cancel();
+        _closing.Dispose();
+    }
+
+    private async Task FetchAsync(RemoteBase remote, DatabaseId template, CancellationToken cancellation)
+    {
+        try
+        {
+            await remote.FetchAsync(template, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (!cancellation.IsCancellationRequested)
+        {
+            context.BackgroundFailed($"applying the copy of a database waits: {e.Message}");
+        }
+
+        if (remote.Local.Covers(KeyRange.Of(template)))
+        {
+            wake();
+        }
+        else
+        {
+            await Task.Delay(RetryAfter, cancellation).ConfigureAwait(false);
+        }
+    }
+}
