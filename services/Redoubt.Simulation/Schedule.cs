@@ -1,8 +1,8 @@
 using Redoubt.Protocol;
 using Redoubt.Simulation.Branches;
 using Redoubt.Simulation.Machine;
-using Redoubt.Simulation.Restores;
 using Redoubt.Simulation.Volume;
+using Redoubt.Simulation.Volume.Restores;
 using Redoubt.Storage;
 
 namespace Redoubt.Simulation;

@@ -1,4 +1,4 @@
-using Redoubt.Simulation.Restores;
+using Redoubt.Simulation.Volume.Restores;
 
 namespace Redoubt.Simulation.Volume;
 

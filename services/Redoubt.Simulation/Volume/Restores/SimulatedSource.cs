@@ -6,7 +6,7 @@ using Redoubt.Storage.Pages;
 using Redoubt.Storage.Pages.Bases;
 using Redoubt.Wal;
 
-namespace Redoubt.Simulation.Restores;
+namespace Redoubt.Simulation.Volume.Restores;
 
 /// <summary>One group of the restore's source. It fails, is away, and answers late and out of order.</summary>
 internal sealed class SimulatedSource(World world, BaseModel model, int group) : IPageSource

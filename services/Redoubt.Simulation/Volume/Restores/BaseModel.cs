@@ -3,12 +3,11 @@ using Google.Protobuf;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
-using Redoubt.Simulation.Volume;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
-namespace Redoubt.Simulation.Restores;
+namespace Redoubt.Simulation.Volume.Restores;
 
 /// <summary>
 /// The snapshot that the root is restored from, and the pages that follow from it. Besides the pages of <see cref="Cells"/>, each group

@@ -2,7 +2,6 @@ using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Simulation.Branches;
 using Redoubt.Simulation.Machine;
-using Redoubt.Simulation.Volume;
 using Redoubt.Storage;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Pages.Bases;
@@ -10,7 +9,7 @@ using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
 
-namespace Redoubt.Simulation.Restores;
+namespace Redoubt.Simulation.Volume.Restores;
 
 /// <summary>The restore of the root: it seeds each copy, copies its remote base in small steps, and releases the source.</summary>
 internal sealed class RootRestore(World world, BaseModel model)

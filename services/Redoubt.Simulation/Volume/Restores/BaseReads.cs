@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Branches;
 using Redoubt.Simulation.Machine;
-using Redoubt.Simulation.Volume;
 using Redoubt.Storage;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Pages.Bases;
@@ -10,7 +9,7 @@ using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
-namespace Redoubt.Simulation.Restores;
+namespace Redoubt.Simulation.Volume.Restores;
 
 /// <summary>
 /// Reads and scans a restored root and its branches through <see cref="PageReads"/>. Each answer is the model's, or a refusal.
