@@ -241,6 +241,9 @@ public sealed class HistoryWindowTests
     private static async Task AssertBranchAsync(CatalogVolume cluster, Action<CreateBranchRequest> at, ulong lsn, byte fill, int group = 0)
     {
         var branch = await cluster.CreateAsync($"at{lsn}", at);
+
+        // The quorum that stored the entry need not include the first copy.
+        await Until(() => cluster.Branches(0).Catalog.View.PinOf(branch.Volume) is not null, "the first copy knows the branch");
         var pin = cluster.Branches(0).Catalog.View.PinOf(branch.Volume)!;
         Assert.Equal((lsn, lsn, lsn), (branch.Lsn, pin.At, ControlState.Decode(pin.Control).Lsn.Value));
         Assert.Equal(fill, await cluster.ReadAsync(branch, group));
