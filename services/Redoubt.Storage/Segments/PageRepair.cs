@@ -109,15 +109,13 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
     private async Task<bool?> AskAsync(
         Peer peer, PageKey key, ReadAt at, Memory<byte> page, CancellationToken cancellation, List<Peer>? unavailable = null)
     {
-        var bytes = new byte[PageKey.EncodedLength];
-        key.Write(bytes);
         var ask = new GetPagesRequest
         {
             Segment = peers.Id(context.Group),
             Epoch = at.Epoch,
             ReadPoint = at.ReadPoint,
             CompleteAt = at.CompleteAt,
-            Keys = Google.Protobuf.ByteString.CopyFrom(bytes),
+            Keys = Google.Protobuf.ByteString.CopyFrom(PageKeys.Encode(key)),
         };
         try
         {

@@ -115,13 +115,11 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
     /// <returns>Null when the peer does not answer, or has no version of the page.</returns>
     private async Task<byte[]?> AskAsync(Peer peer, PageKey key, SnapshotPin pin, bool waitsForChannel)
     {
-        var bytes = new byte[PageKey.EncodedLength];
-        key.Write(bytes);
         var ask = new GetPinnedPagesRequest
         {
             Segment = peers.Id(context.Group),
             Pin = pin.Id,
-            Keys = ByteString.CopyFrom(bytes),
+            Keys = ByteString.CopyFrom(PageKeys.Encode(key)),
             OwnOnly = true,
         };
         try

@@ -26,7 +26,7 @@ internal sealed class TemplateFetch(SegmentContext context, Action wake) : IDisp
     /// <summary>True while the template's pages are missing. A fetch that has failed begins again.</summary>
     public bool IsPending(IPageBase pages)
     {
-        if (_template is not { } template || pages.Remote is not { } remote || remote.Local.Covers(KeyRange.Of(template)))
+        if (_template is not { } template || pages.Remote is not { } remote || remote.IsLocal(KeyRange.Of(template)))
         {
             _template = null;
             return false;
@@ -58,7 +58,7 @@ internal sealed class TemplateFetch(SegmentContext context, Action wake) : IDisp
             context.BackgroundFailed($"applying the copy of a database waits: {e.Message}");
         }
 
-        if (remote.Local.Covers(KeyRange.Of(template)))
+        if (remote.IsLocal(KeyRange.Of(template)))
         {
             wake();
         }

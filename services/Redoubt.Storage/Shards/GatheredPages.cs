@@ -114,12 +114,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
             : throw new RpcException(new Status(StatusCode.Unavailable, "a holder ended its stream early"));
     }
 
-    private static ByteString Encode(PageKey key)
-    {
-        var bytes = new byte[PageKey.EncodedLength];
-        key.Write(bytes);
-        return UnsafeByteOperations.UnsafeWrap(bytes);
-    }
+    private static ByteString Encode(PageKey key) => UnsafeByteOperations.UnsafeWrap(PageKeys.Encode(key));
 
     private static PinnedPagesChunk Chunk(BasePages pages, bool isLast)
     {
@@ -140,7 +135,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         var foreign = Foreign(request.OwnOnly, wanted);
         var own = foreign.Aggregate(wanted, (rest, shard) => rest - shard);
         var range = request.End.Length > 0 ? new KeyRange(PageKey.Read(request.First.Span), PageKey.Read(request.End.Span))
-            : request.After.Length > 0 ? KeyRange.All with { First = KeyRange.From(PageKey.Read(request.After.Span), 1).End }
+            : request.After.Length > 0 ? KeyRange.All.Past(PageKey.Read(request.After.Span))
             : KeyRange.All;
         var router = new GroupRouter((int)Math.Max(1, request.OfGroups));
         var parts = foreign.ConvertAll(shard => FetchAsync(request, shard, cancellation));

@@ -78,16 +78,8 @@ internal sealed class SimulatedSource(World world, BaseModel model, int group) :
         }
     }
 
-    private PageImages ChunkOf(PageKey[] keys)
-    {
-        var encoded = new byte[keys.Length * PageKey.EncodedLength];
-        foreach (var (i, key) in keys.Index())
-        {
-            key.Write(encoded.AsSpan(i * PageKey.EncodedLength));
-        }
-
-        return new PageImages(encoded, Array.ConvertAll(keys, key => model.Packed(group, key)), IsLast: false);
-    }
+    private PageImages ChunkOf(PageKey[] keys) =>
+        new(PageKeys.Encode(keys), Array.ConvertAll(keys, key => model.Packed(group, key)), IsLast: false);
 
     private sealed class Call(SimulatedSource source, bool fails) : IRemotePages
     {

@@ -73,12 +73,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     {
         foreach (var some in keys.Chunk(KeysPerCall))
         {
-            var encoded = new byte[some.Length * PageKey.EncodedLength];
-            for (int i = 0; i < some.Length; i++)
-            {
-                some[i].Write(encoded.AsSpan(i * PageKey.EncodedLength));
-            }
-
+            byte[] encoded = PageKeys.Encode(some);
             await AskAsync(some[0].ToString(), async pages =>
             {
                 var found = await pages.PagesAsync(encoded, cancellation).ConfigureAwait(false);
@@ -93,9 +88,8 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     public Task FetchAsync(DatabaseId database, CancellationToken cancellation) => AskAsync($"database {database.DbOid}", async pages =>
     {
         // No page has the first key of a database, whose relation number is 0.
-        var (range, held, after) = (KeyRange.Of(database), store.Held.Now, new byte[PageKey.EncodedLength]);
-        range.First.Write(after);
-        await foreach (var chunk in pages.AllAsync(after, held, cancellation).ConfigureAwait(false))
+        var (range, held) = (KeyRange.Of(database), store.Held.Now);
+        await foreach (var chunk in pages.AllAsync(PageKeys.Encode(range.First), held, cancellation).ConfigureAwait(false))
         {
             var own = chunk.Only(held);
             if (!TryPutImages(own.Keys.Span, own.Pages.Span))

@@ -46,15 +46,8 @@ internal sealed class TestSource(TestPin pin) : IPageSource, IRemotePages
     }
 
     public IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation) => _pages.Keys.Order()
-        .Where(key => !key.IsSlru && Encode(key).AsSpan().SequenceCompareTo(after.Span) > 0).Chunk(2)
+        .Where(key => !key.IsSlru && PageKeys.Encode(key).AsSpan().SequenceCompareTo(after.Span) > 0).Chunk(2)
         .Select(keys => new PageImages(
-            keys.SelectMany(Encode).ToArray(), Array.ConvertAll(keys, key => new ReadOnlyMemory<byte>(_pages[key])), IsLast: false))
+            PageKeys.Encode(keys), Array.ConvertAll(keys, key => new ReadOnlyMemory<byte>(_pages[key])), IsLast: false))
         .Append(new PageImages(default, default, IsLast: true)).ToAsyncEnumerable();
-
-    private static byte[] Encode(PageKey key)
-    {
-        var bytes = new byte[PageKey.EncodedLength];
-        key.Write(bytes);
-        return bytes;
-    }
 }
