@@ -39,7 +39,8 @@ internal sealed class ArchiveSource : RestoreSource
         using var held = _lease.Hold(_point.Base);
         try
         {
-            return await ask(_groups.GetOrAdd(group, g => new ArchivedPages(_archive, g, _point))).ConfigureAwait(false);
+            var pages = _groups.GetOrAdd(group, g => new ArchivedPages(_archive, g, _point, TimeProvider.System));
+            return await ask(pages).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ObjectStoreException or ArchiveException or LogFrameException)
         {

@@ -10,12 +10,13 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Restore;
 
 /// <summary>A group in an archive: a base, and the log behind it up to a moment.</summary>
-internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoint point) : IVolumePages
+internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoint point, TimeProvider? time = null) : IVolumePages
 {
     /// <summary>Packs that are read ahead, so that the store, the checking and the disk work at the same time.</summary>
-    private const int Ahead = 3;
-    private readonly Downloads<PagePack> _packs = new();
-    private readonly Downloads<PagePack> _changes = new();
+    private const int Ahead = 7;
+    private readonly Downloads<PagePack> _packs = new(3 * PackScans.MostAhead, time);
+    private readonly Downloads<PagePack> _changes = new(time: time);
+    private readonly PackScans _scans = new();
     private readonly Downloads<BaseManifest> _manifest = new();
 
     public ulong LogEnd => point.At;
@@ -47,14 +48,24 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
         var pages = new ReadOnlyMemory<byte>[keys.Length / PageKey.EncodedLength];
         var manifest = await ManifestAsync(cancellation).ConfigureAwait(false);
         var byPart = Enumerable.Range(0, pages.Length).GroupBy(i => IndexOf(manifest.Parts, KeyAt(i))).Where(wanted => wanted.Key >= 0);
-        await Task.WhenAll(byPart.Select(wanted => TakeAsync(manifest.Parts[wanted.Key], wanted))).ConfigureAwait(false);
+        await Task.WhenAll(byPart.Select(wanted => TakeAsync(wanted.Key, wanted))).ConfigureAwait(false);
         return pages;
 
         ReadOnlySpan<byte> KeyAt(int i) => keys.Span.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
 
-        async Task TakeAsync(PagePart part, IEnumerable<int> wanted)
+        Task<PagePack> PackAsync(int part, CancellationToken leave) =>
+            _packs.GetAsync(manifest.Parts[part].Id, () => ReadAsync(manifest, part, CancellationToken.None), leave);
+
+        async Task TakeAsync(int part, IEnumerable<int> wanted)
         {
-            var pack = await _packs.GetAsync(part.Id, () => ReadAsync(manifest, part, CancellationToken.None), cancellation).ConfigureAwait(false);
+            var coming = PackAsync(part, cancellation);
+            foreach (int ahead in _scans.Note(part).Where(ahead => ahead < manifest.Parts.Count))
+            {
+                // A failure is left to the read that needs the pack.
+                _ = PackAsync(ahead, CancellationToken.None);
+            }
+
+            var pack = await coming.ConfigureAwait(false);
             foreach (int i in wanted)
             {
                 // A copy, or the page would keep its whole pack in memory.
@@ -73,9 +84,8 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
         {
             for (; next < manifest.Parts.Count && coming.Count <= Ahead; next++)
             {
-                var part = manifest.Parts[next];
                 byte[] free = spare.TryPop(out byte[]? used) ? used : GC.AllocateUninitializedArray<byte>(PagePack.MostBytes);
-                coming.Enqueue(ReadAsync(manifest, part, cancellation, free));
+                coming.Enqueue(ReadAsync(manifest, next, cancellation, free));
             }
 
             var pack = await coming.Dequeue().ConfigureAwait(false);
@@ -124,9 +134,10 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
     }
 
     /// <summary>The part in which a key is, if it is in any; -1: it is before all of them.</summary>
-    private static int IndexOf(IReadOnlyList<PagePart> parts, ReadOnlySpan<byte> key)
+    private static int IndexOf(IReadOnlyList<PagePart> parts, ReadOnlySpan<byte> key) => IndexOf(parts, Convert.ToHexStringLower(key));
+
+    private static int IndexOf(IReadOnlyList<PagePart> parts, string wanted)
     {
-        string wanted = Convert.ToHexStringLower(key);
         int low = 0, high = parts.Count;
         while (low < high)
         {
@@ -137,22 +148,23 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
         return low - 1;
     }
 
-    /// <summary>Pages of a part, as the base has them.</summary>
-    private async Task<PagePack> ReadAsync(BaseManifest manifest, PagePart part, CancellationToken cancellation, byte[]? spare = null)
+    /// <summary>Pages of a part, as the base has them. Its pack and those of its changed pages come in one round trip.</summary>
+    private async Task<PagePack> ReadAsync(BaseManifest manifest, int index, CancellationToken cancellation, byte[]? spare = null)
     {
-        var pack = PagePack.Parse(await archive.ReadPartAsync(group, part.Id, cancellation, spare).ConfigureAwait(false));
-        foreach (var changes in manifest.Changes.Where(c => c.At > part.At))
-        {
-            int last = IndexOf(changes.Parts, pack.KeyAt(pack.Count - 1));
-            for (int i = Math.Max(0, IndexOf(changes.Parts, pack.KeyAt(0))); i <= last; i++)
-            {
-                string id = changes.Parts[i].Id;
-                pack.Take(await _changes.GetAsync(id, async () => PagePack.Parse(await archive.ReadPartAsync(group, id, CancellationToken.None).ConfigureAwait(false)), cancellation).ConfigureAwait(false));
-            }
-        }
-
-        return pack;
+        var (part, end) = (manifest.Parts[index], manifest.Parts.ElementAtOrDefault(index + 1)?.First);
+        var packs = await Task.WhenAll(manifest.Changes
+            .Where(changes => changes.At > part.At)
+            .SelectMany(changes => changes.Parts
+                .Skip(IndexOf(changes.Parts, part.First))
+                .TakeWhile(changed => end is null || string.CompareOrdinal(changed.First, end) < 0))
+            .Select(changed => _changes.GetAsync(changed.Id, () => DownloadAsync(changed.Id, null, CancellationToken.None), cancellation))
+            .Prepend(DownloadAsync(part.Id, spare, cancellation))).ConfigureAwait(false);
+        Array.ForEach(packs[1..], packs[0].Take);
+        return packs[0];
     }
+
+    private async Task<PagePack> DownloadAsync(string id, byte[]? spare, CancellationToken cancellation) =>
+        PagePack.Parse(await archive.ReadPartAsync(group, id, cancellation, spare).ConfigureAwait(false));
 
     private Task<BaseManifest> ManifestAsync(CancellationToken cancellation) =>
         _manifest.GetAsync("", () => archive.ReadBaseAsync(point.Base, group, CancellationToken.None), cancellation);

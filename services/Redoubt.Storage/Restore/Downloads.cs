@@ -4,10 +4,12 @@ namespace Redoubt.Storage.Restore;
 /// Objects that are being downloaded, and the few that were used last: a reader of one page soon wants its neighbours. Readers of one
 /// object share a download, and different objects come in parallel. Thread-safe.
 /// </summary>
+/// <param name="mostKept">Finished downloads that stay in memory.</param>
+/// <param name="time">With a clock, they go when nobody has asked for any for a while.</param>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never made.")]
-internal sealed class Downloads<T>
+internal sealed class Downloads<T>(int mostKept = 6, TimeProvider? time = null)
 {
-    private const int MostKept = 6;
+    private const int KeepSeconds = 15;
 
     /// <summary>It bounds the memory: a pack takes up to 8 MiB.</summary>
     private const int MostAtOnce = 16;
@@ -17,6 +19,7 @@ internal sealed class Downloads<T>
 
     /// <summary>The one that was used last comes last.</summary>
     private readonly List<(string Id, TaskCompletionSource<T> Result)> _entries = [];
+    private ITimer? _expiry;
 
     /// <param name="id">Names the object.</param>
     /// <param name="download">Runs to its end when this reader leaves, because others may wait for it. A failure is not kept.</param>
@@ -30,6 +33,7 @@ internal sealed class Downloads<T>
             result = known ?? new TaskCompletionSource<T>();
             _entries.Remove((id, result));
             _entries.Add((id, result));
+            _expiry?.Change(TimeSpan.FromSeconds(KeepSeconds), Timeout.InfiniteTimeSpan);
         }
 
         if (known is null)
@@ -51,13 +55,24 @@ internal sealed class Downloads<T>
                 _entries.Remove((id, result));
             }
 
-            while (_entries.Count(entry => entry.Result.Task.IsCompleted) >= MostKept)
+            while (_entries.Count(entry => entry.Result.Task.IsCompleted) >= mostKept)
             {
                 _entries.RemoveAt(_entries.FindIndex(entry => entry.Result.Task.IsCompleted));
             }
+
+            _expiry?.Dispose();
+            _expiry = time?.CreateTimer(_ => Expire(), null, TimeSpan.FromSeconds(KeepSeconds), Timeout.InfiniteTimeSpan);
         }
 
         result.SetFromTask(running);
+    }
+
+    private void Expire()
+    {
+        lock (_gate)
+        {
+            _entries.RemoveAll(entry => entry.Result.Task.IsCompleted);
+        }
     }
 
     private async Task<T> InSlotAsync(Func<Task<T>> download)

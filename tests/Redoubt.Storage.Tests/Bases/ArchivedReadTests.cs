@@ -28,7 +28,7 @@ public sealed class ArchivedReadTests
             return allAsked.Task;
         }));
         await pages.PagesAsync(default, default);
-        byte[][] keys = [.. based.Newest.Parts.Take(Packs).Select(part => Convert.FromHexString(part.First))];
+        byte[][] keys = [.. based.Newest.Parts.TakeLast(Packs).Reverse().Select(part => Convert.FromHexString(part.First))];
         var reads = keys.Concat(keys).Select(key => (Key: PageKey.Read(key), Pages: pages.PagesAsync(key, default))).ToList();
         await TestVolume.Until(() => Task.FromResult(Volatile.Read(ref asked) >= Packs), "all packs are being downloaded");
         allAsked.SetResult();
@@ -41,6 +41,40 @@ public sealed class ArchivedReadTests
         }
 
         Assert.Equal(Packs, asked);
+    }
+
+    [Fact]
+    public async Task A_scan_has_its_next_packs_downloaded_before_it_needs_them_and_each_only_once()
+    {
+        using var based = new BasedStore();
+        var first = new PageKey(new RelFileLocator(1663, 5, 100), Fork.Main, 0);
+        based.Import(first, 4000);
+        await based.WriteAsync();
+        int asked = 0;
+        var pages = based.ArchivedThrough(objects => new SlowPacks(objects, () => Task.FromResult(Interlocked.Increment(ref asked))));
+        byte[][] keys = [.. based.Newest!.Parts.Select(part => Convert.FromHexString(part.First))];
+        foreach (var (i, key) in keys.Index())
+        {
+            Assert.False((await pages.PagesAsync(key, default))[0].IsEmpty);
+            int expected = Math.Min(keys.Length, i + 1 + Math.Min(PackScans.MostAhead, (1 << i) / 2));
+            await TestVolume.Until(() => Task.FromResult(Volatile.Read(ref asked) >= expected), "the packs are requested");
+            Assert.Equal(expected, asked);
+        }
+    }
+
+    [Fact]
+    public void Scattered_reads_read_nothing_ahead_and_do_not_end_a_scan()
+    {
+        var scans = new PackScans();
+        var ahead = new List<int>();
+        for (int i = 0; i < 20; i++)
+        {
+            Assert.Empty(scans.Note(1000 + (i * 37)));
+            ahead.AddRange(scans.Note(i));
+            Assert.Empty(scans.Note(i - 1));
+        }
+
+        Assert.Equal(Enumerable.Range(2, 18 + PackScans.MostAhead), ahead);
     }
 
     [Fact]
