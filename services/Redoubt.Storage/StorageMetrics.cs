@@ -22,6 +22,7 @@ public sealed class StorageMetrics
     private readonly Counter _applied;
     private readonly Counter _coalesced;
     private readonly Counter _collected;
+    private readonly Counter _examined;
     private readonly Counter _corruptionFound;
     private readonly Counter _corruptionRepaired;
     private readonly Counter _gossipBytes;
@@ -79,6 +80,7 @@ public sealed class StorageMetrics
         _applied = factory.CreateCounter("redoubt_storage_applied_bytes_total", "Bytes of WAL applied to the page store.", group);
         _coalesced = factory.CreateCounter("redoubt_storage_pages_coalesced_total", "Chains of page changes replaced by page images.", group);
         _collected = factory.CreateCounter("redoubt_storage_rows_collected_total", "Page store rows removed by garbage collection.", group);
+        _examined = factory.CreateCounter("redoubt_storage_rows_examined_total", "Page store rows read by garbage collection.", group);
         _corruptionFound = factory.CreateCounter("redoubt_storage_corruption_found_total", "Corrupt WAL ranges and page store rows found.", group);
         _corruptionRepaired = factory.CreateCounter("redoubt_storage_corruption_repaired_total", "Corrupt WAL ranges and page store rows repaired from peers.", group);
         _gossipBytes = factory.CreateCounter("redoubt_storage_gossip_bytes_total", "Bytes of WAL and pages fetched from peers.", group);
@@ -179,6 +181,7 @@ public sealed class StorageMetrics
         private readonly Counter.Child _applied = m._applied.WithLabels(group);
         private readonly Counter.Child _coalesced = m._coalesced.WithLabels(group);
         private readonly Counter.Child _collected = m._collected.WithLabels(group);
+        private readonly Counter.Child _examined = m._examined.WithLabels(group);
         private readonly Counter.Child _found = m._corruptionFound.WithLabels(group);
         private readonly Counter.Child _repaired = m._corruptionRepaired.WithLabels(group);
         private readonly Counter.Child _gossip = m._gossipBytes.WithLabels(group);
@@ -244,6 +247,8 @@ public sealed class StorageMetrics
         public void Coalesced(int pages) => _coalesced.Inc(pages);
 
         public void Collected(long rows) => _collected.Inc(rows);
+
+        internal void Examined(long rows) => _examined.Inc(rows);
 
         public void Corrupt() => _found.Inc();
 

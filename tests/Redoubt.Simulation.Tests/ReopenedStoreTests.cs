@@ -11,7 +11,7 @@ public sealed class ReopenedStoreTests
     private readonly SimulatedDisk _disk = new(new DiskImage(), new Random(1));
 
     [Fact]
-    public void A_dropped_page_stays_absent_when_a_reopened_store_has_lost_the_deletions_of_half_a_walk()
+    public void A_dropped_page_stays_absent_when_a_reopened_store_has_lost_the_deletions_of_half_a_sweep()
     {
         var key = new PageKey(new RelFileLocator(1663, 5, 100), Fork.Main, 0);
         var (page, cut) = (new byte[PageRedo.PageSize], new byte[StoreKeys.ForkLength]);
@@ -27,7 +27,8 @@ public sealed class ReopenedStoreTests
         var collector = new Collector();
         using (var failed = Open())
         {
-            Assert.Equal(1, collector.Slice(failed, PgVersion.Pg17, Horizon, [], rows: 1, []));
+            // The sweep begins with the two ranges of free space.
+            Assert.Equal(1, Enumerable.Range(0, 3).Sum(_ => collector.Slice(failed, PgVersion.Pg17, Horizon, [], 0, [], sweptRows: 1)));
         }
 
         using var reopened = Open();

@@ -35,6 +35,7 @@ internal static class DiskPressure
             + (disk.HeldForArchive >= least ? "; WAL waits there for the archive: see the condition Archiving" : "");
     }
 
-    /// <summary>The history window yields to data, so its space counts as free.</summary>
-    private static long Available(DiskReport disk, PodReport report) => disk.Free + (report.Storage?.History?.Bytes ?? 0);
+    /// <summary>The history window yields to data, so its space counts as free. So does that of dropped tables.</summary>
+    private static long Available(DiskReport disk, PodReport report) =>
+        disk.Free + disk.Reclaimable + (report.Storage?.History?.Bytes ?? 0);
 }

@@ -20,4 +20,8 @@ public sealed record DiskReport(long Total, long Free, string? State, string? Me
     /// <summary>Bytes of WAL files that are not archived yet; 0 from release 0.2.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long HeldForArchive { get; init; }
+
+    /// <summary>Estimated bytes of dropped pages that garbage collection is about to free; 0 unless the disk is half full.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Reclaimable { get; init; }
 }

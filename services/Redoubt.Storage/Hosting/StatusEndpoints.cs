@@ -138,6 +138,7 @@ internal static class StatusEndpoints
             {
                 HeldForSlots = host.Segments.Sum(s => s.HeldForSlots),
                 HeldForArchive = host.Segments.Sum(s => s.HeldForArchive),
+                Reclaimable = host.Segments.Sum(s => s.ReclaimableBytes),
             },
             Branches = host.Branches.Report,
             Holdings = host.Branches.Holdings,

@@ -15,6 +15,8 @@ internal sealed class CutTable
 
     private CutTable(ImmutableDictionary<RelFileLocator, ForkCuts[]> cuts) => _cuts = cuts;
 
+    public bool IsEmpty => _cuts.IsEmpty;
+
     /// <summary>A table of cuts as <see cref="With"/> takes them, those of a fork with ascending LSNs.</summary>
     public static CutTable Of(IEnumerable<(RelFileLocator Rel, PageCut Cut)> cuts) =>
         new(cuts.GroupBy(c => c.Rel, c => c.Cut).ToImmutableDictionary(own => own.Key, ByFork));

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Redoubt.Protocol;
 using Redoubt.Storage.Pages.Bases;
+using Redoubt.Storage.Pages.Garbage;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
@@ -54,8 +55,14 @@ internal sealed class PageStore : IDisposable
     /// <summary>Whether <see cref="Take"/> works.</summary>
     public bool TakesFiles => _rows is RocksDb;
 
-    /// <summary>Held by whoever looks at old rows and then replaces them: the collector, and the repair of a page at a pin.</summary>
+    /// <summary>Held by whoever looks at old rows and then replaces them: the collector, the reclaimer, and the repair of a page at a pin.</summary>
     public Lock Rewriting { get; } = new();
+
+    /// <summary>Where it may hold garbage.</summary>
+    public ExtentTable Extents { get; } = new();
+
+    /// <summary>Frees the space of deleted rows. Null without RocksDB, and while its lowest level is kept for files that it takes.</summary>
+    public Reclaimer? Reclaimer => field ??= _rows is RocksDb files && !_isFilled ? new Reclaimer(this, files) : null;
 
     /// <summary>Where its pages last changed.</summary>
     public ChangeStamps Stamps { get; } = new();
@@ -181,9 +188,20 @@ internal sealed class PageStore : IDisposable
 
     public byte[]? Get(byte[] key) => _rows.Get(key);
 
-    public void Write(WriteBatch batch) => _rows.Write(batch);
+    public void Write(WriteBatch batch)
+    {
+        _rows.Write(batch);
+        Extents.Note(batch);
+    }
 
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => _rows.Put(key, value);
+    /// <summary>Writes what changes no read and leaves no garbage to find.</summary>
+    public void Rewrite(WriteBatch batch) => _rows.Write(batch);
+
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        _rows.Put(key, value);
+        Extents.Note(key);
+    }
 
     /// <summary>Stores an image of a page beside the rows of its changes.</summary>
     /// <param name="key">The page.</param>

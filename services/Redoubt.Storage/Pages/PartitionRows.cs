@@ -46,7 +46,12 @@ internal static class PartitionRows
                 next = scan.Valid() ? scan.GetKeySpan().ToArray() : null;
             }
 
-            store.Write(batch);
+            // Otherwise a row whose value is being moved would come back.
+            lock (store.Rewriting)
+            {
+                store.Write(batch);
+            }
+
             deleted(count);
         }
 

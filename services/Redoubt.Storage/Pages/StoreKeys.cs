@@ -85,6 +85,12 @@ internal static class StoreKeys
             BinaryPrimitives.ReadUInt32BigEndian(key[9..])),
         BinaryPrimitives.ReadUInt32BigEndian(key[13..]));
 
+    /// <summary>True for the kinds of rows that are replaced by one with a higher LSN.</summary>
+    public static bool HasVersions(byte kind) => kind is not (Meta or Cut or FreeSpace or FreeSpaceStale);
+
+    /// <summary>The prefix that all versions of a thing share; the whole key of a row without versions.</summary>
+    public static ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> key) => key[0] == Page ? key[..PagePrefix] : key[..^(HasVersions(key[0]) ? 8 : 0)];
+
     /// <summary>LSN in a page row's key.</summary>
     public static ulong PageLsn(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt64BigEndian(key[PagePrefix..]);
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 
 namespace Redoubt.Storage.Rocks;
 
@@ -7,7 +6,7 @@ namespace Redoubt.Storage.Rocks;
 /// Blob files that a crash or a full disk left unfinished. RocksDB 11 never deletes a blob file that has no footer
 /// (<c>DBImpl::ShouldKeepBlobFileDuringPurge</c>).
 /// </summary>
-internal static partial class AbandonedBlobs
+internal static class AbandonedBlobs
 {
     /// <summary>Deletes those of an open database. Does nothing while it flushes or merges.</summary>
     /// <exception cref="IOException">A file cannot be read or deleted.</exception>
@@ -22,8 +21,7 @@ internal static partial class AbandonedBlobs
             return;
         }
 
-        var live = LiveFile().Matches(db.GetText("rocksdb.sstables") ?? "")
-            .Select(m => long.Parse(m.Groups[1].ValueSpan, CultureInfo.InvariantCulture)).ToHashSet();
+        var live = BlobUsage.Of(db).Select(file => file.Number).ToHashSet();
         if (live.Count != db.GetNumber("rocksdb.num-blob-files"))
         {
             return;
@@ -52,7 +50,4 @@ internal static partial class AbandonedBlobs
             return false;
         }
     }
-
-    [GeneratedRegex("blob_file_number: ([0-9]+)")]
-    private static partial Regex LiveFile();
 }

@@ -12,6 +12,7 @@ internal static class BlobFile
     public const string Extension = ".blob";
 
     private const int HeaderLength = 30;
+    private const int LongestKey = 256;
 
     /// <summary>Of a record's header, and of the footer.</summary>
     private const int FrameLength = 32;
@@ -49,6 +50,29 @@ internal static class BlobFile
                 throw new RocksDbException($"Corruption: {name} fails its checksum at offset {at}");
             }
         }
+    }
+
+    /// <summary>The keys of its records, ascending, up to the first damaged header. A file that RocksDB has deleted has none.</summary>
+    public static List<byte[]> Keys(string path)
+    {
+        var keys = new List<byte[]>();
+        Span<byte> start = stackalloc byte[FrameLength + LongestKey];
+        try
+        {
+            using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+            for (long at = HeaderLength; RandomAccess.Read(file, start, at) > FrameLength && Matches(start[..24], start[24..]);)
+            {
+                long length = BinaryPrimitives.ReadInt64LittleEndian(start);
+                keys.Add(start.Slice(FrameLength, (int)Math.Min(length, LongestKey)).ToArray());
+                at += FrameLength + length + BinaryPrimitives.ReadInt64LittleEndian(start[8..]);
+            }
+        }
+        catch (FileNotFoundException)
+        {
+            // All of it was garbage.
+        }
+
+        return keys;
     }
 
     /// <summary>True when the file was written to its end.</summary>

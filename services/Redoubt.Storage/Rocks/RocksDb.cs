@@ -11,6 +11,9 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <summary>Of tables.</summary>
     public const int FormatVersion = 5;
 
+    /// <summary>The size that a compaction gives its tables.</summary>
+    public const long TableBytes = 16 << 20;
+
     private const ulong MinBlobBytes = 4 << 10;
     private const ulong BlobFileBytes = 64 << 20;
     // rocksdb/statistics.h: BLOCK_CACHE_MISS, BLOCK_CACHE_HIT, kExceptHistogramOrTimers.
@@ -84,7 +87,10 @@ internal sealed unsafe class RocksDb : IRowStore
         }
     }
 
-    private nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(RocksDb));
+    /// <summary>True while RocksDB empties all blob files in turn (<see cref="CollectBlobs"/>).</summary>
+    public bool CollectsBlobs => _collectsBlobs;
+
+    public nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(RocksDb));
 
     /// <summary>A numeric property (rocksdb/db.h); null when there is none of this name.</summary>
     public long? GetNumber(string property) =>
@@ -444,7 +450,7 @@ internal sealed unsafe class RocksDb : IRowStore
         RocksNative.rocksdb_options_set_max_background_compactions(options, 1);
         RocksNative.rocksdb_options_set_max_background_flushes(options, 1);
         RocksNative.rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
-        RocksNative.rocksdb_options_set_target_file_size_base(options, 16 << 20);
+        RocksNative.rocksdb_options_set_target_file_size_base(options, TableBytes);
         RocksNative.rocksdb_options_set_max_bytes_for_level_base(options, 64 << 20);
 
         // Log changes pages all over the store, so that each merge of new files goes through all of the level below: twice as many at once, half as often.

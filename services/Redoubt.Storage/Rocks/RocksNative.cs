@@ -192,6 +192,13 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_compact_range_opt(nint db, nint options, byte* first, nuint firstLength, byte* end, nuint endLength);
 
     [LibraryImport(Library)]
+    public static partial void rocksdb_suggest_compact_range(nint db, byte* first, nuint firstLength, byte* end, nuint endLength, byte** error);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_approximate_sizes(
+        nint db, int ranges, byte** firsts, nuint* firstLengths, byte** ends, nuint* endLengths, ulong* sizes, byte** error);
+
+    [LibraryImport(Library)]
     public static partial void rocksdb_disable_manual_compaction(nint db);
 
     [LibraryImport(Library)]

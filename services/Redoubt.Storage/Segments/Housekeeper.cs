@@ -4,6 +4,7 @@ using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Window;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
@@ -14,7 +15,11 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private static readonly TimeSpan FlushEvery = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan MarkWhenIdle = TimeSpan.FromMilliseconds(500);
     private const int CollectSliceRows = 2000;
+    private const int CollectSlicesWhenQuiet = 5;
     private const int CollectSlicesWhenLow = 10;
+
+    /// <summary>Where this share of the rows is garbage, the collector goes on at its highest pace.</summary>
+    private const double RichYield = 0.75;
     private const long MaxCollectRows = 100_000;
     private const long MaxCollectRowsWhenLow = 500_000;
 
@@ -24,14 +29,19 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private const long ManyRemovedWhenLow = 500;
     private readonly Lock _upkeepGate = new();
     private readonly Collector _collector = new();
+    private readonly ReleasedDrops _released = new(context.Time);
+    private bool _isReclaiming;
     private long _collectRows;
     private long _rowsSeen;
     private long _removed;
     private bool _hasRemovedCut;
     private long _lastFlush = context.Time.GetTimestamp();
 
-    /// <summary>True while a walk of the collector is under way.</summary>
-    public bool IsCollecting => !_collector.IsAtEnd;
+    /// <summary>True while garbage is being removed, or its space freed.</summary>
+    public bool IsCollecting => !_collector.IsAtEnd || _isReclaiming;
+
+    /// <summary>Estimated bytes of dropped pages that are about to be free. They are counted only on a disk that is half full.</summary>
+    public long ReclaimableBytes => _released.Bytes;
 
     /// <summary>Makes images of some pages with long chains. False: there are none.</summary>
     public bool CoalesceSome(int pages)
@@ -128,6 +138,21 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         {
             Collect(lease, horizon, applier.Rows);
         }
+
+        Reclaim(store, horizon, applied);
+    }
+
+    private void Reclaim(PageStore store, ulong horizon, ulong applied)
+    {
+        var room = context.Space.Room;
+        store.Reclaimer?.Step(room.Free, isBusy: context.Budget.Slowdown > 1 && !context.Budget.MustFreeSpace);
+        _isReclaiming = store.Reclaimer?.IsWorking == true;
+        if (room.Free < room.Total / 2 && context.Seat is null)
+        {
+            _released.Count(store, horizon, applied);
+        }
+
+        _released.Update(context.Window is { IsSuspended: false } window ? window.Start : applied, _collector.IsSweeping || _isReclaiming ? 0 : horizon);
     }
 
     private void UpdateWindow()
@@ -168,24 +193,39 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private void Collect(StoreLease lease, ulong horizon, long rowsWritten)
     {
         bool low = context.Budget.MustFreeSpace;
-        int slices = low ? CollectSlicesWhenLow : 1;
-        _collectRows = Math.Min(low ? MaxCollectRowsWhenLow : MaxCollectRows, _collectRows + Math.Max(slices * CollectSliceRows, 2 * (rowsWritten - _rowsSeen)));
+        bool isQuiet = context.Budget.Slowdown == 1;
+        int slices = Math.Max(low ? CollectSlicesWhenLow : 1, isQuiet ? CollectSlicesWhenQuiet : 1);
+        long left = low ? MaxCollectRowsWhenLow : MaxCollectRows;
+        _collectRows = Math.Clamp(_collectRows + Math.Max(slices * CollectSliceRows, 2 * (rowsWritten - _rowsSeen)), -left, left);
         _rowsSeen = rowsWritten;
         var damaged = new List<PageKey>();
         long cuts = _collector.CutsRemoved;
         _collector.Settled = context.Window is { IsSuspended: false } ? ledger.Horizon.Settled : 0;
+        var store = lease.Store;
+        _collector.Observer = (pruned, isSweep) =>
+        {
+            context.Metrics.Examined(pruned.Seen);
+            _collectRows -= isSweep || pruned.Yield >= RichYield ? 0 : pruned.Seen;
+            if (isSweep || isQuiet)
+            {
+                store.Reclaimer?.Note(pruned);
+            }
+        };
         do
         {
-            long removed = _collector.Slice(lease.Store, context.Options.PgVersion, horizon, ledger.Horizon.RetainedBelow(horizon), CollectSliceRows, damaged);
+            int rows = store.Extents.Rows;
+            long removed = _collector.Slice(
+                store, context.Options.PgVersion, horizon, ledger.Horizon.RetainedBelow(horizon), _collectRows > 0 ? rows : 0, damaged, sweptRows: rows);
             context.Metrics.Collected(removed);
             _removed += removed;
-            _collectRows -= CollectSliceRows;
+            left -= rows;
         }
-        while (_collectRows > 0 && !_collector.IsAtEnd && !context.Budget.IsResting);
+        while (left > 0 && (_collectRows > 0 || _collector.IsSweeping) && !_collector.IsAtEnd && !context.Budget.IsResting);
         _hasRemovedCut |= _collector.CutsRemoved > cuts;
         reads.Repair(damaged);
 
-        if (_collector.IsAtEnd && _removed > (context.Time.GetElapsedTime(_lastFlush) > FlushEvery ? 0 : low ? ManyRemovedWhenLow : ManyRemoved))
+        if (!_collector.IsSweeping && (low || isQuiet) && (_collector.IsAtEnd || _hasRemovedCut)
+            && _removed > (context.Time.GetElapsedTime(_lastFlush) > FlushEvery ? 0 : low ? ManyRemovedWhenLow : ManyRemoved))
         {
             Flush(lease.Store);
         }

@@ -102,6 +102,9 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="Housekeeper.IsCollecting"/>
     public bool IsCollecting => _parts.Housekeeper.IsCollecting;
 
+    /// <inheritdoc cref="Housekeeper.ReclaimableBytes"/>
+    public long ReclaimableBytes => _parts.Housekeeper.ReclaimableBytes;
+
     /// <inheritdoc cref="LedgerAppends.HasWriter"/>
     public bool HasWriter => _ledger.Appends.HasWriter;
 

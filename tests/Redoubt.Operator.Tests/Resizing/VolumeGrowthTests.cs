@@ -57,6 +57,17 @@ public sealed class VolumeGrowthTests
         Assert.Equal(All(size), Sizes);
     }
 
+    [Theory]
+    [InlineData(Gi, "ample", "10Gi")]
+    [InlineData(Gi / 10, "ample", "13Gi")]
+    [InlineData(Gi, "low", "13Gi")]
+    public void Dropped_tables_are_collected_before_a_volume_grows(long reclaimable, string state, string size)
+    {
+        Report(2, new DiskReport(10 * Gi, Gi * 18 / 10, state, "") { Reclaimable = reclaimable });
+        Plan();
+        Assert.Equal(All(size), Sizes);
+    }
+
     [Fact]
     public void History_that_fills_a_volume_is_no_trend()
     {
