@@ -3,6 +3,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
@@ -20,8 +21,8 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
         ReadAsync(pin.Id, range, Partitions.All, only: null, waitsForBase: true, cancellation);
 
     /// <summary>The pages of some partitions that also meet a condition.</summary>
-    /// <remarks>A base backup follows the copying of a remote base, so that the volume is restorable soon after that ends.</remarks>
-    /// <exception cref="SegmentNotReadyException">The store lacks a partition, is behind the pin, or is being filled.</exception>
+    /// <remarks>A root's base backup follows the copying of a remote base, which saves a second download. Others read through.</remarks>
+    /// <exception cref="SegmentNotReadyException">The store lacks a partition, is behind the pin, or its source is away.</exception>
     public async IAsyncEnumerable<BasePages> ReadAsync(
         string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, bool waitsForBase,
         [EnumeratorCancellation] CancellationToken cancellation)
@@ -31,23 +32,25 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
         try
         {
             await reads.AwaitAppliedAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
-            for (KeyRange? rest = range; rest is not null;)
+            var parts = waitsForBase && context.Seat is null
+                ? FollowAsync(pin, range, cancellation)
+                : InStore(pin, store => store.Base).ScanAsync(partitions, cancellation, range);
+            await foreach (var (part, fetched) in parts.ConfigureAwait(false))
             {
-                cancellation.ThrowIfCancellationRequested();
-                (var scan, rest) = InStore(pin, store => List(store, rest.Value));
-                if (scan is null)
+                for (KeyRange? rest = part; rest is not null;)
                 {
-                    await Pause.ForAsync(BasePoll, context.Time, cancellation).ConfigureAwait(false);
-                    continue;
-                }
+                    cancellation.ThrowIfCancellationRequested();
+                    var scan = InStore(pin, store => new PageScan(store, pin.At, rest.Value, partitions, only, fetched));
+                    rest = scan.Rest;
 
-                // The caller's thread has the priority of background work; the pool's threads do not.
-                bool isBusy = context.Budget.Slowdown > 1;
-                Task<BasePages> Start() => ReadAsync(pin, scan, cancellation);
-                started.Enqueue(isBusy ? Start() : Task.Run(Start, cancellation));
-                while (started.Count > (rest is null || isBusy ? 0 : AheadAtRest))
-                {
-                    yield return await started.Dequeue().ConfigureAwait(false);
+                    // The caller's thread has the priority of background work; the pool's threads do not.
+                    bool isBusy = context.Budget.Slowdown > 1;
+                    Task<BasePages> Start() => ReadAsync(pin, scan, cancellation);
+                    started.Enqueue(isBusy ? Start() : Task.Run(Start, cancellation));
+                    while (started.Count > (rest is null || isBusy ? 0 : AheadAtRest))
+                    {
+                        yield return await started.Dequeue().ConfigureAwait(false);
+                    }
                 }
             }
         }
@@ -57,24 +60,28 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
             await ((Task)Task.WhenAll(started)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ledger.Horizon.EndPinnedRead(pin.At);
         }
+    }
 
-        (PageScan? Scan, KeyRange? Left) List(PageStore store, KeyRange left)
+    /// <summary>The parts of a range, each once its pages are copied.</summary>
+    private async IAsyncEnumerable<(KeyRange Range, FetchedPages? Fetched)> FollowAsync(
+        SnapshotPin pin, KeyRange rest, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        while (InStore(pin, store => store.Base.Remote) is { LocalBelow: var copied } remote && !rest.NotBelow(copied).IsEmpty)
         {
-            var remote = store.Base.Remote;
-            var copied = remote?.LocalBelow ?? KeyRange.All.End;
-            bool lacksSome = copied.CompareTo(left.End) < 0, lacksAll = lacksSome && copied.CompareTo(left.First) <= 0;
-            if (remote is not null && (!waitsForBase || store.Parent is not null || (lacksAll && remote.Problem is not null)))
+            if (!rest.Below(copied).IsEmpty)
             {
-                throw new SegmentNotReadyException(
-                    NotReadyReason.NotApplied,
-                    $"{context.Name} is itself being copied from a snapshot; its pages can be copied when that is done");
+                yield return (rest.Below(copied), null);
+                rest = rest.NotBelow(copied);
+            }
+            else if (remote.Problem is { } problem)
+            {
+                throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"the restore of {context.Name} is stalled: {problem}");
             }
 
-            var scan = lacksAll ? null : new PageScan(store, pin.At, lacksSome ? left with { End = copied } : left, partitions, only);
-            return (scan, scan is null ? left
-                : scan.Rest is { } more ? left with { First = more.First }
-                : lacksSome ? left with { First = copied } : null);
+            await Pause.ForAsync(BasePoll, context.Time, cancellation).ConfigureAwait(false);
         }
+
+        yield return (rest, null);
     }
 
     private async Task<BasePages> ReadAsync(SnapshotPin pin, PageScan scan, CancellationToken cancellation)

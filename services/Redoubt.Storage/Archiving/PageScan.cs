@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Archiving;
@@ -13,14 +14,16 @@ internal sealed class PageScan
     private const int MostLooked = 4096;
     private readonly List<PageKey> _keys = [];
     private readonly ulong _at;
+    private readonly FetchedPages? _fetched;
     private byte[] _pages = [];
     private ulong[] _versions = [];
 
     /// <summary>Lists the first pages of a range that may exist at an LSN.</summary>
-    public PageScan(PageStore store, ulong at, KeyRange range, Partitions partitions, Predicate<PageKey>? only = null)
+    public PageScan(
+        PageStore store, ulong at, KeyRange range, Partitions partitions, Predicate<PageKey>? only = null, FetchedPages? fetched = null)
     {
-        _at = at;
-        using var view = new PageView(store, walk: true);
+        (_at, _fetched) = (at, fetched);
+        using var view = new PageView(store, walk: true, fetched: fetched);
         view.Require(partitions);
         var next = view.FirstPage(range, at, out bool isOld);
         for (int looked = 0; next is { } key; next = view.FirstPage(range.Past(key), at, out isOld))
@@ -47,7 +50,7 @@ internal sealed class PageScan
     {
         (_pages, _versions) = (GC.AllocateUninitializedArray<byte>(_keys.Count * PageRedo.PageSize), new ulong[_keys.Count]);
         var (reader, damaged, isAtNext) = (new PageReader(version), new List<int>(), false);
-        using var view = new PageView(store, scan: true);
+        using var view = new PageView(store, scan: true, fetched: _fetched);
         for (int i = 0; i < _keys.Count; i++)
         {
             var key = _keys[i];

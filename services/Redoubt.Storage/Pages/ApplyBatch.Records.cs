@@ -176,7 +176,11 @@ internal sealed partial class ApplyBatch
     {
         Commit();
         Changed.Mark(KeyRange.Of(database), _lsn);
-        AwaitPages?.Invoke();
+        if (!_store.Base.IsLocal(KeyRange.Of(template)))
+        {
+            AwaitPages?.Invoke(template);
+        }
+
         if (!_store.Base.IsLocal(KeyRange.Of(template)))
         {
             // The view would refuse too, but only after a part of the copy.

@@ -77,8 +77,8 @@ internal sealed partial class ApplyBatch : IDisposable
     /// <summary>End of the last entry added: beyond <see cref="Applied"/> while a record's parts come.</summary>
     public ulong Position { get; private set; }
 
-    /// <summary>Runs before a database is copied, to bring its pages. Without them, <see cref="Bases.NeedsBaseException"/> follows.</summary>
-    public Action? AwaitPages { get; init; }
+    /// <summary>Runs before a database is copied, to bring the pages that it lacks. Without them, <see cref="Bases.NeedsBaseException"/> follows.</summary>
+    public Action<DatabaseId>? AwaitPages { get; init; }
 
     /// <summary>Where the entries that were added here have changed pages, whether or not their rows are written.</summary>
     public ChangeMarks Changed { get; }

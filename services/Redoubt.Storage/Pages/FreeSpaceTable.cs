@@ -22,8 +22,27 @@ internal sealed class FreeSpaceTable(PageStore store)
     private PageReader? _reader;
     private byte[] _cursor = [StoreKeys.FreeSpaceStale];
 
-    /// <summary>A remote base sends its free space after its last page, and no thread here may wait for one of them.</summary>
-    private bool IsUnknown => store.Base.Remote is not null;
+    /// <summary>Adds what the source of a restore knows of the blocks that are unknown here, and that this volume has not cut off.</summary>
+    public void Inherit(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        var (stripe, inherited, cuts) = (StoreKeys.ReadStripe(key), new FreeSpaceRow(value), store.Cuts);
+        uint blocks = HeapStripe.Blocks;
+        while (blocks > 0 && cuts.Floor(new PageKey(stripe.Rel, Fork.Main, stripe.First + blocks - 1), ulong.MaxValue) != 0)
+        {
+            blocks--;
+        }
+
+        inherited.ForgetFrom(blocks);
+        lock (_refreshing)
+        {
+            var row = new FreeSpaceRow(store.Get(key.ToArray()));
+            if ((inherited.Known & ~row.Known) != 0)
+            {
+                row.FillFrom(inherited);
+                store.Put(key, row.Bytes);
+            }
+        }
+    }
 
     /// <summary>Writes a batch of rows, and that these blocks' free space is stale now.</summary>
     public void Write(WriteBatch batch, Dictionary<HeapStripe, StaleBlocks> marks)
@@ -73,11 +92,6 @@ internal sealed class FreeSpaceTable(PageStore store)
     /// <returns>False: the end of the table was reached.</returns>
     public bool RefreshSome(PgVersion version, int pages, List<PageKey> damaged)
     {
-        if (IsUnknown)
-        {
-            return false;
-        }
-
         while (pages > 0)
         {
             HeapStripe stripe;
@@ -112,11 +126,6 @@ internal sealed class FreeSpaceTable(PageStore store)
     public bool ReadBlocks(
         PgVersion version, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known, List<PageKey> damaged, TimeSpan patience, CancellationToken cancellation)
     {
-        if (IsUnknown)
-        {
-            return false;
-        }
-
         long began = Stopwatch.GetTimestamp();
         bool any = InheritedSpace.ReadBlocks(store, rel, first, categories, known, patience / 2, cancellation);
         uint last = (uint)Math.Min(uint.MaxValue, first + (long)categories.Length - 1);
@@ -171,7 +180,7 @@ internal sealed class FreeSpaceTable(PageStore store)
     public bool ReadSlots(in RelFileLocator rel, ulong blocksPerSlot, ulong first, Span<byte> categories)
     {
         ulong begin = first * blocksPerSlot, end = begin + ((ulong)categories.Length * blocksPerSlot);
-        if (begin > uint.MaxValue || IsUnknown)
+        if (begin > uint.MaxValue)
         {
             return false;
         }
@@ -288,6 +297,7 @@ internal sealed class FreeSpaceTable(PageStore store)
         _reader ??= new PageReader(version);
         var page = new byte[PageRedo.PageSize];
         int made = 0;
+        UInt128 remote = 0;
         using (var view = new PageView(store))
         {
             for (uint i = 0; i < HeapStripe.Blocks; i++)
@@ -302,7 +312,9 @@ internal sealed class FreeSpaceTable(PageStore store)
                 var key = new PageKey(stripe.Rel, Fork.Main, block);
                 try
                 {
-                    if (block < size && view.Held.Holds(key) && _reader.Read(view, key, ulong.MaxValue, page))
+                    var answer = block < size && view.Held.Holds(key) ? _reader.Find(view, key, ulong.MaxValue, page) : PageAnswer.Absent;
+                    remote |= answer == PageAnswer.NeedsBase ? HeapStripe.Bit(i) : 0;
+                    if (answer == PageAnswer.Page)
                     {
                         row.Set(block, FreeSpaceMap.Category(HeapSpace.FreeBytes(page)));
                         made++;
@@ -319,7 +331,12 @@ internal sealed class FreeSpaceTable(PageStore store)
         batch.Put(rowKey, row.Bytes);
         lock (_gate)
         {
-            if (_stale.TryGetValue(stripe, out var stale) && stale.Changed == 0)
+            if (_stale.TryGetValue(stripe, out var stale) && remote != 0)
+            {
+                // No thread here waits for a remote base. These blocks count as full until a later refresh has their pages.
+                _stale[stripe] = stale | new StaleBlocks(remote, 0);
+            }
+            else if (_stale.ContainsKey(stripe) && stale.Changed == 0)
             {
                 StoreKeys.WriteStripe(rowKey, StoreKeys.FreeSpaceStale, stripe);
                 batch.Delete(rowKey.ToArray());
@@ -329,7 +346,7 @@ internal sealed class FreeSpaceTable(PageStore store)
             store.Write(batch);
         }
 
-        return made;
+        return made + (int)UInt128.PopCount(remote);
     }
 
     /// <summary>The stripe's stale blocks, which count as fresh from here on.</summary>

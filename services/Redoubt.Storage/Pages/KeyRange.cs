@@ -33,6 +33,9 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
     /// <summary>The part at or above a key.</summary>
     public KeyRange NotBelow(in PageKey key) => First.CompareTo(key) < 0 ? this with { First = key } : this;
 
+    /// <summary>The part below a key.</summary>
+    public KeyRange Below(in PageKey key) => key.CompareTo(End) < 0 ? this with { End = key } : this;
+
     /// <summary>The part above a key; all of it for null.</summary>
     public KeyRange Past(PageKey? key) => key is { } last ? NotBelow(Next(last)) : this;
 

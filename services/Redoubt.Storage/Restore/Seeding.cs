@@ -164,8 +164,8 @@ internal static class Seeding
             }
 
             // A database that the log copies by files needs its template's pages now.
-            var log = new SeedingLog.Source(pages.LogEnd, pages.LogAsync, AwaitPages: () =>
-                store.Base.Remote?.Copy(pages, options.Node.HydrationFileBytes, count => progress.Copied(count), cancellation));
+            var log = new SeedingLog.Source(pages.LogEnd, pages.LogAsync, AwaitPages: template =>
+                store.Base.Remote?.CopyAsync(pages, template, progress.Copied, cancellation).GetAwaiter().GetResult());
             end = await SeedingLog.ApplyAsync(options, group, store, log, SnapshotPin.Of(pin), progress, cancellation).ConfigureAwait(false);
             ForgetSlots(store, end.At, batch);
             store.Flush();

@@ -91,5 +91,5 @@ internal static class SeedingLog
     /// <param name="End">As <see cref="IVolumePages.LogEnd"/>.</param>
     /// <param name="ReadAsync">As <see cref="IVolumePages.LogAsync"/>.</param>
     /// <param name="AwaitPages">As <see cref="ApplyBatch.AwaitPages"/>.</param>
-    internal sealed record Source(ulong End, Func<ulong, CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> ReadAsync, Action? AwaitPages = null);
+    internal sealed record Source(ulong End, Func<ulong, CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> ReadAsync, Action<Wal.DatabaseId>? AwaitPages = null);
 }

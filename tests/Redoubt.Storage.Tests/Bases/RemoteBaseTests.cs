@@ -1,3 +1,5 @@
+using Redoubt.Protocol;
+using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Pages.Bases;
@@ -116,6 +118,56 @@ public sealed class RemoteBaseTests : IDisposable
         Assert.Equal(rows, Root.Rows(StoreKeys.Page).Count);
         _tree.Branch(Root).Check();
         Assert.Equal(rows + 6, Root.Rows(StoreKeys.Page).Count);
+    }
+
+    [Theory]
+    [InlineData(0, 0, 9)]
+    [InlineData(0, 3, 4)]
+    [InlineData(1, 1, 5)]
+    [InlineData(1, 0, 1)]
+    [InlineData(2, 5, 9)]
+    public async Task A_backup_or_a_clone_reads_any_range_through_to_the_source(int copiedChunks, int first, int end)
+    {
+        Root.Hydrate(copiedChunks);
+        Root.Write(PageModel.Poke(Key(3), 0, 9), PageModel.Truncate(Table, 5), PageModel.Image(Key(7), 1));
+        var (range, keys, pages) = (new KeyRange(Key(first), Key(end)), new List<byte>(), new List<byte>());
+        await foreach (var (part, fetched) in Root.Store.Base.ScanAsync(Partitions.All, default, range))
+        {
+            var scan = new PageScan(Root.Store, Root.End, part, Partitions.All, only: null, fetched);
+            Assert.Empty(scan.Read(Root.Store, TestStore.Version));
+            var read = scan.Finish();
+            keys.AddRange(read.Keys.Span);
+            pages.AddRange(read.Pages.Span);
+        }
+
+        PageKey[] expected = [.. Root.Pages.Keys.Where(key => range.Contains(key)).Order()];
+        Assert.Equal(PageKeys.Encode(expected), keys);
+        Assert.Equal(expected.SelectMany(key => Root.Read(key)!), pages);
+    }
+
+    [Fact]
+    public void Free_space_is_known_before_the_pages_are_copied_and_a_changed_page_counts_as_full_until_it_is_here()
+    {
+        using var origin = new StoreTree();
+        origin.Root.Write([.. Enumerable.Range(0, 3).Select(
+            i => new PageModel(TestRecords.HeapInsert(Key(i), 1, 1000), pages => pages.SetItem(Key(i), [])))]);
+        byte[] atSource = FreeSpaceOf(origin.Root);
+        Assert.DoesNotContain((byte)0, atSource);
+
+        using var restored = new StoreTree(new TestSource(origin.Root.Pin()));
+        restored.Root.Write(PageModel.Truncate(Table, 2), PageModel.Image(Key(3), 1));
+        restored.Root.Hydrate(chunks: 0);
+        restored.Root.WriteRecords(TestRecords.HeapInsert(Key(1), 2, 1000));
+        Assert.Equal([atSource[0], 0, 0], FreeSpaceOf(restored.Root));
+        restored.Root.Hydrate();
+        Assert.InRange(FreeSpaceOf(restored.Root)[1], 1, atSource[1] - 1);
+    }
+
+    private static byte[] FreeSpaceOf(TestStore store)
+    {
+        var categories = new byte[3];
+        store.Store.FreeSpace.ReadBlocks(TestStore.Version, Table, 0, categories, new byte[3], [], TimeSpan.FromMinutes(1), default);
+        return categories;
     }
 
     private static PageKey Key(int block) => new(Table, Fork.Main, (uint)block);

@@ -29,6 +29,7 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
     {
         var held = Partitions.None;
         InStore(store => held = store.Held.Record());
+        CopyFreeSpace(pages, held, cancellation);
         var chunks = held == Partitions.None
             ? [new PageImages(default, default, IsLast: true)]
             : pages.AllAsync(_mark.Cursor, held, cancellation).ToBlockingEnumerable(cancellation);
@@ -43,7 +44,6 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
             InStore(store => Write(store, chunk, pages.ArePacked));
             if (chunk.IsLast)
             {
-                CopyFreeSpace(pages, held, cancellation);
                 Finish();
                 return;
             }
@@ -129,23 +129,27 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
         then();
     });
 
-    /// <summary>Nothing reads or refreshes free space over a remote base, so its rows can come last.</summary>
+    /// <summary>It comes before the pages, so that inserts find room in old pages while those are copied.</summary>
     private void CopyFreeSpace(IRemotePages pages, Partitions held, CancellationToken cancellation)
     {
-        using var batch = new WriteBatch();
-        foreach (var chunk in held == Partitions.None ? [] : pages.FreeSpaceAsync(cancellation).ToBlockingEnumerable(cancellation))
+        if (remote.FreeSpaceCopied.Covers(held))
+        {
+            return;
+        }
+
+        foreach (var chunk in pages.FreeSpaceAsync(cancellation).ToBlockingEnumerable(cancellation))
         {
             StoreRows.RequireSound(chunk);
-            StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
+            InStore(store => StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
             {
                 if (key[0] == StoreKeys.FreeSpace && PartitionRows.Of(key).Overlaps(held))
                 {
-                    batch.Put(key, value);
+                    store.FreeSpace.Inherit(key, value);
                 }
-            });
-            InStore(store => store.Write(batch));
-            batch.Clear();
+            }));
         }
+
+        remote.FreeSpaceCopied = held;
     }
 
     /// <summary>The store is held only briefly, so that it can be reopened while the source is slow.</summary>

@@ -46,6 +46,9 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     /// <summary>The pages that are copied, durably or not, and about how many there are.</summary>
     public (ulong Done, ulong Total) Progress { get; set; } = (mark.Pages, mark.Total);
 
+    /// <summary>The partitions whose free space this opening of the store has copied.</summary>
+    public Partitions FreeSpaceCopied { get; set; } = Partitions.None;
+
     /// <summary>Why the copying is stalled; null when it is not.</summary>
     public string? Problem { get; set; }
 
@@ -85,7 +88,11 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
 
     /// <summary>Copies the pages of one database ahead of their turn. A reopened store does not know that it has them all.</summary>
     /// <exception cref="SegmentNotReadyException">The source does not answer.</exception>
-    public Task FetchAsync(DatabaseId database, CancellationToken cancellation) => AskAsync($"database {database.DbOid}", async pages =>
+    public Task FetchAsync(DatabaseId database, CancellationToken cancellation) =>
+        AskAsync($"database {database.DbOid}", pages => CopyAsync(pages, database, copied: null, cancellation), cancellation);
+
+    /// <summary>The same for a caller that has the base's pages. <paramref name="copied"/> is told the size of each chunk.</summary>
+    public async Task CopyAsync(IRemotePages pages, DatabaseId database, Action<int>? copied, CancellationToken cancellation)
     {
         // No page has the first key of a database, whose relation number is 0.
         var (range, held) = (KeyRange.Of(database), store.Held.Now);
@@ -97,13 +104,14 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
                 return;
             }
 
+            copied?.Invoke(own.Pages.Length);
             if (chunk.IsLast || (!chunk.Pages.IsEmpty && !range.Contains(PageKey.Read(chunk.Keys.Span[^PageKey.EncodedLength..]))))
             {
                 ImmutableInterlocked.Update(ref _databases, known => known.Add(database));
                 return;
             }
         }
-    }, cancellation);
+    }
 
     /// <summary>Runs a request at the source. Its failure does not count once the base has ended: the store answers then.</summary>
     /// <exception cref="SegmentNotReadyException">The source does not answer.</exception>

@@ -1,4 +1,6 @@
+using Google.Protobuf;
 using Grpc.Core;
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Restore;
@@ -43,6 +45,15 @@ internal sealed class TestSource(TestPin pin) : IPageSource, IRemotePages
     {
         await Delay.ConfigureAwait(false);
         return [.. keys.ToArray().Chunk(PageKey.EncodedLength).Select(key => _pages.GetValueOrDefault(PageKey.Read(key)))];
+    }
+
+    public IAsyncEnumerable<BaseChunk> FreeSpaceAsync(CancellationToken cancellation)
+    {
+        var rows = new StoreRows();
+        pin.Owner.Rows(StoreKeys.FreeSpace).ForEach(key => rows.Add(key, pin.Owner.Store.Get(key)));
+        return rows.Pieces(PinnedPages.ChunkBytes)
+            .Select(piece => new BaseChunk { Rows = ByteString.CopyFrom(piece.Bytes.Span), Crc32C = Crc32C.Compute(piece.Bytes.Span) })
+            .ToAsyncEnumerable();
     }
 
     public IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation) => _pages.Keys.Order()
