@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # run-benchmarks.sh FOLDER [all | NAME...]: runs the benchmarks that docs/reference/benchmarks.md quotes, one after the other, on the
 # release build. Each writes NAME.json and NAME.log. A result that is there is kept, so the same command continues an interrupted run.
-# That takes about 50 minutes on two cores, and needs root and 20 GB of disk. "all" adds the slow parts, which take 20 minutes more.
+# That takes about 50 minutes on two cores, and needs root and 20 GB of disk. "all" adds the slow parts, which take two hours more.
 # tests/draw-benchmarks.sh draws the manual's chart from the folder.
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
@@ -57,6 +57,10 @@ stream-cost         100 stream --part cost --seconds 3 $shards
 history-window      110 history --part window
 archive-requests    150 archive --part requests --seconds 30 --copies 3
 failover            450 failover --rounds 1
+size-pages          900 size --part pages
+size-tables         700 size --part tables
+size-garbage       4500 size --part garbage
+size-archive        400 size --part archive
 "
 
 [[ $# -ge 1 && $1 != -* ]] || fail "Usage: run-benchmarks.sh FOLDER [all | NAME...]" 2

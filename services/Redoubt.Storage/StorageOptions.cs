@@ -98,6 +98,7 @@ public sealed record StorageOptions : NodeOptions
             HistoryCeilingBytes = LongNumber(s, Variables.HistoryCeilingBytes, long.MaxValue),
             LogFileBytes = s.Number("REDOUBT_LOG_FILE_MB", MinLogFileBytes >> 20, 1024, 16) << 20,
             BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,
+            RestoreBytesPerSecond = (long)s.Number("REDOUBT_RESTORE_MB_PER_S", 0, 1 << 20, 0) << 20,
             FreeSpacePagesPerSecond = s.Number("REDOUBT_FREE_SPACE_PAGES_PER_S", 0, 1 << 20, 100),
             ScrubBytesPerSecond = (long)s.Number("REDOUBT_SCRUB_MB_PER_S", 0, 1 << 20, 4) << 20,
             ScrubsAtStart = s.Number(Variables.ScrubAtStart, 0, 1, 0) == 1,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Npgsql;
+using Redoubt.Cli.Commands.Benchmarks;
 using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
@@ -28,7 +29,7 @@ internal static class BenchCommand
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
         Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(), BenchImportCommand.Create(),
-        BenchUpgradeCommand.Create(), BenchHistoryCommand.Create(), BenchSamplingCommand.Create(),
+        BenchUpgradeCommand.Create(), BenchHistoryCommand.Create(), BenchSamplingCommand.Create(), BenchSizeCommand.Create(),
     };
 
     private static Command Traffic()

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Redoubt.Tools.Bench;
 using Redoubt.Tools.Bench.Failover;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Cli.Commands.Benchmarks;
 
 /// <summary><c>./redoubt bench failover</c>: from a fault to the next commit, on a real Kubernetes.</summary>
 internal static class BenchFailoverCommand

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Redoubt.Tools.Bench.Layouts;
 using static Redoubt.Tools.Bench.Layouts.LayoutBenchOptions;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Cli.Commands.Benchmarks;
 
 /// <summary><c>./redoubt bench layout</c>: three copies of each page against six.</summary>
 internal static class BenchLayoutCommand

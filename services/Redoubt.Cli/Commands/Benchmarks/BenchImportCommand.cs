@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Redoubt.Tools.Bench.Imports;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Cli.Commands.Benchmarks;
 
 /// <summary><c>./redoubt bench import</c>.</summary>
 internal static class BenchImportCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Redoubt.Tools.Bench.History;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Cli.Commands.Benchmarks;
 
 /// <summary><c>./redoubt bench history</c>.</summary>
 internal static class BenchHistoryCommand

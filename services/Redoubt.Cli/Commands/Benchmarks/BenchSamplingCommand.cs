@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Redoubt.Tools.Bench.Sampling;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Cli.Commands.Benchmarks;
 
 /// <summary><c>./redoubt bench sampling</c>.</summary>
 internal static class BenchSamplingCommand

@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Redoubt.Archive;
+using Redoubt.Control.Status;
+using static Redoubt.Tools.Bench.History.HistoryBench;
+
+namespace Redoubt.Tools.Bench.Sizes;
+
+/// <summary>Brings about the base backups of a benchmark's cluster.</summary>
+internal sealed partial class BaseBackups(BenchCluster cluster, VolumeArchive archive, CancellationToken cancellation)
+{
+    private const int BaseMiB = 16, WalPerVolume = 256;
+    private static readonly TimeSpan MoreWalAfter = TimeSpan.FromSeconds(10), Longest = TimeSpan.FromMinutes(30);
+
+    /// <summary>With this setting, little WAL makes one due.</summary>
+    public static Dictionary<string, int> Tuning => new() { ["REDOUBT_ARCHIVE_BASE_MB"] = BaseMiB };
+
+    /// <summary>Writes WAL that changes no page until a base backup has all commits so far.</summary>
+    /// <param name="mib">The size of the database.</param>
+    public async Task TakeAsync(int mib)
+    {
+        ulong end = (ulong)await BenchSql.LogEndAsync(cluster.ConnectionString, cancellation);
+        var (planner, clock, fillAt) = (new RestorePlanner(archive), Stopwatch.StartNew(), TimeSpan.Zero);
+        while (!(await planner.CompleteBasesAsync(cancellation)).Exists(at => at >= end))
+        {
+            Require(clock.Elapsed < Longest, "No base backup was written within half an hour");
+            if (clock.Elapsed >= fillAt)
+            {
+                await BenchSql.ExecuteAsync(
+                    cluster.ConnectionString,
+                    "SELECT pg_logical_emit_message(true, '', repeat(' ', 1 << 20)) "
+                        + $"FROM generate_series(0, {Math.Max(BaseMiB, mib * 11 / 10 / WalPerVolume)})",
+                    cancellation);
+                fillAt = (2 * clock.Elapsed) + MoreWalAfter;
+            }
+
+            await Task.Delay(200, cancellation);
+        }
+
+        await ArchiveBench.CaughtUpAsync(archive, cluster, cancellation);
+    }
+
+    /// <summary>The pages that all base backups so far have read, by the logs of storage.</summary>
+    public long PagesRead() => cluster.Status.Processes.Where(p => p.Role == ProcessRoles.Storage)
+        .SelectMany(p => Read().Matches(File.ReadAllText(cluster.Paths.LogOf(p.Name))))
+        .Sum(line => long.Parse(line.Groups[1].ValueSpan, CultureInfo.InvariantCulture));
+
+    [GeneratedRegex("([0-9]+) pages were read")]
+    private static partial Regex Read();
+}

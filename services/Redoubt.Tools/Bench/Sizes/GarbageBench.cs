@@ -1,0 +1,68 @@
+using System.Diagnostics;
+using static Redoubt.Tools.Bench.History.HistoryBench;
+
+namespace Redoubt.Tools.Bench.Sizes;
+
+/// <summary>Without a history window: when a dropped table's space returns, and whether a store levels off under hot updates.</summary>
+internal sealed class GarbageBench(BenchOptions options, int denseMiB, CancellationToken cancellation)
+{
+    private const int Clients = 4, Periods = 6;
+
+    /// <summary>So much of the table's size must return.</summary>
+    private const double Returned = 0.9;
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
+
+    public async Task<List<Figure>> RunAsync(int mib, int hotSeconds)
+    {
+        SizedData.RequireSpace(options, mib, denseMiB);
+        await using var cluster = await BenchCluster.StartAsync(options, cancellation, CacheMiB);
+        var data = new SizedData(cluster.ConnectionString, cancellation);
+        await data.CreateSparseAsync(mib);
+        long without = await SettledBytesAsync(cluster);
+        await data.CreateDenseAsync(denseMiB);
+        long with = await SettledBytesAsync(cluster);
+
+        options.Say($"dropping {denseMiB} MiB; the page stores have {with >> 20} MiB, and had {without >> 20} MiB before the table");
+        var clock = Stopwatch.StartNew();
+        await data.RunAsync("DROP TABLE dense");
+        while (with - cluster.Copies.PageBytes().Sum() < Returned * (with - without))
+        {
+            Require(clock.Elapsed < Longest, $"The space of the dropped table did not return within {Longest.TotalMinutes} minutes");
+            await Task.Delay(500, cancellation);
+        }
+
+        var dropped = new Figure($"a dropped table of {denseMiB} MiB, until its space is back", "s", clock.Elapsed.TotalSeconds);
+        options.Say($"{dropped.Name}: {dropped.Value:0} s");
+        return [dropped, .. hotSeconds > 0 ? await UpdateAsync(cluster, mib * SizedData.PagesPerMiB, hotSeconds) : []];
+    }
+
+    private async Task<long> SettledBytesAsync(BenchCluster cluster)
+    {
+        await cluster.SettleAsync(cancellation);
+        await cluster.Copies.FlushedAsync(cancellation);
+        await cluster.Copies.QuietAsync(cancellation);
+        return cluster.Copies.PageBytes().Sum();
+    }
+
+    private async Task<List<Figure>> UpdateAsync(BenchCluster cluster, int rows, int seconds)
+    {
+        string script = $"\\set id random({rows / 2}, {(rows / 2) + (rows / 100)})\nUPDATE sparse SET n = n + 1 WHERE id = :id;\n";
+        List<Figure> rates = [], sizes = [];
+        for (int period = 1; period <= Periods; period++)
+        {
+            List<(double Tps, long Bytes)> samples = [];
+            using var run = new PgBench(cluster.ConnectionString).Start(Clients, seconds / Periods, script);
+            await foreach (var progress in run.ProgressAsync(cancellation))
+            {
+                samples.Add((progress.Tps, cluster.Copies.PageBytes().Max()));
+            }
+
+            string name = $"updates to a hot 1%, period {period} of {Periods}";
+            rates.Add(new Figure($"{name}, commits", "tps", samples.Average(sample => sample.Tps)));
+            sizes.Add(new Figure($"{name}, mean size of a page store", "MiB", samples.Average(sample => sample.Bytes) / (1 << 20)));
+            options.Say($"{name}: {rates[^1].Value:0} tps, {sizes[^1].Value:0} MiB");
+        }
+
+        return [.. rates, .. sizes];
+    }
+}

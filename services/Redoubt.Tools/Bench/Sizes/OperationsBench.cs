@@ -1,0 +1,146 @@
+using System.Diagnostics;
+using Redoubt.Archive;
+using Redoubt.Archive.Stores;
+using Redoubt.Control.Status;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Supervision;
+using Redoubt.Tools.Bench.Branches;
+using Redoubt.Tools.Bench.Gateway;
+using Redoubt.Tools.Bench.Usage;
+using static Redoubt.Tools.Bench.History.HistoryBench;
+
+namespace Redoubt.Tools.Bench.Sizes;
+
+/// <summary>Starts, undo, backup, restore and idle cost of one database that has a history window and an archive in a folder.</summary>
+internal sealed class OperationsBench(BenchOptions options, CancellationToken cancellation)
+{
+    private const string Query = "SELECT n FROM sparse WHERE id = 1", Change = "UPDATE sparse SET n = n + 1 WHERE id = 1";
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10), Rest = TimeSpan.FromSeconds(2);
+    private List<Figure> _figures = [];
+
+    public async Task<List<Figure>> RunAsync(int mib, int tables)
+    {
+        SizedData.RequireSpace(options, mib, denseMiB: 0, tables);
+        string folder = Directory.CreateTempSubdirectory("redoubt-bench-archive-").FullName, url = $"file://{folder}";
+        _figures = [];
+        try
+        {
+            int expected = await MeasureSourceAsync(url, mib, tables);
+            var clock = Stopwatch.StartNew();
+            await using var restored = await BenchCluster.RestoreAsync(options, url, cancellation);
+            await RequireAsync(restored.ConnectionString, expected);
+            Add("a restore, to its first answer", "s", clock.Elapsed.TotalSeconds);
+            return _figures;
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    /// <returns>The last answer to <see cref="Query"/>.</returns>
+    private async Task<int> MeasureSourceAsync(string url, int mib, int tables)
+    {
+        var own = options with { History = Unlimited, Tuning = BaseBackups.Tuning };
+        await using var cluster = await BenchCluster.StartAsync(own, cancellation, CacheMiB + (tables / 20), url, hasGateway: true);
+        await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
+        using var store = ObjectStores.Open(url);
+        var backups = new BaseBackups(cluster, new VolumeArchive(store, new ObjectSeal(), cluster.Volume.ToString("D")), cancellation);
+        var data = new SizedData(cluster.ConnectionString, cancellation);
+        await data.CreateSparseAsync(mib);
+        await data.CreateTenantsAsync(tables);
+        await backups.TakeAsync(mib);
+        await cluster.SettleAsync(cancellation);
+        await cluster.Copies.QuietAsync(cancellation);
+
+        await MeasureReadersAsync(cluster);
+        await MeasurePrimariesAsync(cluster);
+        await MeasureIdleAsync(cluster);
+
+        await backups.TakeAsync(mib);
+        await Task.WhenAll(cluster.Status.Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => cluster.KillAsync(p.Name)));
+        await CommitAgainAsync(cluster);
+        long read = backups.PagesRead();
+        await data.AppendAsync(mib * SizedData.PagesPerMiB / 100);
+        Add("a base backup after a crash of storage and 1% of appends", "s", await SizeBench.SecondsAsync(() => backups.TakeAsync(mib)));
+        await Task.Delay(Rest, cancellation);
+        Add("pages that it read", "pages", backups.PagesRead() - read);
+        return await BenchSql.QueryAsync<int>(cluster.ConnectionString, Query, cancellation);
+    }
+
+    private async Task MeasureReadersAsync(BenchCluster cluster)
+    {
+        await TimeAsync(
+            "a branch, to its first answer",
+            async () => await RequireAsync(
+                BranchUri.ConnectionString((await BranchBench.AskAsync(cluster, BranchVerb.Create, "sized"))[0].Uri), 0),
+            after: () => BranchBench.AskAsync(cluster, BranchVerb.Delete, "sized"));
+        await TimeAsync("a new replica", async () => await RequireAsync(await cluster.AddReplicaAsync(), 0), cluster.RemoveReplicasAsync);
+
+        string xid = "";
+        await TimeAsync(
+            "undo of one row",
+            () => CommandAsync(cluster, ["undo", xid, "--apply"], cancellation),
+            after: () => RequireAsync(cluster.ConnectionString, 0),
+            before: async () => xid = await CommitAsync(cluster.ConnectionString, Change, cancellation));
+    }
+
+    private async Task MeasurePrimariesAsync(BenchCluster cluster)
+    {
+        string gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster));
+        await TimeAsync("a wake, to its first answer", () => RequireAsync(gateway, 0), before: () => cluster.Supervisor.SleepAsync());
+        await TimeAsync("primary killed, to a commit", async () =>
+        {
+            await cluster.KillAsync("compute");
+            await CommitAgainAsync(cluster);
+        }, after: () => cluster.StagesAsync(cancellation));
+
+        await TimeAsync("failover, to a commit", async () =>
+        {
+            await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+            await CommitAgainAsync(cluster);
+        }, after: cluster.RemoveReplicasAsync, before: cluster.AddReplicaAsync);
+    }
+
+    private async Task MeasureIdleAsync(BenchCluster cluster)
+    {
+        var (period, processes) = (TimeSpan.FromSeconds(options.Seconds), await cluster.ProcessesAsync());
+        int? gateway = (await cluster.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Gateway).Pid;
+        UsageSnapshot Take() => UsageSnapshot.Take([.. processes.Where(p => p.Pid != gateway)], new HashSet<int>());
+        await Task.Delay(period / 2, cancellation);
+        var before = Take();
+        await Task.Delay(period, cancellation);
+        var used = UsageSnapshot.Between(before, Take());
+        double Rate(params string[] roles) => roles.Sum(role => used.GetValueOrDefault(role).CpuSeconds) * 1000 / options.Seconds;
+        Add("idle CPU time of the agent", "ms/s", Rate(Roles.Agent));
+        Add("idle CPU time of PostgreSQL", "ms/s", Rate(Roles.Backends, Roles.OtherPostgres));
+        Add("idle CPU time of storage", "ms/s", Rate(Roles.Storage));
+    }
+
+    private Task CommitAgainAsync(BenchCluster cluster) =>
+        BenchSql.UntilDoneAsync(cluster.ConnectionString, Change, Deadline, cancellation);
+
+    private async Task RequireAsync(string server, int expected) =>
+        Require(await BenchSql.QueryAsync<int>(server, Query, cancellation) == expected, "A row has the wrong value");
+
+    private async Task TimeAsync(string name, Func<Task> work, Func<Task>? after = null, Func<Task>? before = null)
+    {
+        List<double> seconds = [];
+        while (seconds.Count < Runs)
+        {
+            await (before?.Invoke() ?? Task.CompletedTask);
+            await Task.Delay(Rest, cancellation);
+            seconds.Add(await SizeBench.SecondsAsync(work));
+            await (after?.Invoke() ?? Task.CompletedTask);
+        }
+
+        Add(name, "s", Median(seconds));
+    }
+
+    private void Add(string name, string unit, double value)
+    {
+        options.Say($"{name}: {value:0.##} {unit}");
+        _figures.Add(new Figure(name, unit, value));
+    }
+}

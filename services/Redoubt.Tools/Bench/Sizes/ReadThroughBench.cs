@@ -1,0 +1,91 @@
+using Npgsql;
+using Redoubt.Archive;
+using Redoubt.Local.Supervision;
+using Redoubt.Protocol.V1;
+using Redoubt.Tools.Bench.Archiving;
+using static Redoubt.Tools.Bench.History.HistoryBench;
+
+namespace Redoubt.Tools.Bench.Sizes;
+
+/// <summary>An undo and the reads of a restored cluster, whose pages are only in an object store that is 30 ms away.</summary>
+internal sealed class ReadThroughBench(BenchOptions options, int denseMiB, CancellationToken cancellation)
+{
+    private const int Rows = 10_000, Bases = 10, ColdRows = 15;
+    private const string Sum = "SELECT count(*) || ' ' || sum(hashtext(t::text)) FROM orders t";
+    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(30);
+
+    public async Task<List<Figure>> RunAsync(int mib)
+    {
+        SizedData.RequireSpace(options, mib, denseMiB);
+        await using var s3 = new DelayedS3(Delay);
+        var undo = await UndoAsync(s3, mib);
+        options.Say($"{undo.Name}: {undo.Value:0.0} s");
+
+        // At this rate the copying does not get past the catalogs, and nothing else fetches a page ahead of the queries.
+        var held = new Dictionary<string, int> { ["REDOUBT_RESTORE_MB_PER_S"] = 1, ["REDOUBT_CACHE_WARMING"] = 0 };
+        return [undo, await InRestoreAsync(ReadRowsAsync), await InRestoreAsync(ScanAsync)];
+
+        async Task<Figure> InRestoreAsync(Func<NpgsqlConnection, Task<Figure>> measure)
+        {
+            await using var restored = await BenchCluster.RestoreAsync(options with { Tuning = held }, s3.UrlFor("restored"), cancellation);
+            await using var session = new NpgsqlConnection(restored.ConnectionString);
+            await session.OpenAsync(cancellation);
+            return await measure(session);
+        }
+    }
+
+    private async Task<Figure> UndoAsync(DelayedS3 s3, int mib)
+    {
+        var tuning = new Dictionary<string, int>(BaseBackups.Tuning) { ["REDOUBT_HORIZON_AGE_MS"] = 5000 };
+        await using var cluster = await BenchCluster.StartAsync(options with { Tuning = tuning }, cancellation, CacheMiB, s3.UrlFor("own"));
+        await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
+        var archive = new VolumeArchive(s3.Objects, new ObjectSeal(), cluster.Volume.ToString("D"));
+        var (server, backups) = (cluster.ConnectionString, new BaseBackups(cluster, archive, cancellation));
+        var data = new SizedData(server, cancellation);
+        await data.CreateSparseAsync(mib);
+        await data.CreateDenseAsync(denseMiB);
+        await data.RunAsync("CREATE TABLE orders (id int PRIMARY KEY, note text); "
+            + $"INSERT INTO orders SELECT i, rpad(md5(i::text), 100, '.') FROM generate_series(1, {2 * Rows}) i");
+        await backups.TakeAsync(mib + denseMiB);
+
+        string expected = await BenchSql.QueryAsync<string>(server, Sum, cancellation);
+        string xid = await CommitAsync(server, $"DELETE FROM orders WHERE id <= {Rows}", cancellation);
+        ulong deleted = (ulong)await BenchSql.LogEndAsync(server, cancellation);
+        options.Say($"taking {Bases} base backups");
+        for (int i = 0; i < Bases; i++)
+        {
+            string scattered = $"SELECT generate_series({i}, {denseMiB * SizedData.DenseRows}, 50000)";
+            await data.RunAsync($"UPDATE dense SET id = id WHERE id IN ({scattered})");
+            await backups.TakeAsync(mib + denseMiB);
+        }
+
+        bool IsGone(SegmentState copy) => copy.LogStart > deleted;
+        await cluster.Copies.UntilAsync("remove the WAL of the DELETE", copies => copies.All(IsGone), cancellation);
+        var (seconds, _) = await CommandAsync(cluster, ["undo", xid, "--apply"], cancellation);
+        Require(await BenchSql.QueryAsync<string>(server, Sum, cancellation) == expected, "The undo has not restored the rows");
+        return new Figure($"undo of {Rows} rows, {Bases} base backups ago, without a history window", "s", seconds);
+    }
+
+    /// <summary>The rows are far apart and descending, so that none is read ahead.</summary>
+    private async Task<Figure> ReadRowsAsync(NpgsqlConnection session)
+    {
+        List<double> seconds = [];
+        for (long i = ColdRows; i > 0; i--)
+        {
+            long id = (i * denseMiB * SizedData.DenseRows / ColdRows) - 1;
+            seconds.Add(await CountAsync(session, $"SELECT count(noise) FROM dense WHERE id = {id}", 1));
+        }
+
+        return new Figure("a cold row of a restored cluster, p50", "ms", Median(seconds) * 1000);
+    }
+
+    private async Task<Figure> ScanAsync(NpgsqlConnection session) => new(
+        "a cold scan of a restored cluster", "MB/s",
+        ((long)denseMiB << 20) / 1e6 / await CountAsync(session, "SELECT count(noise) FROM dense", (long)denseMiB * SizedData.DenseRows));
+
+    private Task<double> CountAsync(NpgsqlConnection session, string sql, long expected) => SizeBench.SecondsAsync(async () =>
+    {
+        await using var command = new NpgsqlCommand(sql, session) { CommandTimeout = 0 };
+        Require((long?)await command.ExecuteScalarAsync(cancellation) == expected, "The restored table has other rows");
+    });
+}

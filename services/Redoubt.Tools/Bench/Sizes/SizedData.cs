@@ -1,0 +1,67 @@
+using Npgsql;
+using NpgsqlTypes;
+using static Redoubt.Tools.Bench.History.HistoryBench;
+
+namespace Redoubt.Tools.Bench.Sizes;
+
+/// <summary>The tables of <c>bench size</c>.</summary>
+internal sealed class SizedData(string server, CancellationToken cancellation)
+{
+    public const int PagesPerMiB = 128;
+
+    /// <summary>Rows of <c>dense</c> in a MiB.</summary>
+    public const int DenseRows = 7 * PagesPerMiB;
+    private const int DenseRowBytes = 1100, TablesInSchema = 100, MiBInStatement = 1024;
+
+    /// <summary>Refuses sizes that the disk cannot hold, as pages, WAL, archive and a restore.</summary>
+    public static void RequireSpace(BenchOptions options, int sparseMiB, int denseMiB, int tables = 0) =>
+        RequireFree(((options.Copies + 1L) * ((sparseMiB / 8) + (2L * denseMiB) + (tables / 20))) + (2 * CacheMiB), "the sizes");
+
+    public Task RunAsync(string sql) => BenchSql.ExecuteAsync(server, sql, cancellation);
+
+    /// <summary>Creates <c>sparse</c>, whose row <c>id</c> is alone in its page.</summary>
+    public async Task CreateSparseAsync(int mib)
+    {
+        await RunAsync("CREATE TABLE sparse (id serial PRIMARY KEY, n int DEFAULT 0, note text) "
+            + "WITH (fillfactor = 10, autovacuum_enabled = off)");
+        for (int done = 0; done < mib; done += MiBInStatement)
+        {
+            await AppendAsync(Math.Min(MiBInStatement, mib - done) * PagesPerMiB);
+        }
+    }
+
+    /// <summary>Appends so many pages to <c>sparse</c>.</summary>
+    public Task AppendAsync(int pages) => RunAsync($"INSERT INTO sparse (note) SELECT repeat('x', 400) FROM generate_series(1, {pages})");
+
+    /// <summary>Creates <c>dense</c>, whose pages are full and do not compress.</summary>
+    public async Task CreateDenseAsync(int mib)
+    {
+        await RunAsync("CREATE TABLE dense (id int PRIMARY KEY, noise bytea) WITH (autovacuum_enabled = off)");
+        await using var connection = new NpgsqlConnection(server);
+        await connection.OpenAsync(cancellation);
+        await using var copy = await connection.BeginBinaryImportAsync("COPY dense FROM STDIN (FORMAT BINARY)", cancellation);
+        var noise = new byte[DenseRowBytes];
+        for (int id = 0; id < mib * DenseRows; id++)
+        {
+            Random.Shared.NextBytes(noise);
+            await copy.StartRowAsync(cancellation);
+            await copy.WriteAsync(id, NpgsqlDbType.Integer, cancellation);
+            await copy.WriteAsync(noise, NpgsqlDbType.Bytea, cancellation);
+        }
+
+        await copy.CompleteAsync(cancellation);
+    }
+
+    /// <summary>Creates a schema for each tenant, with so many empty tables in all.</summary>
+    public async Task CreateTenantsAsync(int tables)
+    {
+        foreach (var (tenant, numbers) in Enumerable.Range(0, tables).Chunk(TablesInSchema).Index())
+        {
+            await RunAsync($"CREATE SCHEMA tenant{tenant}; "
+                + string.Concat(numbers.Select(n => $"CREATE TABLE tenant{tenant}.t{n} (id serial PRIMARY KEY, note text); ")));
+        }
+
+        // Otherwise autovacuum would work on the catalogs during the measurements.
+        await RunAsync("VACUUM (ANALYZE) pg_class, pg_attribute, pg_type, pg_depend, pg_index, pg_constraint, pg_attrdef, pg_sequence");
+    }
+}
