@@ -22,6 +22,7 @@ internal sealed partial class ApplyBatch : IDisposable
     private const int MaxSpareBytes = 8 << 20;
     private const int MaxSizes = 100_000;
     private readonly RecentStripes _recent;
+    private readonly MarkJournal _journal;
     private readonly PageStore _store;
     private readonly GroupRouter _router;
     private readonly int _group;
@@ -59,7 +60,7 @@ internal sealed partial class ApplyBatch : IDisposable
         _version = version;
         _heat = heat;
         Applied = Position = _added = store.ReadApplied();
-        Changed = new ChangeMarks(Applied);
+        _journal = new MarkJournal(store, Applied);
         _recent = new RecentStripes(Changed);
         _imagesAhead = store.Get(StoreKeys.ImagesAhead) is { Length: 8 } ahead ? BinaryPrimitives.ReadUInt64LittleEndian(ahead) : 0;
         if (store.Newest(StoreKeys.Control, [], Applied, out _) is { } control)
@@ -81,7 +82,10 @@ internal sealed partial class ApplyBatch : IDisposable
     public Action<DatabaseId>? AwaitPages { get; init; }
 
     /// <summary>Where the entries that were added here have changed pages, whether or not their rows are written.</summary>
-    public ChangeMarks Changed { get; }
+    public ChangeMarks Changed => _journal.Marks;
+
+    /// <summary>Whether base backups need <see cref="Changed"/> after a restart. A store that has the marks keeps them anyway.</summary>
+    public Func<bool>? KeepsMarks { get; init; }
 
     /// <summary>Rows written so far.</summary>
     public long Rows { get; private set; }
@@ -155,8 +159,13 @@ internal sealed partial class ApplyBatch : IDisposable
         Span<byte> value = stackalloc byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(value, _added);
         Put(StoreKeys.Applied, value);
-        Write();
         _recent.Flush();
+        if (_journal.IsKept || KeepsMarks?.Invoke() == true)
+        {
+            _journal.Append(_batch, _added);
+        }
+
+        Write();
         Changed.Through = Applied = _added;
     }
 

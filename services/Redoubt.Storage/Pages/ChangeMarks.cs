@@ -18,8 +18,11 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<KeyRange, ulong> _marks = [];
-    private readonly ulong _since = since;
+    private Dictionary<KeyRange, ulong>? _unsaved;
     private ulong _through = since;
+
+    /// <summary>Where the stretch begins.</summary>
+    public ulong Since { get; } = since;
 
     /// <summary>Where the stretch ends: every change up to here is marked.</summary>
     public ulong Through { get => Volatile.Read(ref _through); set => Volatile.Write(ref _through, value); }
@@ -59,10 +62,31 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
         {
             ref ulong last = ref CollectionsMarshal.GetValueRefOrAddDefault(_marks, range, out _);
             last = Math.Max(last, lsn);
+            _unsaved?[range] = last;
             if (_marks.Count > most)
             {
                 JoinOld();
             }
+        }
+    }
+
+    /// <summary>All marks, or those since the last call, for <see cref="MarkJournal"/>.</summary>
+    public KeyValuePair<KeyRange, ulong>[] TakeUnsaved(bool all)
+    {
+        lock (_gate)
+        {
+            KeyValuePair<KeyRange, ulong>[] taken = [.. all ? _marks : _unsaved ?? _marks];
+            (_unsaved ??= []).Clear();
+            return taken;
+        }
+    }
+
+    /// <summary>The ranges that may have changed after an LSN, in no order.</summary>
+    public KeyRange[] After(ulong lsn)
+    {
+        lock (_gate)
+        {
+            return lsn < Since ? [KeyRange.All] : [.. _marks.Where(mark => mark.Value > lsn).Select(mark => mark.Key)];
         }
     }
 
@@ -90,7 +114,7 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
                 begun.Dequeue();
             }
 
-            last[i] = begun.TryPeek(out _, out ulong lsn) ? Math.Max(lsn, _since) : _since;
+            last[i] = begun.TryPeek(out _, out ulong lsn) ? Math.Max(lsn, Since) : Since;
         }
 
         return last;

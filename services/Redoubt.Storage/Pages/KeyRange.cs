@@ -5,6 +5,8 @@ namespace Redoubt.Storage.Pages;
 /// <summary>The page keys from <paramref name="First"/> up to, and not including, <paramref name="End"/>.</summary>
 internal readonly record struct KeyRange(PageKey First, PageKey End)
 {
+    public const int EncodedLength = 2 * PageKey.EncodedLength;
+
     /// <summary>Every page.</summary>
     public static KeyRange All => new(default, After(new RelFileLocator(uint.MaxValue, uint.MaxValue, uint.MaxValue)));
 
@@ -27,6 +29,14 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
     /// <summary>So many blocks of a fork, or all that follow. No page has the last block number (<c>InvalidBlockNumber</c>).</summary>
     public static KeyRange From(in PageKey first, uint blocks = uint.MaxValue) =>
         new(first, first with { Block = first.Block + Math.Min(blocks, uint.MaxValue - first.Block) });
+
+    public static KeyRange Read(ReadOnlySpan<byte> from) => new(PageKey.Read(from), PageKey.Read(from[PageKey.EncodedLength..]));
+
+    public void Write(Span<byte> to)
+    {
+        First.Write(to);
+        End.Write(to[PageKey.EncodedLength..]);
+    }
 
     public bool Contains(in PageKey key) => First.CompareTo(key) <= 0 && key.CompareTo(End) < 0;
 

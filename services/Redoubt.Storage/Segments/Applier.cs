@@ -422,5 +422,8 @@ internal sealed class Applier : IDisposable
         return flushed;
     }
 
-    private ApplyBatch NewBatch() => new(_lease.Store, _context.Router, _context.Group, _context.Options.PgVersion, _context.Heat);
+    private ApplyBatch NewBatch() => new(_lease.Store, _context.Router, _context.Group, _context.Options.PgVersion, _context.Heat)
+    {
+        KeepsMarks = _context.IsArchived,
+    };
 }
