@@ -1968,6 +1968,9 @@ spec:
                       description: Age of the oldest commit that is not archived yet.
                       type: integer
                       format: int64
+                    baseConfirmed:
+                      description: Whether the newest base backup was read back and compared with a storage copy.
+                      type: boolean
                     estimatedRestoreSeconds:
                       description: Estimated time until a restore to the end of the archive answers queries.
                       type: integer

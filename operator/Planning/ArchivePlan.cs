@@ -69,7 +69,7 @@ internal static class ArchivePlan
         if (WindowReport.Common(groups) is not { } window)
         {
             // While a group has no writer, what was last seen stays.
-            return new ArchiveStatus { FromLsn = old?.FromLsn, FromTime = old?.FromTime, Lsn = old?.Lsn, Time = old?.Time, LagSeconds = lag, EstimatedRestoreSeconds = estimate };
+            return new ArchiveStatus { FromLsn = old?.FromLsn, FromTime = old?.FromTime, Lsn = old?.Lsn, Time = old?.Time, LagSeconds = lag, BaseConfirmed = old?.BaseConfirmed, EstimatedRestoreSeconds = estimate };
         }
 
         // Times are cut to seconds, towards the inside of the window.
@@ -80,6 +80,7 @@ internal static class ArchivePlan
             Lsn = window.To,
             Time = Seconds(window.ToTime),
             LagSeconds = lag,
+            BaseConfirmed = window.BaseConfirmed,
             EstimatedRestoreSeconds = window.To is null ? null : estimate,
         };
     }

@@ -1,3 +1,4 @@
+using Redoubt.Archive.Bases;
 using Redoubt.Wal;
 
 namespace Redoubt.Archive;
@@ -12,7 +13,8 @@ namespace Redoubt.Archive;
 public sealed class ArchiveAudit(VolumeArchive archive)
 {
     private const int NamesPerRequest = 1000;
-    private readonly Dictionary<int, HashSet<string>> _parts = [];
+    private readonly Dictionary<string, IdSet> _parts = [];
+    private readonly Dictionary<(int Group, string Section), string[]> _lostIn = [];
     private readonly Dictionary<int, LogCoverage> _logs = [];
     private List<(ulong At, List<int> Groups)>? _bases;
     private (ulong At, int Group, BaseManifest? Manifest)? _read;
@@ -117,22 +119,65 @@ public sealed class ArchiveAudit(VolumeArchive archive)
         (await InspectAsync(at, Enumerable.Range(0, groups), cancellation).ConfigureAwait(false)).Lacks is null;
 
     /// <summary>Ids of a group's objects of base backups that can be read at once.</summary>
-    public async Task<IReadOnlySet<string>> PartsAsync(int group, CancellationToken cancellation)
+    public async Task<IReadOnlySet<string>> PartsAsync(int group, CancellationToken cancellation) =>
+        await archive.PartsAsync(VolumeArchive.PartFolder(group), cancellation)
+            .Concat(archive.PartsAsync(PartId.Folder(group), cancellation)).ToHashSetAsync(null, cancellation).ConfigureAwait(false);
+
+    /// <summary>Whether the newest complete base backup is confirmed in all groups; null: there is none.</summary>
+    internal async Task<bool?> IsConfirmedAsync(CancellationToken cancellation) =>
+        await CompleteBasesAsync(cancellation).ConfigureAwait(false) is ([.., var at], var groups)
+            ? await AllAsync(at, groups, manifest => manifest.IsConfirmed, cancellation).ConfigureAwait(false)
+            : null;
+
+    /// <summary>Whether the manifests of a base backup meet a condition, in all of so many groups.</summary>
+    internal async Task<bool> AllAsync(ulong at, int groups, Func<BaseManifest, bool> holds, CancellationToken cancellation)
     {
-        if (!_parts.TryGetValue(group, out var parts))
+        for (int group = 0; group < groups; group++)
         {
-            string folder = VolumeArchive.PartFolder(group);
-            parts = [];
-            await foreach (var found in archive.ListAsync(folder, cancellation).ConfigureAwait(false))
+            if (await ManifestAsync(at, group, cancellation).ConfigureAwait(false) is not { } manifest || !holds(manifest))
             {
-                if (!found.IsCold)
-                {
-                    parts.Add(found.Name[folder.Length..]);
-                }
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Ids of a base backup's objects that are lost or in a cold tier, and of its damaged sections.</summary>
+    internal async Task<HashSet<string>> LostAsync(BaseManifest manifest, CancellationToken cancellation)
+    {
+        var there = await StoredAsync(manifest.PartFolder, cancellation).ConfigureAwait(false);
+        var unread = manifest.SectionsAsync(id => there.Contains(id) && !_lostIn.ContainsKey((manifest.Group, id)), cancellation);
+        await foreach (var (section, read) in unread.ConfigureAwait(false))
+        {
+            Requests++;
+            try
+            {
+                var parts = await read.ConfigureAwait(false);
+                _lostIn[(manifest.Group, section.Id)] = [.. parts.Select(part => part.Id).Where(id => !there.Contains(id))];
+            }
+            catch (ArchiveException e) when (!e.IsMismatch)
+            {
+                _lostIn[(manifest.Group, section.Id)] = [section.Id];
+            }
+        }
+
+        return [.. manifest.Listed().SelectMany(id => there.Contains(id) ? _lostIn.GetValueOrDefault((manifest.Group, id), []) : [id])];
+    }
+
+    /// <summary>Ids of the objects in a folder that can be read at once.</summary>
+    internal async Task<IdSet> StoredAsync(string folder, CancellationToken cancellation)
+    {
+        if (!_parts.TryGetValue(folder, out var parts))
+        {
+            parts = new IdSet();
+            await foreach (string id in archive.PartsAsync(folder, cancellation).ConfigureAwait(false))
+            {
+                parts.Add(id);
             }
 
             Requests += 1 + (parts.Count / NamesPerRequest);
-            _parts[group] = parts;
+            _parts[folder] = parts;
         }
 
         return parts;
@@ -191,8 +236,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
                 return (starts, $"the manifest of group {group} of the base backup at {new Lsn(at)} is lost or damaged");
             }
 
-            var parts = await PartsAsync(group, cancellation).ConfigureAwait(false);
-            if (manifest.Objects.Distinct().Count(id => !parts.Contains(id)) is > 0 and int lost)
+            if ((await LostAsync(manifest, cancellation).ConfigureAwait(false)).Count is > 0 and int lost)
             {
                 return (starts, $"{lost} object(s) of group {group} of the base backup at {new Lsn(at)} are lost or in a cold tier");
             }

@@ -1,3 +1,4 @@
+using Redoubt.Archive.Bases;
 using Redoubt.Archive.Stores;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -30,6 +31,9 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
     {
         /// <summary>What a user should know of older points in time, and nothing can fix.</summary>
         public IReadOnlyList<string> Warnings { get; init; } = [];
+
+        /// <summary>Whether the newest base backup is confirmed in all groups.</summary>
+        public bool IsConfirmed { get; init; }
     }
 
     /// <summary>Another volume has taken this one's place, so it gets no further base backup.</summary>
@@ -51,6 +55,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
         var mixed = new SortedSet<ulong>();
         long bytes = 0, time = 0;
         int groups = 1;
+        bool isConfirmed = true;
         var reached = new Dictionary<int, (ulong End, ulong At)>();
         foreach (ulong at in bases)
         {
@@ -65,7 +70,8 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
                         mixed.Add(at);
                     }
 
-                    var wanted = manifest.Objects.Where(id => _checked.Add($"{manifest.Group}/{id}")).ToArray();
+                    isConfirmed &= at != bases[^1] || manifest.IsConfirmed;
+                    var wanted = await UncheckedAsync(manifest, problems, cancellation).ConfigureAwait(false);
                     _total += wanted.Length;
                     var parts = ReadAhead.Default.ReadAsync(
                         wanted.ToAsyncEnumerable(), _ => UsualPartBytes, (id, token) => archive.ReadPartAsync(manifest.Group, id, token), cancellation);
@@ -85,6 +91,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
                 catch (ArchiveException e)
                 {
                     problems.Add($"base backup {new Lsn(at)}: {e.Message}");
+                    isConfirmed &= at != bases[^1];
                 }
             }
         }
@@ -106,7 +113,28 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
         return new Report(archive.Volume, bases.Count, new Lsn(bases[0]), new Lsn(reached.Values.Select(r => r.At).DefaultIfEmpty().Min()), TransactionTime.ToMoment(time), _done, bytes, problems)
         {
             Warnings = warnings,
+            IsConfirmed = isConfirmed,
         };
+    }
+
+    /// <summary>Checks the sections that no earlier base backup has, and returns the other such objects.</summary>
+    private async Task<string[]> UncheckedAsync(BaseManifest manifest, List<string> problems, CancellationToken cancellation)
+    {
+        bool IsNew(string id) => _checked.Add($"{manifest.Group}/{id}");
+        var ids = manifest.Listed().ToList();
+        await foreach (var (_, read) in manifest.SectionsAsync(IsNew, cancellation).ConfigureAwait(false))
+        {
+            _total++;
+            await TryAsync(AddAsync, $"base backup {new Lsn(manifest.At)}", problems).ConfigureAwait(false);
+
+            async Task<ReadOnlyMemory<byte>> AddAsync()
+            {
+                ids.AddRange((await read.ConfigureAwait(false)).Select(part => part.Id));
+                return default;
+            }
+        }
+
+        return [.. ids.Where(IsNew)];
     }
 
     private async Task<(ulong End, ulong At, long Time, long Bytes)> CheckLogAsync(BaseManifest start, List<string> problems, CancellationToken cancellation)

@@ -1,12 +1,13 @@
 using System.Globalization;
 using Redoubt.Archive.Stores;
+using Redoubt.Wal;
 
 namespace Redoubt.Archive;
 
 /// <summary>
 /// Keeps retention from deleting what a restore or a follower reads: an empty object <c>lease/LSN-EXPIRY-HOLDER</c>. A lease is never
 /// released, as its holder may only be restarting; it expires. A holder with read-only credentials has none, and relies on
-/// <see cref="ArchiveRetention.Grace"/>.
+/// <see cref="ArchiveRetention.Grace"/>. A renewal that fails, or comes too late, is reported (docs/decisions/0273).
 /// </summary>
 /// <param name="archive">Of the volume.</param>
 /// <param name="time">The clock.</param>
@@ -24,6 +25,12 @@ public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
     private long? _renewed;
     private string? _name;
 
+    /// <summary>Why the last renewal does not protect the reader, or that the lease had lapsed before it; null: all is well.</summary>
+    public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>Gets <see cref="Problem"/> when one begins, on any thread.</summary>
+    public Action<string>? Warn { get; init; }
+
     /// <summary>Renews the lease in the background, unless that was tried in the last ten minutes.</summary>
     /// <param name="lsn">The newest base backup at or below it is kept, with everything after it.</param>
     /// <returns>The last renewal. It does not fail, and need not be awaited.</returns>
@@ -34,7 +41,7 @@ public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
             if (_renewal.IsCompleted && (_renewed is not { } renewed || time.GetElapsedTime(renewed) >= RenewEvery))
             {
                 _renewed = time.GetTimestamp();
-                _renewal = Task.Run(() => PutAsync(lsn));
+                _renewal = Task.Run(async () => Report(await PutAsync(lsn).ConfigureAwait(false)));
             }
 
             return _renewal;
@@ -49,7 +56,17 @@ public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
         return time.CreateTimer(state => _ = RenewAsync(lsn), null, RenewEvery, RenewEvery);
     }
 
-    private async Task PutAsync(ulong lsn)
+    private void Report(string? problem)
+    {
+        (string? before, Problem) = (Problem, problem);
+        if (problem is not null && before is null)
+        {
+            Warn?.Invoke(problem);
+        }
+    }
+
+    /// <returns>The problem.</returns>
+    private async Task<string?> PutAsync(ulong lsn)
     {
         try
         {
@@ -57,21 +74,37 @@ public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
             using var timeout = new CancellationTokenSource(Timeout);
             if (await archive.FindAsync(BaseManifest.Folder, timeout.Token).ConfigureAwait(false) is null)
             {
-                return;
+                return $"the archive of volume {archive.Volume} has no base backup to hold";
             }
 
             long expires = (time.GetUtcNow() + Duration).ToUnixTimeMilliseconds();
             string name = string.Create(CultureInfo.InvariantCulture, $"{Folder}{lsn:x16}-{expires:x16}-{_holder}");
             await archive.PutEmptyAsync(name, timeout.Token).ConfigureAwait(false);
             (string? before, _name) = (_name, name);
-            if (before is not null)
+            bool hasLapsed = before is not null && await archive.FindAsync(before, timeout.Token).ConfigureAwait(false) is null;
+            if (before is not null && before != name)
             {
                 await archive.DeleteAsync(before, timeout.Token).ConfigureAwait(false);
             }
+
+            // Manifests are listed by LSN, and retention deletes them before anything else.
+            if (await archive.FindAsync(BaseManifest.Folder, timeout.Token).ConfigureAwait(false) is not { } oldest
+                || !BaseManifest.TryParse(oldest.Name, out ulong at, out _) || at > lsn)
+            {
+                return $"the archive has no base backup at or below {new Lsn(lsn)} any more, so its lease holds nothing";
+            }
+
+            return hasLapsed ? $"the lease on the archive at {new Lsn(lsn)} had expired, and is taken again" : null;
         }
-        catch (Exception e) when (e is ObjectStoreException or ArchiveException or OperationCanceledException or ObjectDisposedException)
+        catch (ObjectDisposedException)
         {
-            // The credentials are read-only, or the store is away: reading does not depend on the lease.
+            // The reader has finished.
+            return null;
+        }
+        catch (Exception e) when (e is ObjectStoreException or ArchiveException or OperationCanceledException)
+        {
+            return $"the lease on the archive cannot be renewed ({e.Message}), so retention may delete what is being read a day after "
+                + $"it is retired; allow writes and deletes in {archive.Volume}/{Folder}";
         }
     }
 }

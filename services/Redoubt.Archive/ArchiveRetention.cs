@@ -1,3 +1,4 @@
+using Redoubt.Archive.Bases;
 using Redoubt.Archive.Stores;
 using Redoubt.Wal;
 
@@ -16,21 +17,31 @@ public sealed class ArchiveRetention(VolumeArchive archive)
     /// <summary>The clock by which the grace period and leases end.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>A time that has surely come. Grace periods and leases end by it, and not by <see cref="Time"/>.</summary>
+    internal DateTimeOffset? Now { get; init; }
+
+    /// <summary>A base backup that the store dates later retires no other, whatever its writer's clock said.</summary>
+    internal DateTimeOffset StoredBefore { get; init; } = DateTimeOffset.MaxValue;
+
+    /// <summary>Gets the LSN of each lease that has expired.</summary>
+    internal Action<Lsn>? LeaseExpired { get; init; }
+
     /// <summary>Retires the bases before the newest whole one that all kept moments can begin with. Deletes, of one group, the retired bases
     /// that nobody needs, the log before the oldest one that stays, and the objects of pages that no base has any more.</summary>
     /// <param name="group">Protection group.</param>
     /// <param name="oldest">Any moment from here on stays.</param>
-    /// <param name="unfinished">Objects written since then may belong to a base whose manifest is still to come.</param>
+    /// <param name="unfinished">Objects of format 3 written since then may belong to a base whose manifest is still to come.</param>
     /// <param name="cancellation">Ends it; what is deleted by then was needed by nothing.</param>
     /// <returns>Objects deleted, and the LSN below which bases are retired; 0: none is.</returns>
     public async Task<(long Objects, Lsn From)> TrimAsync(int group, DateTimeOffset oldest, DateTimeOffset unfinished, CancellationToken cancellation)
     {
-        var now = Time.GetUtcNow();
+        var now = Now ?? Time.GetUtcNow();
         if (await FirstKeptAsync(oldest, cancellation).ConfigureAwait(false) is { } first)
         {
-            await archive.PutEmptyAsync(new Retirement(first, now).Name, cancellation).ConfigureAwait(false);
+            await archive.PutEmptyAsync(new Retirement(first, Time.GetUtcNow()).Name, cancellation).ConfigureAwait(false);
         }
 
+        ulong due = 0;
         var retirements = new List<Retirement>();
         var manifests = new List<(ulong At, StoredObject Object)>();
         await foreach (var found in archive.ListAsync(BaseManifest.Folder, cancellation).ConfigureAwait(false))
@@ -38,6 +49,8 @@ public sealed class ArchiveRetention(VolumeArchive archive)
             if (Retirement.Parse(found.Name) is { } retirement)
             {
                 retirements.Add(retirement);
+                bool isOver = Grace == TimeSpan.Zero || (now - retirement.When >= Grace && now - found.Written >= Grace);
+                due = isOver ? Math.Max(due, retirement.Below) : due;
             }
             else if (BaseManifest.TryParse(found.Name, out ulong at, out int of) && of == group)
             {
@@ -46,7 +59,6 @@ public sealed class ArchiveRetention(VolumeArchive archive)
         }
 
         var from = new Lsn(retirements.Select(r => r.Below).DefaultIfEmpty().Max());
-        ulong due = retirements.Where(r => r.When + Grace <= now).Select(r => r.Below).DefaultIfEmpty().Max();
         foreach (var superseded in retirements.Where(r => r.Below < due))
         {
             await archive.DeleteAsync(superseded.Name, cancellation).ConfigureAwait(false);
@@ -59,15 +71,19 @@ public sealed class ArchiveRetention(VolumeArchive archive)
         return (kept <= 0 ? 0 : await DeleteBeforeAsync(manifests, kept, group, unfinished, cancellation).ConfigureAwait(false), from);
     }
 
-    /// <summary>The newest whole base that was complete at a time, and holds no later commit; null: there is none before it.</summary>
+    /// <summary>The newest whole and confirmed base that was complete at a time, and holds no later commit; null: there is none before it.</summary>
+    /// <remarks>Format 3 knows no confirmation, and its bases retire each other without one.</remarks>
     private async Task<ulong?> FirstKeptAsync(DateTimeOffset oldest, CancellationToken cancellation)
     {
         var audit = new ArchiveAudit(archive);
         var (bases, groups) = await audit.CompleteBasesAsync(cancellation).ConfigureAwait(false);
-        foreach (ulong at in bases.Skip(1).Reverse())
+        var old = await archive.ListAsync(BaseManifest.Folder, cancellation).Where(found => found.Written <= StoredBefore)
+            .Select(found => found.Name).ToHashSetAsync(null, cancellation).ConfigureAwait(false);
+        foreach (ulong at in bases.Skip(1).Reverse().Where(at => old.Contains(BaseManifest.NameOf(at, 0))))
         {
             if (await audit.ManifestAsync(at, 0, cancellation).ConfigureAwait(false) is { } manifest
                 && manifest.Made <= oldest && manifest.Time <= TransactionTime.Of(oldest)
+                && await audit.AllAsync(at, groups, m => m.IsConfirmed || !m.IsSplit, cancellation).ConfigureAwait(false)
                 && await audit.IsWholeAsync(at, groups, cancellation).ConfigureAwait(false))
             {
                 return at;
@@ -88,13 +104,15 @@ public sealed class ArchiveRetention(VolumeArchive archive)
                 continue;
             }
 
-            if (expires > now)
+            // The holder's clock may be behind.
+            if (expires > now || now - found.Written < ArchiveLease.Duration)
             {
                 held.Add(lsn);
             }
             else
             {
                 await archive.DeleteAsync(found.Name, cancellation).ConfigureAwait(false);
+                LeaseExpired?.Invoke(new Lsn(lsn));
             }
         }
 
@@ -130,42 +148,6 @@ public sealed class ArchiveRetention(VolumeArchive archive)
             count++;
         }
 
-        return count + await TrimPagesAsync(group, unfinished, cancellation).ConfigureAwait(false);
-    }
-
-    private async Task<long> TrimPagesAsync(int group, DateTimeOffset unfinished, CancellationToken cancellation)
-    {
-        // A manifest in a cold tier cannot be read now, but may be brought back: it may name any object that is not younger.
-        var needed = new HashSet<string>();
-        var unknown = DateTimeOffset.MinValue;
-        await foreach (var found in archive.ListAsync(BaseManifest.Folder, cancellation).ConfigureAwait(false))
-        {
-            if (!BaseManifest.TryParse(found.Name, out ulong at, out int of) || of != group)
-            {
-                continue;
-            }
-
-            if (found.IsCold)
-            {
-                unknown = found.Written > unknown ? found.Written : unknown;
-            }
-            else
-            {
-                needed.UnionWith((await archive.ReadBaseAsync(at, group, cancellation).ConfigureAwait(false)).Objects);
-            }
-        }
-
-        long count = 0;
-        string folder = VolumeArchive.PartFolder(group);
-        await foreach (var found in archive.ListAsync(folder, cancellation).ConfigureAwait(false))
-        {
-            if (found.Written < unfinished && found.Written > unknown && !needed.Contains(found.Name[folder.Length..]))
-            {
-                await archive.DeleteAsync(found.Name, cancellation).ConfigureAwait(false);
-                count++;
-            }
-        }
-
-        return count;
+        return count + await new PackSweep(archive, group).RunAsync(start.At, unfinished, cancellation).ConfigureAwait(false);
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
+using Redoubt.Archive.Bases;
 using Redoubt.Protocol;
 
 namespace Redoubt.Archive;
@@ -57,9 +58,22 @@ public sealed record BaseManifest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ulong? ChainFrom { get; init; }
 
-    /// <summary>Ids of all objects that it needs.</summary>
+    /// <summary>Its objects were read back, and its pages compared with another copy's where the volume has one.</summary>
     [JsonIgnore]
-    public IEnumerable<string> Objects => [.. Rows, .. Parts.Concat(Changes.SelectMany(c => c.Parts)).Select(p => p.Id)];
+    public bool IsConfirmed { get; internal init; }
+
+    /// <summary>It has format 4 (<see cref="SplitManifest"/>).</summary>
+    internal bool IsSplit { get; init; }
+
+    /// <summary>Ids of the objects with the free space of heaps. Format 3 has that in <see cref="Rows"/>.</summary>
+    internal IReadOnlyList<string> FreeSpace { get; init; } = [];
+
+    /// <summary>Where its objects are.</summary>
+    internal string PartFolder => IsSplit ? PartId.Folder(Group) : VolumeArchive.PartFolder(Group);
+
+    /// <summary>Ids of all objects that it needs. Like the lists of packs, it blocks while a large manifest loads.</summary>
+    [JsonIgnore]
+    public IEnumerable<string> Objects => [.. this.Metadata(), .. Parts.Concat(Changes.SelectMany(c => c.Parts)).Select(p => p.Id)];
 
     /// <summary>The place in the group's log from which a restore applies it, as a piece without log.</summary>
     [JsonIgnore]
@@ -85,7 +99,8 @@ public sealed record BaseManifest
             && int.TryParse(fields[1], NumberStyles.None, CultureInfo.InvariantCulture, out group);
     }
 
-    private static bool AreSound(IReadOnlyList<PagePart>? parts) => parts?.All(p => p is { First: not null, Id: not null, Keys: not null }) == true;
+    internal static bool AreSound(IReadOnlyList<PagePart>? parts) =>
+        parts is PartList || parts?.All(p => p is { First: not null, Id: not null, Keys: not null }) == true;
 }
 
 /// <summary>An object with pages that follow each other in key order.</summary>
@@ -103,5 +118,7 @@ public sealed record PageChanges(ulong At, IReadOnlyList<PagePart> Parts);
 
 /// <summary>JSON of manifests.</summary>
 [JsonSerializable(typeof(BaseManifest))]
+[JsonSerializable(typeof(SplitManifest))]
+[JsonSerializable(typeof(PagePart[]))]
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 internal sealed partial class ManifestJson : JsonSerializerContext;

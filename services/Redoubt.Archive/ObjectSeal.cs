@@ -16,7 +16,10 @@ public sealed class ObjectSeal
     private const uint Magic = 0x4F414452;
 
     /// <summary>3: pages are packed one by one.</summary>
-    private const byte Format = 3;
+    internal const byte Format = 3;
+
+    /// <summary>4: a manifest that loads in sections. No other object has it.</summary>
+    internal const byte SplitFormat = 4;
     private const int HeaderLength = 16;
     private const int NonceLength = 12;
     private const int TagLength = 16;
@@ -94,7 +97,12 @@ public sealed class ObjectSeal
     /// <param name="name">Name of the object.</param>
     /// <param name="contents">What it holds.</param>
     /// <param name="isPacked">They are packed already, and stay as they are.</param>
-    public byte[] Seal(string name, ReadOnlySpan<byte> contents, bool isPacked = false)
+    public byte[] Seal(string name, ReadOnlySpan<byte> contents, bool isPacked = false) => Seal(name, contents, isPacked, Format);
+
+    /// <summary>Of an object that has opened.</summary>
+    internal static byte FormatOf(ArraySegment<byte> bytes) => bytes[4];
+
+    internal byte[] Seal(string name, ReadOnlySpan<byte> contents, bool isPacked, byte format)
     {
         int begin = Key is null ? HeaderLength : EncryptedAt;
         byte[] bytes = isPacked ? new byte[begin + contents.Length] : Deflate(contents, begin);
@@ -104,7 +112,7 @@ public sealed class ObjectSeal
         }
 
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, Magic);
-        (bytes[4], bytes[6]) = (Format, isPacked ? (byte)1 : (byte)0);
+        (bytes[4], bytes[6]) = (format, isPacked ? (byte)1 : (byte)0);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(8), contents.Length);
         if (Key is not null)
         {
@@ -128,9 +136,9 @@ public sealed class ObjectSeal
             throw new ArchiveException($"{name} is not an archive object");
         }
 
-        if (bytes[4] != Format)
+        if (bytes[4] is not (Format or SplitFormat))
         {
-            throw new ArchiveException($"{name} has format {bytes[4]}, and this program reads format {Format}: restore it with the version that wrote it, and archive to another URL from now on") { IsMismatch = true };
+            throw new ArchiveException($"{name} has format {bytes[4]}, and this program reads formats {Format} and {SplitFormat}: restore it with the version that wrote it, and archive to another URL from now on") { IsMismatch = true };
         }
 
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(12)) != Checksum(name, bytes))

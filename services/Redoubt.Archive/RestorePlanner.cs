@@ -1,3 +1,4 @@
+using Redoubt.Archive.Bases;
 using Redoubt.Archive.Targets;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -10,9 +11,6 @@ public sealed class RestorePlanner(VolumeArchive archive)
 {
     private const ulong WalPage = 8192;
     private const ulong LongPageHeader = 40;
-
-    /// <summary>Names of objects are hashes: what a store has lost shows among so many as among all.</summary>
-    private const int MostLooked = 10_000;
 
     /// <summary>LSNs of the bases of which all groups' manifests are there, ascending.</summary>
     public async Task<List<ulong>> CompleteBasesAsync(CancellationToken cancellation)
@@ -210,24 +208,12 @@ public sealed class RestorePlanner(VolumeArchive archive)
 
     private async Task RequireObjectsAsync(BaseManifest manifest, CancellationToken cancellation)
     {
-        string folder = VolumeArchive.PartFolder(manifest.Group), last = "";
-        var there = new HashSet<string>();
-        await foreach (var found in archive.ListAsync(folder, cancellation).Where(listed => !listed.IsCold).ConfigureAwait(false))
-        {
-            there.Add(last = found.Name[folder.Length..]);
-            if (there.Count == MostLooked)
-            {
-                break;
-            }
-        }
-
-        var looked = manifest.Objects.Distinct().Where(id => there.Count < MostLooked || string.CompareOrdinal(id, last) <= 0).ToArray();
-        int missing = looked.Count(id => !there.Contains(id));
+        var (missing, looked) = await manifest.SampleAsync(archive, cancellation).ConfigureAwait(false);
         if (missing > 0)
         {
             throw new ArchiveException(
-                $"the archive lacks {missing} of {looked.Length} objects that the base backup at {new Lsn(manifest.At)} needs, and no earlier base backup is complete; "
-                + $"recover the objects that were deleted from {archive.Volume}/{folder}");
+                $"the archive lacks {missing} of {looked} objects that the base backup at {new Lsn(manifest.At)} needs, and no earlier base backup is complete; "
+                + $"recover the objects that were deleted from {archive.Volume}/{manifest.PartFolder}");
         }
     }
 

@@ -10,7 +10,7 @@ namespace Redoubt.Archive;
 /// <param name="When">When they left, to the millisecond.</param>
 internal readonly record struct Retirement(ulong Below, DateTimeOffset When)
 {
-    private const string Prefix = BaseManifest.Folder + "retired-";
+    public const string Prefix = BaseManifest.Folder + "retired-";
 
     public string Name => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Below:x16}-{When.ToUnixTimeMilliseconds():x16}");
 

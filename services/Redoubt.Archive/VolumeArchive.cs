@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Redoubt.Archive.Bases;
 using Redoubt.Archive.Stores;
 
 namespace Redoubt.Archive;
@@ -92,21 +93,34 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     public async Task<ReadOnlyMemory<byte>> ReadPartAsync(int group, string id, CancellationToken cancellation, byte[]? spare = null)
     {
         var contents = await ReadAsync(PartName(group, id), cancellation, spare).ConfigureAwait(false);
-        return seal.NameOf(contents.Span) == id ? contents : throw new ArchiveException($"{Full(PartName(group, id))} does not match the hash in its name");
+        return seal.NameOf(contents.Span) == PartId.Hash(id) ? contents : throw new ArchiveException($"{Full(PartName(group, id))} does not match the hash in its name");
     }
 
     /// <summary>Stores a group's manifest of a base: from then on it is there.</summary>
     public Task PutBaseAsync(BaseManifest manifest, CancellationToken cancellation) =>
-        PutAsync(manifest.Name, JsonSerializer.SerializeToUtf8Bytes(manifest, ManifestJson.Default.BaseManifest), cancellation);
+        PutManifestAsync(manifest.Name, manifest, cancellation);
 
-    /// <summary>A group's manifest of a base.</summary>
-    public async Task<BaseManifest> ReadBaseAsync(ulong at, int group, CancellationToken cancellation)
+    /// <summary>A group's manifest of a base. Its sections load on demand, while the store is open.</summary>
+    public Task<BaseManifest> ReadBaseAsync(ulong at, int group, CancellationToken cancellation) =>
+        ReadManifestAsync(BaseManifest.NameOf(at, group), at, group, cancellation);
+
+    internal async Task PutManifestAsync(string name, BaseManifest manifest, CancellationToken cancellation)
     {
-        string name = BaseManifest.NameOf(at, group);
-        var contents = await ReadAsync(name, cancellation).ConfigureAwait(false);
+        byte format = manifest.IsSplit ? ObjectSeal.SplitFormat : ObjectSeal.Format;
+        byte[] bytes = seal.Seal(Full(name), SplitManifest.Encode(manifest), isPacked: false, format);
+        await store.PutAsync(Full(name), bytes, cancellation).ConfigureAwait(false);
+    }
+
+    internal async Task<BaseManifest> ReadManifestAsync(string name, ulong at, int group, CancellationToken cancellation)
+    {
+        var bytes = await store.GetAsync(Full(name), null, cancellation).ConfigureAwait(false) ?? throw Missing(name);
+        var contents = seal.Open(Full(name), bytes);
         try
         {
-            return JsonSerializer.Deserialize(contents.Span, ManifestJson.Default.BaseManifest) is { } manifest && manifest.Volume == volume && manifest.Name == name && manifest.IsSound ? manifest
+            var manifest = ObjectSeal.FormatOf(bytes) == ObjectSeal.SplitFormat
+                ? JsonSerializer.Deserialize(contents.Span, ManifestJson.Default.SplitManifest)?.Open(this)
+                : JsonSerializer.Deserialize(contents.Span, ManifestJson.Default.BaseManifest);
+            return manifest is { IsSound: true } && (manifest.Volume, manifest.At, manifest.Group) == (volume, at, group) ? manifest
                 : throw new ArchiveException($"{Full(name)} is a manifest that does not match its name");
         }
         catch (JsonException e)
@@ -134,7 +148,7 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
 
     /// <summary>The bases below this LSN have left the retention; 0: none has.</summary>
     public async Task<ulong> RetiredBelowAsync(CancellationToken cancellation) =>
-        await ListAsync(BaseManifest.Folder, cancellation)
+        await ListAsync(Retirement.Prefix, cancellation)
             .AggregateAsync(0UL, (below, found) => Math.Max(below, Retirement.Parse(found.Name)?.Below ?? 0), cancellation).ConfigureAwait(false);
 
     /// <summary>The first object whose name begins with a prefix; null: there is none.</summary>
@@ -167,7 +181,7 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     /// <summary>Deletes an object of the archive.</summary>
     public Task DeleteAsync(string name, CancellationToken cancellation) => store.DeleteAsync(Full(name), cancellation);
 
-    /// <summary>Folder of a group's objects of bases.</summary>
+    /// <summary>Folder of a group's objects of bases in format 3. <see cref="PartName"/> knows both formats.</summary>
     public static string PartFolder(int group) => FormattableString.Invariant($"pages/{group}/");
 
     /// <summary>Stores a small JSON object that describes the archive.</summary>
@@ -188,7 +202,12 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
         }
     }
 
-    private static string PartName(int group, string id) => PartFolder(group) + id;
+    /// <summary>Name of an object of a base.</summary>
+    public static string PartName(int group, string id) => (PartId.Lsn(id) is null ? PartFolder(group) : PartId.Folder(group)) + id;
+
+    /// <summary>Ids of the objects in a folder that can be read at once, ascending.</summary>
+    internal IAsyncEnumerable<string> PartsAsync(string folder, CancellationToken cancellation) =>
+        ListAsync(folder, cancellation).Where(found => !found.IsCold).Select(found => found.Name[folder.Length..]);
 
     internal async Task<long> PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation, bool isPacked = false)
     {

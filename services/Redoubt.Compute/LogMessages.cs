@@ -153,6 +153,9 @@ internal static partial class LogMessages
     [LoggerMessage(81, LogLevel.Warning, "The replicas' hot_standby_feedback is not applied: {Problem}")]
     public static partial void NoFeedback(this ILogger logger, string problem);
 
+    [LoggerMessage(5273, LogLevel.Warning, "Following the archive: {Problem}")]
+    public static partial void ArchiveLeaseFailed(this ILogger logger, string problem);
+
     [LoggerMessage(79, LogLevel.Information, "Following the archive in {Place} from {Lsn} on")]
     public static partial void Following(this ILogger logger, string place, Lsn lsn);
 

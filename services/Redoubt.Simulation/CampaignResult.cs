@@ -16,6 +16,9 @@ public sealed class CampaignResult
     /// <summary>The same for <see cref="Profile.Branches"/> and its goals.</summary>
     public const int BranchCoverageFrom = 40;
 
+    /// <summary>The same for <see cref="Profile.Archives"/>.</summary>
+    public const int ArchiveCoverageFrom = 12;
+
     /// <summary>The same for <see cref="Profile.Restores"/>.</summary>
     public const int RestoreCoverageFrom = 100;
 
@@ -26,6 +29,7 @@ public sealed class CampaignResult
     public IEnumerable<Goal> Missed(Profile profile) =>
         Coverage.Where(c => c.Times == 0).Select(c => c.Goal).Where(goal => goal switch
         {
+            >= Goal.PackDeleted => profile == Profile.Archives && Schedules >= ArchiveCoverageFrom,
             >= Goal.FetchedForRoot => profile == Profile.Restores && Schedules >= RestoreCoverageFrom,
             >= Goal.ShardDropped => profile == Profile.Shards && Schedules >= ShardCoverageFrom,
             >= Goal.BranchOfBranch => profile == Profile.Branches && Schedules >= BranchCoverageFrom,

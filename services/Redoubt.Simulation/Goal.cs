@@ -160,4 +160,22 @@ public enum Goal
 
     /// <summary>An empty disk found no source, and was left to a rebuild.</summary>
     StartedWithoutSource,
+
+    /// <summary>Retention deleted an object of a base backup. This and the following goals need <see cref="Profile.Archives"/>.</summary>
+    PackDeleted,
+
+    /// <summary>A manifest replaced another one of the same LSN.</summary>
+    ManifestReplaced,
+
+    /// <summary>A base backup was published without a confirmation.</summary>
+    BaseUnconfirmed,
+
+    /// <summary>The writer of a base backup read a wrong page.</summary>
+    WrongPageRead,
+
+    /// <summary>The store lost an object of a base backup.</summary>
+    PackLost,
+
+    /// <summary>The store carried out a request long after it had reported a failure.</summary>
+    LateRequest,
 }

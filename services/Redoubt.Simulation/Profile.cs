@@ -23,6 +23,10 @@ public sealed record Profile(string Name, TimeSpan Faults, TimeSpan LastWrites, 
     /// <summary>Light histories of a root that is restored from a snapshot meanwhile.</summary>
     public static Profile Restores { get; } = new("restores", TimeSpan.FromSeconds(7), TimeSpan.FromSeconds(0.3), IsLight: true, 4);
 
+    /// <summary>Long histories whose archive has a short retention, several writers, late requests, losses and wrong clocks.</summary>
+    public static Profile Archives { get; } =
+        new("archives", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(2), IsLight: false, int.MaxValue);
+
     /// <summary>The profile of a name; null: there is none.</summary>
-    public static Profile? Named(string name) => Array.Find([Full, Light, Branches, Shards, Restores], p => p.Name == name);
+    public static Profile? Named(string name) => Array.Find([Full, Light, Branches, Shards, Restores, Archives], p => p.Name == name);
 }

@@ -3,7 +3,7 @@ using System.Globalization;
 using Redoubt.Simulation;
 
 // Runs schedules of the storage protocol's simulation: --seed N (default: by chance), --schedules K (default 1 with a seed, 500 without),
-// --profile full|light|branches|shards|restores.
+// --profile full|light|branches|shards|restores|archives.
 int? seed = Number("--seed");
 int schedules = Number("--schedules") ?? (seed is null ? 500 : 1);
 int first = seed ?? Random.Shared.Next(1_000_000_000);

@@ -63,7 +63,8 @@ public sealed partial class Schedule
         };
         var restored = _profile == Profile.Restores ? new BaseModel(_shape.Groups, _random) : null;
         _truth = restored?.Root ?? new Truth(_shape.Groups);
-        _archived = seed % 3 == 0 && !_profile.IsLight && !hasShards ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
+        bool strainsArchive = _profile == Profile.Archives;
+        _archived = (seed % 3 == 0 || strainsArchive) && !_profile.IsLight && !hasShards ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated, strainsArchive) : null;
         _nodes = new StorageNode[_shape.Copies];
         bool haveBranches = shape is null ? seed % _profile.BranchesEvery == 0 : _profile == Profile.Branches;
         _processes = new StorageNodes(_nodes)
@@ -83,7 +84,7 @@ public sealed partial class Schedule
         _olderDisks = new OlderDisks(_processes, _issuer, _random, _time);
         _watch = new Watch(_processes, new DurabilityWatch(_shape, _processes, _issuer, _truth), _truth);
         _shardWatch = hasShards ? new ShardWatch(_processes, _issuer, _truth) : null;
-        _faultEveryMs = _profile.IsLight ? _random.Next(60, 400) : _random.Next(100, 1500);
+        _faultEveryMs = _profile.IsLight ? _random.Next(60, 400) : _random.Next(100, 1500) * (strainsArchive ? 5 : 1);
 
         // Swarm testing: half of the schedules leave kinds of faults out, so that the others come in longer runs.
         bool isSwarm = _random.Next(2) == 0;
@@ -174,6 +175,7 @@ public sealed partial class Schedule
         _branchUser = Tree is null ? null : new BranchUser(Tree, _snapshots, MayDamage, _profile.IsLight ? 250 : 700);
         _branchUser?.Start();
         _archived?.NextFault();
+        _archived?.Faults?.Begin(_nodes, _processes.Probes);
         _archived?.NextRestore();
         _time.After(_profile.Faults, BeginPeace);
         if (Seed % 4 == 1 && !_profile.IsLight && _shape.Copies > 1 && !_processes.AreTight)

@@ -28,7 +28,7 @@ public sealed record ArchiveOptions(string Url, string? KeyFile = null)
     /// <summary>Any moment younger than this can be restored, and what only older ones need is deleted; zero: nothing is.</summary>
     public TimeSpan Retention { get; init; }
 
-    /// <summary>Objects of pages that no base has are deleted when they are older: younger ones may belong to one that another copy writes.</summary>
+    /// <summary>Packs of format 3 that no base has stay for so long: they may belong to one that an older release writes.</summary>
     public TimeSpan UnfinishedAge { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>What leaves the retention is deleted so much later, for restores and followers that cannot write a lease.</summary>
@@ -36,6 +36,9 @@ public sealed record ArchiveOptions(string Url, string? KeyFile = null)
 
     /// <summary>From one audit of a small archive to the next.</summary>
     public TimeSpan AuditEvery { get; init; } = TimeSpan.FromHours(1);
+
+    /// <inheritdoc cref="BaseObjects.SectionParts"/>
+    internal int SectionParts { get; init; } = Archive.Bases.PartSection.MostParts;
 
     /// <summary>Whose archive it is; null: it gets no lineage and no heartbeat.</summary>
     public ArchiveIdentity? Identity { get; init; }

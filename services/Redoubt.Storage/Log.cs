@@ -159,6 +159,18 @@ internal static partial class Log
     [LoggerMessage(66, LogLevel.Information, "group {Group}: {Objects} objects of the archive that no restore to {From} or later needs are deleted")]
     public static partial void ArchiveTrimmed(this ILogger log, int group, long objects, Lsn from);
 
+    [LoggerMessage(269, LogLevel.Warning, "group {Group}: the base backup at {At} is not confirmed, and retires no older one: {Problem}")]
+    public static partial void BaseUnconfirmed(this ILogger log, int group, Lsn at, string problem);
+
+    [LoggerMessage(270, LogLevel.Error, "group {Group}: the base backup at {At} differs from a copy: {Problem}")]
+    public static partial void BaseDiffers(this ILogger log, int group, Lsn at, string problem);
+
+    [LoggerMessage(271, LogLevel.Information, "a reader's lease on the archive at {At} has expired: it was not renewed for a day")]
+    public static partial void ArchiveLeaseExpired(this ILogger log, Lsn at);
+
+    [LoggerMessage(272, LogLevel.Warning, "{Problem}")]
+    public static partial void ArchiveLeaseFailed(this ILogger log, string problem);
+
     [LoggerMessage(120, LogLevel.Warning, "group {Group}: the archive has lost objects: {What}")]
     public static partial void ArchiveLoss(this ILogger log, int group, string what);
 

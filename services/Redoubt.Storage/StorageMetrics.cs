@@ -56,6 +56,7 @@ public sealed class StorageMetrics
     private readonly Counter _archivedBytes;
     private readonly Gauge _restoreEstimate;
     private readonly Gauge _restorable;
+    private readonly Gauge _baseConfirmed;
     private readonly Gauge _restorableLsn;
     private readonly Gauge _restorableTime;
     private readonly Counter _archiveLosses;
@@ -120,6 +121,8 @@ public sealed class StorageMetrics
         _restoreEstimate = factory.CreateGauge(
             "redoubt_storage_archive_restore_estimate_seconds", "Estimated time until a restore to the end of the archive answers queries. Reported by the archive writer.", group);
         _restorable = factory.CreateGauge("redoubt_storage_archive_restorable", "1 if this copy writes the group's archive, the newest base backup is complete, and the WAL after it has no gap.", group);
+        _baseConfirmed = factory.CreateGauge(
+            "redoubt_storage_archive_base_confirmed", "1 if this copy writes the group's archive, and the newest base backup is confirmed.", group);
         _restorableLsn = factory.CreateGauge("redoubt_storage_archive_window_lsn_bytes", "Bounds (from, to) of the point-in-time recovery window as LSNs, or 0 without one. Reported by the archive writer.", "group", "bound");
         _restorableTime = factory.CreateGauge("redoubt_storage_archive_window_timestamp_seconds", "Bounds (from, to) of the point-in-time recovery window (Unix time), or 0 if unknown.", "group", "bound");
         _archiveLosses = factory.CreateCounter("redoubt_storage_archive_losses_total", "Audits that found objects missing from the archive.", group);
@@ -300,10 +303,11 @@ public sealed class StorageMetrics
             m._archiveWriter.WithLabels(group).Set(isWriter ? 1 : 0);
         }
 
-        internal void Restorable(bool isRestorable, Redoubt.Archive.RestoreWindow? window)
+        internal void Restorable(bool isRestorable, Redoubt.Archive.RestoreWindow? window, bool isConfirmed)
         {
             static double Seconds(long? time) => time is null or 0 ? 0 : Wal.TransactionTime.ToMoment(time.Value).ToUnixTimeMilliseconds() / 1000.0;
             m._restorable.WithLabels(group).Set(isRestorable ? 1 : 0);
+            m._baseConfirmed.WithLabels(group).Set(isConfirmed ? 1 : 0);
             m._restorableLsn.WithLabels(group, "from").Set(window?.From ?? 0);
             m._restorableLsn.WithLabels(group, "to").Set(window?.To ?? 0);
             m._restorableTime.WithLabels(group, "from").Set(Seconds(window?.FromTime));

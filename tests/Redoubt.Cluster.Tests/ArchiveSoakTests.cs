@@ -169,7 +169,7 @@ public sealed class ArchiveSoakTests : IDisposable
 
     private async Task LoseObjectsAsync()
     {
-        foreach (string folder in (string[])["/log/", "/pages/", "/base/"])
+        foreach (string folder in (string[])["/log/", "/packs/", "/base/"])
         {
             string[] objects = [.. Objects().Where(file => file.Contains(_volume + folder, StringComparison.Ordinal))];
             Array.ForEach(_random.GetItems(objects, folder == "/base/" ? _random.Next(2) : 2), File.Delete);

@@ -77,7 +77,7 @@ public sealed class FailedStartTests : IAsyncDisposable
             "restore", "--from", $"file://{archive}", "--as", "restored", "--as-dir", Restored, "--port", FreePort(), "--detach");
         Assert.Contains("storage-0 cannot start: The archive cannot be restored", AssertPlain(restore, 1).Error, StringComparison.Ordinal);
 
-        static bool IsPages(string file) => file.Contains("/pages/", StringComparison.Ordinal);
+        static bool IsPages(string file) => file.Contains("/packs/", StringComparison.Ordinal);
     }
 
     private static ToolResult AssertPlain(ToolResult run, int exitCode)

@@ -72,6 +72,17 @@ public sealed class SimulationTests
         Assert.Contains(result.Coverage, reached => reached is { Goal: Goal.FetchedForRoot, Times: > 0 });
     }
 
+    [Fact]
+    [Full]
+    public void Retention_spares_every_base_backup_that_is_not_retired()
+    {
+        int schedules = Tier.IsSoak ? 1000 : CampaignResult.ArchiveCoverageFrom, first = Tier.IsSoak ? Random.Shared.Next(1 << 30) : 1;
+        var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Archives);
+        var failures = result.Failures.Take(10).Select(f => $"./redoubt simulate --profile archives --seed {f.Seed}: {f.Violation}");
+        Assert.True(result.Failures.Count == 0, string.Join('\n', failures));
+        Assert.Empty(result.Missed(Profile.Archives));
+    }
+
     [Theory]
     [InlineData(7)]
     [InlineData(37)] // with branches

@@ -99,7 +99,7 @@ public sealed partial class PageTests
             await Assert.ThrowsAsync<ArchiveException>(() => planner.AtLsnAsync(new Lsn(bases[^2] - 8), default));
 
             // Damage, and what is gone, are found without restoring.
-            string victim = Directory.EnumerateFiles(Path.Combine(folder, archive.Volume, "pages", "0")).First();
+            string victim = Directory.EnumerateFiles(Path.Combine(folder, archive.Volume, "packs", "0")).First();
             byte[] bytes = await File.ReadAllBytesAsync(victim);
             await File.WriteAllBytesAsync(victim, bytes[..^3]);
             Assert.Single((await new ArchiveCheck(archive, (_, _) => { }).RunAsync(default)).Problems);

@@ -10,7 +10,7 @@ namespace Redoubt.Archive.Targets;
 /// <param name="Format">Of the object. One with another number is ignored.</param>
 public sealed record Heartbeat(DateTimeOffset Time, ulong LogEnd, DateTimeOffset Next, int Format = 1)
 {
-    private const string Name = "heartbeat";
+    internal const string Name = "heartbeat";
 
     /// <summary>The longest time from one to the next.</summary>
     public static TimeSpan LongestInterval { get; } = TimeSpan.FromSeconds(30);

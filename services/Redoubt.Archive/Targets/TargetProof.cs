@@ -1,3 +1,4 @@
+using Redoubt.Archive.Bases;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -30,7 +31,7 @@ internal sealed class TargetProof(VolumeArchive archive)
             }
 
             var parts = ReadAhead.Default.ReadAsync(
-                manifest.Objects.Distinct().ToAsyncEnumerable(), _ => UsualPartBytes,
+                manifest.ObjectsAsync(_ => true, cancellation), _ => UsualPartBytes,
                 (id, token) => archive.ReadPartAsync(manifest.Group, id, token), cancellation);
             await foreach (var (id, part) in parts.ConfigureAwait(false))
             {

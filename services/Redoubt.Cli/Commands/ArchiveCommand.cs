@@ -37,6 +37,9 @@ internal static class ArchiveCommand
         /// <summary>What limits or endangers a restore; null: nothing.</summary>
         public string? RestoreProblem { get; init; }
 
+        /// <summary>Whether the newest base backup is confirmed; null: there is none.</summary>
+        public bool? BaseConfirmed { get; init; }
+
         /// <summary>The branches that have archives beside it, deleted ones too; null: none.</summary>
         public IReadOnlyList<string>? Branches { get; init; }
     }
@@ -67,6 +70,7 @@ internal static class ArchiveCommand
                         : (await RestoreEstimate.MeasureAsync(found, end.Base, TimeProvider.System, cancellation) with { LocalCopies = end.Base.Copies }).WholeSeconds,
                     FromTime = audit.Window is null or { FromTime: 0 } ? null : ArchiveRestore.Show(audit.Window.FromTime),
                     RestoreProblem = audit.Problem ?? live.Select(s => s.Archive!.Window?.Problem).FirstOrDefault(p => p is not null),
+                    BaseConfirmed = await new ArchiveAudit(found).IsConfirmedAsync(cancellation),
                     Branches = await archive.BranchesAsync(cancellation) is [_, ..] names ? names : null,
                 };
             });
@@ -78,6 +82,11 @@ internal static class ArchiveCommand
 
             Console.WriteLine($"{shown.Url}, volume {shown.Volume}");
             Console.WriteLine(shown.From is null ? "No complete base backup: nothing can be restored." : $"Any point in time from {shown.From}{(shown.FromTime is null ? "" : $" ({shown.FromTime})")} to {shown.To} can be restored; newest transaction {shown.LastCommit ?? "before that"}; {shown.Bases} base backup(s).");
+            if (shown.BaseConfirmed is { } isConfirmed)
+            {
+                Console.WriteLine(Confirmation(isConfirmed));
+            }
+
             if (shown.RestoreProblem is { } flaw)
             {
                 Console.WriteLine($"The archive is not fully restorable: {flaw}.");
@@ -152,13 +161,14 @@ internal static class ArchiveCommand
             if (json)
             {
                 Console.WriteLine(JsonSerializer.Serialize(
-                    new { archive.Url, report.Volume, report.Bases, From = report.From.ToString(), To = report.To.ToString(), report.Objects, report.Bytes, report.Problems, report.Warnings, Restore = restored }, ClusterSpec.Json));
+                    new { archive.Url, report.Volume, report.Bases, From = report.From.ToString(), To = report.To.ToString(), report.Objects, report.Bytes, report.Problems, report.Warnings, BaseConfirmed = report.IsConfirmed, Restore = restored }, ClusterSpec.Json));
             }
             else
             {
                 report.Problems.Concat(report.Warnings.Select(w => $"warning: {w}")).ToList().ForEach(p => Console.Error.WriteLine(p));
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{report.Objects} objects read, {report.Bytes >> 20} MiB: ")
                     + (report.Problems.Count == 0 ? $"any point in time from {report.From} to {report.To} can be restored." : $"{report.Problems.Count} problem(s){(parsed.GetValue(restore) && restored is null ? ", so no restore was tried" : "")}."));
+                Console.WriteLine(Confirmation(report.IsConfirmed));
                 restored?.Print();
             }
 
@@ -166,6 +176,10 @@ internal static class ArchiveCommand
         });
         return command;
     }
+
+    private static string Confirmation(bool isConfirmed) => isConfirmed
+        ? "The newest base backup was confirmed when it was written."
+        : "The newest base backup is not confirmed: it was not compared with a storage copy.";
 
     private static ClusterPaths Paths(ParseResult parsed, Option<string> name, Option<string?> dir, Option<string?> to)
     {

@@ -16,10 +16,10 @@ internal static class SimulateCommand
         {
             Description = "full: long histories with trimming and the archive. light: short ones with many recoveries. "
                 + "branches: trees of branches. shards: three copies of each page, with changes of the layout. "
-                + "restores: a volume that is in use while it is restored.",
+                + "restores: a volume that is in use while it is restored. archives: base backups and retention under faults.",
             DefaultValueFactory = _ => "full",
         };
-        profile.AcceptOnlyFromAmong("full", "light", "branches", "shards", "restores");
+        profile.AcceptOnlyFromAmong("full", "light", "branches", "shards", "restores", "archives");
         var command = new Command(
             "simulate", "Run the storage protocol in the deterministic simulator. A failure prints its seed.\n\nExample: ./redoubt simulate --seed 42 --trace")
         {

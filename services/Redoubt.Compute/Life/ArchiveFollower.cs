@@ -134,7 +134,8 @@ internal sealed class ArchiveFollower(
             logger.Following(followed.Place, new Lsn(volume.End.Vdl));
             try
             {
-                await CopyAsync(new ArchivedLog(archive, volume.End), new ArchiveLease(archive, TimeProvider.System), writer, new Lsn(volume.End.Vdl), failed.Token).ConfigureAwait(false);
+                var lease = new ArchiveLease(archive, TimeProvider.System) { Warn = logger.ArchiveLeaseFailed };
+                await CopyAsync(new ArchivedLog(archive, volume.End), lease, writer, new Lsn(volume.End.Vdl), failed.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (reason is not null)
             {

@@ -20,6 +20,9 @@ public sealed class ArchiveStatus
     /// <summary>For how long there has been a commit that is not in it.</summary>
     [JsonPropertyName("lagSeconds")] public long? LagSeconds { get; set; }
 
+    /// <summary>Whether the newest base backup was read back and compared with a storage copy.</summary>
+    [JsonPropertyName("baseConfirmed")] public bool? BaseConfirmed { get; set; }
+
     /// <summary>Estimated time until a restore to the end of the archive answers queries.</summary>
     [JsonPropertyName("estimatedRestoreSeconds")] public long? EstimatedRestoreSeconds { get; set; }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Redoubt.Wal;
 
 namespace Redoubt.Control.Status;
@@ -23,6 +24,10 @@ public sealed record WindowReport
     /// <summary>What limits or endangers a restore; null when nothing does, or the first base backup is being written.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Whether the newest base backup was read back and compared with a copy; null when it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? BaseConfirmed { get; init; }
+
     /// <summary>The volume's window: what the windows of all groups have in common.</summary>
     /// <param name="groups">What the copies report, for each group in order.</param>
     /// <returns>Null while a group has no writer that has audited the archive.</returns>
@@ -44,6 +49,7 @@ public sealed record WindowReport
 
         // Only group 0 has commit times, and they say nothing about a gap in another group.
         var toTime = known.Skip(1).All(w => w.IsOpen) ? known[0].ToTime : null;
+        first = first with { BaseConfirmed = known.Exists(w => w.BaseConfirmed is null) ? null : known.Min(w => w.BaseConfirmed) };
         return first with { To = last.To, ToTime = toTime, IsOpen = known.TrueForAll(w => w.IsOpen), Problem = problem };
     }
 

@@ -115,7 +115,8 @@ internal sealed class StatusVerb : Verb
 
         if (status.Archive?.Time is { } archived)
         {
-            Section($"Archived until {archived}");
+            Section($"Archived until {archived}"
+                + (status.Archive.BaseConfirmed == false ? "; the newest base backup is not confirmed yet" : ""));
         }
 
         if (status.History is { } history)

@@ -352,6 +352,7 @@ internal sealed class StatusReader : IDisposable
         return archives.Find(a => a.Problem is not null) is { } stalled ? $"nothing is archived: {stalled.Problem}"
             : archives.Find(a => a.Window?.Problem is not null) is { } flawed ? $"the archive is not fully restorable: {flawed.Window!.Problem}"
             : archives.Exists(a => a.Window is { To: null }) ? "nothing can be restored from the archive yet: it has no base backup"
+            : archives.Exists(a => a.Window is { BaseConfirmed: false }) ? "the newest base backup is not confirmed yet"
             : null;
     }
 

@@ -10,6 +10,22 @@ internal sealed class SimulatedStore(SimulatedTime time, Random random)
     /// <summary>Gets the name of every object that is stored, before it is.</summary>
     public Action<string>? Storing { get; set; }
 
+    /// <summary>Gets every object once it is stored.</summary>
+    public Action<string, byte[]>? Stored { get; set; }
+
+    /// <summary>Gets the name in every request to delete, when it is sent.</summary>
+    public Action<string>? Deleting { get; set; }
+
+    /// <summary>For the name in a write or a delete: the request fails, and is carried out so much later; null: it is on time.</summary>
+    public Func<string, TimeSpan?>? Lateness { get; set; }
+
+    /// <summary>It answers so many times faster, and stalls that much more rarely.</summary>
+    public int Speed { get; set; } = 1;
+
+    public IEnumerable<string> Names => _objects.Keys;
+
+    public void Lose(string name) => _objects.Remove(name);
+
     /// <summary>The store as somebody sees it who asks and is answered at once.</summary>
     public IObjectStore Open() => new View(this, null);
 
@@ -22,8 +38,13 @@ internal sealed class SimulatedStore(SimulatedTime time, Random random)
         public async Task PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation)
         {
             await WaitAsync().ConfigureAwait(false);
-            store.Storing?.Invoke(name);
-            store._objects[name] = (contents.ToArray(), store.Time.GetUtcNow());
+            byte[] bytes = contents.ToArray();
+            store.Change(name, () =>
+            {
+                store.Storing?.Invoke(name);
+                store._objects[name] = (bytes, store.Time.GetUtcNow());
+                store.Stored?.Invoke(name, bytes);
+            });
             await WaitAsync().ConfigureAwait(false);
         }
 
@@ -51,7 +72,8 @@ internal sealed class SimulatedStore(SimulatedTime time, Random random)
         public async Task DeleteAsync(string name, CancellationToken cancellation)
         {
             await WaitAsync().ConfigureAwait(false);
-            store._objects.Remove(name);
+            store.Deleting?.Invoke(name);
+            store.Change(name, () => store.Lose(name));
         }
 
         public void Dispose()
@@ -77,5 +99,16 @@ internal sealed class SimulatedStore(SimulatedTime time, Random random)
 
     private TimeProvider Time => time;
 
-    private double Delay() => random.Next(50) == 0 ? random.Next(5000) : 1 + (random.NextDouble() * 40);
+    private void Change(string name, Action change)
+    {
+        if (Lateness?.Invoke(name) is { } delay)
+        {
+            time.After(delay, change);
+            throw new ObjectStoreException($"{name}: timed out");
+        }
+
+        change();
+    }
+
+    private double Delay() => random.Next(50 * Speed) == 0 ? random.Next(5000) : 1 + (random.NextDouble() * 40 / Speed);
 }

@@ -24,6 +24,7 @@ internal sealed class Archived
     private readonly Func<IEnumerable<GroupCopy>> _copies;
     private readonly Action<string> _violated;
     private readonly DrillState _drills = new();
+    private readonly BaseWatch _watch;
     private bool _isPeace;
     private Truth? _undone;
     private string? _foreign;
@@ -36,7 +37,8 @@ internal sealed class Archived
     /// <param name="truth">What clients were told.</param>
     /// <param name="copies">All copies that run.</param>
     /// <param name="violated">Gets what promise was broken.</param>
-    public Archived(VolumeShape shape, SimulatedTime time, Random random, Truth truth, Func<IEnumerable<GroupCopy>> copies, Action<string> violated)
+    /// <param name="isStrained">It gets <see cref="Faults"/>, and a short retention.</param>
+    public Archived(VolumeShape shape, SimulatedTime time, Random random, Truth truth, Func<IEnumerable<GroupCopy>> copies, Action<string> violated, bool isStrained)
     {
         (_copies, _violated) = (copies, violated);
         (_shape, _time, _random, _truth) = (shape, time, random, truth);
@@ -45,7 +47,24 @@ internal sealed class Archived
         _seen = new VolumeArchive(_store.Open(), new ObjectSeal(), Volume);
         _store.Storing = Store;
         Options = new ArchiveOptions("file:///archive") { BaseBytes = 2 << 10, MergeRunLength = 3, MergeGrace = TimeSpan.FromSeconds(2), Retention = random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(20), RetirementGrace = TimeSpan.FromSeconds(2), AuditEvery = TimeSpan.FromSeconds(15) };
+        if (isStrained)
+        {
+            Faults = new ArchiveFaults(_store, time, random, () => _isPeace);
+            Options = Options with
+            {
+                BaseBytes = 256,
+                Retention = TimeSpan.FromSeconds(4),
+                RetirementGrace = TimeSpan.FromSeconds(random.Next(2)),
+                SectionParts = random.Next(2) == 0 ? 1 : Options.SectionParts,
+            };
+        }
+
+        _watch = new BaseWatch(Volume, time, Options.Retention, (goal, holds) => Faults?.Probes.Reach(goal, holds), violated);
+        (_store.Stored, _store.Deleting) = (_watch.Stored, _watch.Deleting);
     }
+
+    /// <summary>Null outside <see cref="Profile.Archives"/>.</summary>
+    public ArchiveFaults? Faults { get; }
 
     /// <summary>How it is written: bases soon, and in some schedules what is old goes.</summary>
     public ArchiveOptions Options { get; }
@@ -127,7 +146,9 @@ internal sealed class Archived
                 }
             }
 
-            for (int page = 0; page < values.Length; page++)
+            // Only the confirmation finds a page that the writer has read wrong.
+            bool mayBeWrong = Faults?.Probes[Goal.WrongPageRead] > 0 && _watch.WasUnconfirmed(point.Base.At);
+            for (int page = 0; page < values.Length && !mayBeWrong; page++)
             {
                 if (values[page] != truth.Value(g, page, point.At))
                 {
@@ -147,7 +168,7 @@ internal sealed class Archived
     {
         if (!_isPeace)
         {
-            _drills.Archive = _drills.Archive == ArchiveFault.None ? (ArchiveFault)_random.Next(1, Enum.GetValues<ArchiveFault>().Length) : ArchiveFault.None;
+            _drills.Archive = _drills.Archive == ArchiveFault.None && (Faults is null || _random.Next(8) == 0) ? (ArchiveFault)_random.Next(1, Enum.GetValues<ArchiveFault>().Length) : ArchiveFault.None;
             NextFault();
         }
     });
@@ -288,13 +309,18 @@ internal sealed class Archived
             return $"the audit of the archive says: {audit.Problem}";
         }
 
+        if (new ArchiveAudit(_seen).IsConfirmedAsync(default).Result == false)
+        {
+            return "the newest base backup is not confirmed";
+        }
+
         foreach (ulong lsn in bases.Append(_truth.End).Concat(bases.Select(b => b + ((_truth.End - b) / 2))))
         {
             try
             {
                 RestoreAsync(_seen, lsn).GetAwaiter().GetResult();
             }
-            catch (ArchiveException e) when (lsn == _truth.End || Gaps == 0 || lsn >= audit.Window?.From)
+            catch (ArchiveException e) when (lsn == _truth.End || (Gaps == 0 && !(Faults?.Probes[Goal.PackLost] > 0)) || lsn >= audit.Window?.From)
             {
                 return $"the archive does not give back {lsn:X}: {e.Message}";
             }

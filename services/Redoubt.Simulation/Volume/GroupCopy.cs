@@ -67,13 +67,19 @@ internal sealed class GroupCopy
         {
             _archive = new LogArchiver(context, Ledger, set, archive, archiving!);
             var snapshots = new SnapshotMaker(options.Volume, options.Shape, [.. set.All.Append(self).OrderBy(p => p.Index)], clock);
-            var source = new ModelPinnedPages(Ledger, Pages).Source;
-            _bases = new BaseArchiver(context, Ledger, source, snapshots, _archive, archive, archiving!);
+            var source = new ModelPinnedPages(Ledger, Pages, () => ArchiveFaults?.SpoilsPage() == true).Source;
+            Holder = new LocalHolder(source);
+            _bases = new BaseArchiver(context, Ledger, source, snapshots, _archive, archive, archiving!, set);
             _backlog = new LogBacklog(context, () => _archive.State with { Base = _bases.Newest }, archive, archiving!);
         }
     }
 
     public int Group { get; }
+
+    /// <summary>Null without an archive.</summary>
+    public LocalHolder? Holder { get; }
+
+    public ArchiveFaults? ArchiveFaults { get; set; }
 
     public SegmentLedger Ledger => _parts.Ledger;
 
@@ -111,7 +117,7 @@ internal sealed class GroupCopy
     public SegmentState State()
     {
         var state = Ledger.State();
-        state.Archives = _archive?.Works ?? false;
+        state.Archives = _archive?.Works == true && ArchiveFaults?.HidesWriters != true;
         state.Hydrating = !Pages.Slot.IsWhole;
         return state;
     }

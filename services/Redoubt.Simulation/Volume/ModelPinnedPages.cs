@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Chain;
@@ -12,7 +13,7 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>Gives the model's pages to production's bases, as pages of PostgreSQL's size that begin with their value.</summary>
-internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages pages) : IPinnedPages, IBasePages
+internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages pages, Func<bool> spoils) : IPinnedPages, IBasePages
 {
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
 
@@ -30,16 +31,19 @@ internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages page
     }
 
     public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) =>
-        AsyncEnumerable.Repeat(Look(pin.Id, PagesAt), 1);
+        AsyncEnumerable.Repeat(Look(pin.Id, held => PagesAt(held, spoils())), 1);
 
-    private BasePages PagesAt(SnapshotPin pin)
+    public IAsyncEnumerable<BasePages> ReadOwnAsync(string pin, KeyRange range, Partitions partitions, CancellationToken cancellation) =>
+        AsyncEnumerable.Repeat(Look(pin, held => PagesAt(held, isWrong: false)), 1);
+
+    private BasePages PagesAt(SnapshotPin pin, bool isWrong)
     {
         var there = Enumerable.Range(0, Writer.Pages).Where(page => pages.Newest(page, pin.At) is not null).ToArray();
         var (keys, images) = (new byte[there.Length * PageKey.EncodedLength], new byte[there.Length * PageRedo.PageSize]);
         for (int i = 0; i < there.Length; i++)
         {
             new PageKey(Table, Fork.Main, (uint)there[i]).Write(keys.AsSpan(i * PageKey.EncodedLength));
-            BinaryPrimitives.WriteInt64LittleEndian(images.AsSpan(i * PageRedo.PageSize), pages.Newest(there[i], pin.At)!.Value.Value);
+            BinaryPrimitives.WriteInt64LittleEndian(images.AsSpan(i * PageRedo.PageSize), pages.Newest(there[i], pin.At)!.Value.Value + (isWrong ? 1 : 0));
         }
 
         return new BasePages(keys, images, Array.ConvertAll(there, page => pages.Newest(page, pin.At)!.Value.End));

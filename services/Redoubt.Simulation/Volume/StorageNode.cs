@@ -140,6 +140,7 @@ internal sealed class StorageNode(
         trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.Chain.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
         foreach (var group in groups)
         {
+            group.ArchiveFaults = archived?.Faults;
             _ = group.RunGossipAsync(_life.Token);
             _ = group.RunPinSyncAsync(_life.Token);
             _ = group.RunArchiveAsync(groups, _life.Token);
@@ -457,6 +458,8 @@ internal sealed class StorageNode(
         ("FetchLog", FetchLogRequest r) => PeerHandler<IReadOnlyList<object>>(r.Segment, g => g.FetchLog(r)),
         ("LocateLsn", LocateLsnRequest r) => Unary(
             r.Segment, g => PinMessages.Answer(g.Ledger, r, processes.HaveBranches ? g.Pages.Counters : null)),
+        ("DescribePin", DescribePinRequest r) => Unary(r.Segment, g => g.Holder!.DescribeAsync(r, default).GetAwaiter().GetResult()),
+        ("DigestPages", DigestPagesRequest r) => Unary(r.Segment, g => g.Holder!.DigestAsync(r, default).GetAwaiter().GetResult()),
         ("PutPin", PutPinRequest r) => Unary(r.Segment, g => Put(g, r)),
         ("SyncPins", SyncPinsRequest r) => Unary(r.Segment, g => PinMessages.Answer(g.Ledger, r)),
         ("GetBranchStates", BranchStatesRequest r) => Unary(r.Segment, _ => Branches!.Members.Answer(r)),

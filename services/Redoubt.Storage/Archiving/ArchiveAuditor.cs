@@ -1,4 +1,5 @@
 using Redoubt.Archive;
+using Redoubt.Archive.Bases;
 using Redoubt.Archive.Stores;
 using Redoubt.Protocol;
 using Redoubt.Storage.Segments;
@@ -44,8 +45,8 @@ internal sealed class ArchiveAuditor(
     }
 
     /// <summary>Audits, and writes lost log again.</summary>
-    /// <returns>The group's newest manifest, its objects in the store, and the end of the last gap in the log after it.</returns>
-    public async Task<(BaseManifest? Newest, IReadOnlySet<string> Parts, ulong GapEnd)> RunAsync(CancellationToken cancellation)
+    /// <returns>The group's newest manifest, the objects in the store, those that it lacks, and the end of the last gap after it.</returns>
+    public async Task<(BaseManifest? Newest, IdSet Stored, HashSet<string> Lost, ulong GapEnd)> RunAsync(CancellationToken cancellation)
     {
         await log.RequireClaimAsync(cancellation).ConfigureAwait(false);
         bool isLoss = await log.Ownership.ProveKeyAsync(cancellation).ConfigureAwait(false);
@@ -61,7 +62,8 @@ internal sealed class ArchiveAuditor(
 
         var own = await audit.RunAsync(context.Group, archived.End, cancellation).ConfigureAwait(false);
         var newest = await audit.NewestAsync(context.Group, cancellation).ConfigureAwait(false);
-        var parts = await audit.PartsAsync(context.Group, cancellation).ConfigureAwait(false);
+        var parts = await audit.StoredAsync(PartId.Folder(context.Group), cancellation).ConfigureAwait(false);
+        var lost = newest is null ? [] : await audit.LostAsync(newest, cancellation).ConfigureAwait(false);
         var coverage = await audit.LogAsync(context.Group, cancellation).ConfigureAwait(false);
         await DeleteReplacedAsync(coverage, cancellation).ConfigureAwait(false);
 
@@ -77,7 +79,7 @@ internal sealed class ArchiveAuditor(
             && await new ArchiveTrust(archive, audit).MayBeMixedAsync(newest, cancellation).ConfigureAwait(false);
         problem ??= mayBeMixed ? $"{ArchiveTrust.Describe(newest!.At, newest.At)}; a full base backup replaces it" : null;
 
-        bool isDamaged = newest?.Objects.All(parts.Contains) == false || (own.Bases == 0 && _hadBase);
+        bool isDamaged = lost.Count > 0 || (own.Bases == 0 && _hadBase);
         bool hasShrunk = _from > 0 && window?.From > _from && _from >= await archive.RetiredBelowAsync(cancellation).ConfigureAwait(false);
         if (isLoss || refilled > 0 || hasShrunk || (isDamaged && !_wasDamaged))
         {
@@ -92,7 +94,7 @@ internal sealed class ArchiveAuditor(
         (_hadBase, _from) = (_hadBase || own.Bases > 0, window?.From ?? _from);
         (Health, NeedsBase) = (new ArchiveHealth(window, problem), !own.IsHealthy || mayBeMixed);
         var start = newest?.LogStart ?? new LogObject(context.Group, 0, 0, 0, 0);
-        return (newest, parts, coverage.GapsAfter(start, archived.End).LastOrDefault().To);
+        return (newest, parts, lost, coverage.GapsAfter(start, archived.End).LastOrDefault().To);
     }
 
     /// <summary>Deletes cold pieces whose log was written again: a reader might choose them in place of the new ones.</summary>

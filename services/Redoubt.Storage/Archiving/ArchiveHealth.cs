@@ -9,6 +9,9 @@ namespace Redoubt.Storage.Archiving;
 /// <param name="Problem">What endangers or limits a restore; null: nothing, or the first base backup is being written.</param>
 internal sealed record ArchiveHealth(RestoreWindow? Window, string? Problem)
 {
+    /// <summary>Whether the newest base backup is confirmed; null: there is none, or an older release has written it.</summary>
+    public bool? IsConfirmed { get; init; }
+
     /// <summary>True when the newest archived commit can be restored, and nothing is wrong.</summary>
     public bool IsRestorable => this is { Window.IsOpen: true, Problem: null };
 
@@ -20,6 +23,7 @@ internal sealed record ArchiveHealth(RestoreWindow? Window, string? Problem)
         To = new Lsn(window.To).ToString(),
         ToTime = window.ToTime == 0 ? null : TransactionTime.ToMoment(window.ToTime),
         IsOpen = window.IsOpen,
+        BaseConfirmed = IsConfirmed,
         Problem = Problem,
     };
 }

@@ -121,7 +121,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
     /// <summary>Requires that some object has opened, unless the archive is empty.</summary>
     private async Task ConcludeAsync(Evidence evidence, bool hasMarker, CancellationToken cancellation)
     {
-        foreach (string folder in (string[])[BaseManifest.Folder, "log/", "pages/"])
+        foreach (string folder in (string[])[BaseManifest.Folder, "log/", "packs/", "pages/"])
         {
             if (evidence.HasOpened)
             {
@@ -156,7 +156,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         ulong at = (await archive.BasesAsync(cancellation).ConfigureAwait(false)).FindLast(b => b.Groups.Contains(0)).At;
         var manifest = at == 0 ? null : await evidence.TryAsync(() => archive.ReadBaseAsync(at, 0, cancellation)).ConfigureAwait(false);
         if (manifest is not { Rows: [var first, ..] }
-            || await archive.FindAsync(VolumeArchive.PartFolder(0) + first, cancellation).ConfigureAwait(false) is not { } found
+            || await archive.FindAsync(VolumeArchive.PartName(0, first), cancellation).ConfigureAwait(false) is not { } found
             || await evidence.ReadAsync(found, cancellation).ConfigureAwait(false) is not { } rows)
         {
             return;

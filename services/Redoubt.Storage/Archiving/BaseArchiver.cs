@@ -2,7 +2,9 @@ using System.Numerics;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Processes;
+using Redoubt.Storage.Confirmation;
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
@@ -16,7 +18,7 @@ namespace Redoubt.Storage.Archiving;
 /// <remarks>Objects are named by their contents, and where one ends is said by the keys in it, so that what has not changed since the last base is not stored again (<see cref="BaseWriter"/>).</remarks>
 internal sealed class BaseArchiver(
     SegmentContext context, SegmentLedger ledger, BaseSource source, SnapshotMaker snapshots, LogArchiver log, VolumeArchive archive,
-    ArchiveOptions options)
+    ArchiveOptions options, PeerSet peers)
 {
     /// <summary>What the pins of bases say that they are needed by.</summary>
     public const string NeededBy = SnapshotPin.NeededByArchive;
@@ -31,7 +33,8 @@ internal sealed class BaseArchiver(
     private const string RepairPin = "archive-repair-";
     private static readonly TimeSpan WhileIdle = TimeSpan.FromSeconds(30);
     private readonly ArchiveAuditor _auditor = new(context, ledger, log, archive, options);
-    private readonly HashSet<string> _stored = [];
+    private readonly ArchiveTrimmer _trimmer = new(context, archive, options);
+    private readonly BaseObjects _objects = new(archive, context.Group, context.Wait) { SectionParts = options.SectionParts };
     private readonly Repeated _repeated = new();
     private BaseManifest? _newest;
     private bool _isKnown;
@@ -42,9 +45,7 @@ internal sealed class BaseArchiver(
     private int _turnsWithoutCheckpoint;
     private ulong _firstBase;
     private int? _costlyNice;
-    private PartUploads? _uploads;
-    private long _written;
-    private long _trimmed;
+    private CancellationToken _turn;
 
     /// <summary>LSN of the newest base; 0: none is known.</summary>
     public ulong Newest => Volatile.Read(ref _newest)?.At ?? 0;
@@ -56,6 +57,18 @@ internal sealed class BaseArchiver(
     public long PagesRead { get; private set; }
 
     private BaseSchedule Schedule => field ??= new BaseSchedule(options.BaseBytes, ReadBytes);
+
+    private BasePublisher Publisher =>
+        field ??= new BasePublisher(context, new BaseConfirmer(context, ledger, peers, new LocalHolder(source)), _objects, log, options);
+
+    private ArchiveHealth Health =>
+        new(_auditor.Health.Window, Publisher.Dispute ?? _auditor.Health.Problem) { IsConfirmed = _newest is { IsSplit: true } ? _newest.IsConfirmed : null };
+
+    /// <summary>Only another base backup, which may have the same LSN, can make up for an unconfirmed or a disputed one.</summary>
+    private bool WantsConfirmation =>
+        (_newest is { IsSplit: true, IsConfirmed: false } || Publisher.Dispute is not null) && Publisher.MayRetry;
+
+    private bool CanWrite => context.Space.Room.State < DiskState.Tight && (Publisher.Dispute is null || Publisher.MayRetry);
 
     /// <summary>The pause before the next turn.</summary>
     public (TimeSpan Usual, TimeSpan WhileIdle) Pause =>
@@ -74,9 +87,9 @@ internal sealed class BaseArchiver(
     {
         try
         {
-            Turn(cancellation);
+            Turn(_turn = cancellation);
             _failures = 0;
-            log.Report(_term, _auditor.Health);
+            log.Report(_term, Health);
             return true;
         }
         catch (Exception e)
@@ -94,9 +107,11 @@ internal sealed class BaseArchiver(
             if (++_failures >= FailuresTolerated)
             {
                 bool isCurrent = _isKnown && _term == log.Term;
-                log.Report(log.Term, new ArchiveHealth(isCurrent ? _auditor.Health.Window : null, $"base backups fail: {e.Message}"));
+                log.Report(log.Term, Health with { Window = isCurrent ? Health.Window : null, Problem = $"base backups fail: {e.Message}" });
             }
 
+            // An audit finds what is lost, and what another writer has stored.
+            _isKnown &= e is not ArchiveException;
             return false;
         }
     }
@@ -129,8 +144,8 @@ internal sealed class BaseArchiver(
             _hasMissed = Wait(archive.BasesAsync(cancellation)).Count > 0;
         }
 
-        bool isRepair = isAudited && !isUnderWay && Newest > 0 && _auditor.NeedsBase && context.Space.Room.State < DiskState.Tight;
-        if (pins.Length == 0 && (isRepair || IsDue()))
+        bool isRepair = !isUnderWay && Newest > 0 && ((isAudited && _auditor.NeedsBase) || WantsConfirmation);
+        if (pins.Length == 0 && CanWrite && (isRepair || IsDue()) && !AwaitsUpgrade(cancellation))
         {
             Wait(snapshots.CreateAsync($"{(isRepair ? OwnRepairPin : "archive-")}{Guid.NewGuid().ToString("N")[..12]}", "", NeededBy, cancellation));
         }
@@ -138,9 +153,9 @@ internal sealed class BaseArchiver(
         foreach (var pin in pins)
         {
             // Behind a base before the log that the archive has of a group there would be a hole.
-            bool isEarly = pin.At > Newest && pin.GroupEnd < log.BrokenAt, isOfNoUse = isEarly || !pin.IsHeld || context.Space.Room.State >= DiskState.Tight;
+            bool isEarly = pin.At > Newest && pin.GroupEnd < log.BrokenAt, isOfNoUse = isEarly || !pin.IsHeld || !CanWrite;
             _hasMissed |= isEarly;
-            if (!isOfNoUse && (pin.At > Newest || (pin.At == Newest && (_isNewestDamaged || _newest is { ChainFrom: null }))))
+            if (!isOfNoUse && (pin.At > Newest || (pin.At == Newest && (_isNewestDamaged || WantsConfirmation || _newest is { ChainFrom: null }))))
             {
                 if (ledger.Archive.Archived < pin.GroupEnd)
                 {
@@ -159,7 +174,7 @@ internal sealed class BaseArchiver(
             }
         }
 
-        if (options.Retention > TimeSpan.Zero && (_trimmed == 0 || context.Time.GetElapsedTime(_trimmed) > TrimEvery(options.Retention)))
+        if (_trimmer.IsDue)
         {
             Trim(cancellation);
         }
@@ -168,20 +183,21 @@ internal sealed class BaseArchiver(
     private string OwnRepairPin => FormattableString.Invariant($"{RepairPin}{context.Group}-");
 
     /// <summary>What the next base backup may take packs from by their LSNs; null: it reads every page.</summary>
-    private BaseManifest? Predecessor => _newest is { ChainFrom: not null } newest && log.BrokenAt <= newest.GroupEnd ? newest : null;
+    private BaseManifest? Predecessor =>
+        _newest is { IsSplit: true, ChainFrom: not null } newest && log.BrokenAt <= newest.GroupEnd && !Publisher.MustReadAll ? newest : null;
+
+    /// <summary>A copy of an older release cannot take over an archive in format 4, so the first such base waits unless a restore needs it.</summary>
+    private bool AwaitsUpgrade(CancellationToken cancellation) => _newest is { IsSplit: false } && !_isNewestDamaged && log.BrokenAt == 0
+        && Wait(peers.StatesAsync(context.Group, cancellation)).Exists(other => other.State.ArchiveFormat < ObjectSeal.SplitFormat);
 
     private SnapshotPin[] Pins() => [.. ledger.Pins.All.Where(p => p.IsInForce() && p.NeededBy == NeededBy).OrderBy(p => p.At)];
 
     /// <summary>A store that refuses deletes takes nothing from what can be restored: that is logged, and tried again at the next trim.</summary>
     private void Trim(CancellationToken cancellation)
     {
-        var now = context.Time.GetUtcNow();
-        _trimmed = context.Time.GetTimestamp();
         try
         {
-            Wait(log.RequireClaimAsync(cancellation));
-            var retention = new ArchiveRetention(archive) { Grace = options.RetirementGrace, Time = context.Time };
-            var (count, from) = Wait(retention.TrimAsync(context.Group, now - options.Retention, now - options.UnfinishedAge, cancellation));
+            var (count, from) = Wait(_trimmer.TrimAsync(log, cancellation));
             _isKnown &= count == 0 && !(_auditor.Health.Window?.From < from.Value);
             if (count > 0)
             {
@@ -195,16 +211,8 @@ internal sealed class BaseArchiver(
         }
     }
 
-    /// <summary>Often enough that not much more is kept than has to be.</summary>
-    private static TimeSpan TrimEvery(TimeSpan retention) => retention / 24;
-
     private bool IsDue()
     {
-        if (context.Space.Room.State >= DiskState.Tight)
-        {
-            return false;
-        }
-
         // The first base is group 0's to begin; another one may find that its log begins behind it.
         if (Newest == 0 || log.BrokenAt > 0)
         {
@@ -232,20 +240,20 @@ internal sealed class BaseArchiver(
 
     /// <summary>The other groups are taken to be like this one. Every base reads all rows, of which the last object may be tiny.</summary>
     private long ReadBytes() =>
-        (new BasePlan(_newest, Predecessor is null ? null : source.Marks(), _stored.Contains).PagesRead
+        ((Predecessor is { } before ? new BasePlan(before, source.Marks(), _objects, _turn).PagesRead : _newest?.Pages ?? 0)
             * PageRedo.PageSize * context.Options.Shape.Groups)
-        + (((_newest?.Rows.Count ?? 1) - 1L) * BaseWriter.RowsBytes);
+        + (Math.Max(0, (_newest?.Rows.Count + _newest?.FreeSpace.Count ?? 0) - 2L) * RowsWriter.UsualBytes);
 
     /// <summary>What is in the archive already, and from where on the log has no gap.</summary>
     private void Audit(CancellationToken cancellation)
     {
         int term = log.Term;
-        var (newest, parts, gapEnd) = Wait(_auditor.RunAsync(cancellation));
+        var (newest, stored, lost, gapEnd) = Wait(_auditor.RunAsync(cancellation));
 
         // What was stored for a base that has not come to be yet stays known, as far as it is still there.
-        _stored.UnionWith(newest?.Objects ?? []);
-        _stored.IntersectWith(parts);
-        _isNewestDamaged = newest?.Objects.All(parts.Contains) == false;
+        _objects.Uploaded.RemoveWhere(id => !stored.Contains(id));
+        _objects.Lost.UnionWith(lost);
+        _isNewestDamaged = lost.Count > 0;
         Volatile.Write(ref _newest, newest);
         if (newest is not null)
         {
@@ -255,21 +263,14 @@ internal sealed class BaseArchiver(
         // Also while there is no base: a process before this one may have begun the archive behind a pin that is still there.
         log.BeginsAt(gapEnd);
         (_term, _isKnown) = (term, true);
-        log.Report(term, _auditor.Health);
+        log.Report(term, Health);
     }
 
     private void Write(SnapshotPin pin, CancellationToken cancellation)
     {
-        _written = 0;
-        _uploads = new PartUploads(Wait, (id, bytes) =>
-        {
-            _written += bytes;
-            _stored.Add(id);
-        });
         var facts = Facts();
         var before = Predecessor;
-        var writer = new BaseWriter(
-            source, before, _stored.Contains, (contents, isPacked) => Store(contents, isPacked, cancellation), keys => archive.IdOf(keys));
+        var writer = new BaseWriter(source, _newest is { IsSplit: true } ? _newest : null, _objects) { ReadsAll = before is null };
         var manifest = WriteObjects(
             writer,
             Schedule.IsCheap(facts) ? null : _costlyNice,
@@ -286,31 +287,21 @@ internal sealed class BaseArchiver(
                 PgVersion = (int)context.Options.PgVersion,
                 Copies = context.Options.Shape.Copies,
                 Groups = context.Options.Shape.Groups,
-                ChainFrom = before?.ChainFrom ?? pin.At,
                 Pages = 0,
                 Rows = [],
                 Parts = [],
             },
             cancellation);
-        _uploads.Finish();
-
-        // A base names packs that were stored long ago. The next turn stores the pages of those that are gone.
-        var parts = Wait(new ArchiveAudit(archive).PartsAsync(context.Group, cancellation));
-        if (manifest.Objects.Distinct().Count(id => !parts.Contains(id)) is > 0 and int lost)
-        {
-            _isKnown = false;
-            throw new ArchiveException($"{lost} object(s) of the base backup at {new Lsn(pin.At)} are lost or in a cold tier, and are written again");
-        }
-
-        Wait(log.RequireClaimAsync(cancellation));
-        Wait(archive.PutBaseAsync(manifest, cancellation));
-        log.Stored(_written);
+        log.Stored(_objects.Bytes);
+        ulong? since = before is { IsConfirmed: true } ? before.At : null;
+        var written = new WrittenBase(manifest, pin.Id, since, writer.Ranges, _objects.Made, _objects.Uploaded, writer.RowsDigest);
+        manifest = Wait(Publisher.PublishAsync(written, _newest, cancellation));
         PagesRead = writer.PagesRead;
         Take(manifest);
         Schedule.Written(facts.Rows);
         log.HasBase(pin.GroupEnd);
         _hasMissed = false;
-        context.Logger.BaseArchived(context.Group, new Lsn(pin.At), manifest.Pages, _written, PagesRead);
+        context.Logger.BaseArchived(context.Group, new Lsn(pin.At), manifest.Pages, _objects.Bytes, PagesRead);
     }
 
     /// <summary>With a nice value it uses a thread that ends afterwards: no thread may raise its priority again.</summary>
@@ -327,21 +318,9 @@ internal sealed class BaseArchiver(
         }
     }
 
-    private string Store(ReadOnlyMemory<byte> contents, bool isPacked, CancellationToken cancellation)
-    {
-        string id = archive.IdOf(contents.Span);
-        if (!_stored.Contains(id))
-        {
-            _uploads!.Add(id, contents.Length, archive.PutPartAsync(context.Group, id, contents, isPacked, cancellation));
-        }
-
-        return id;
-    }
-
     private void Take(BaseManifest manifest)
     {
-        _stored.Clear();
-        _stored.UnionWith(manifest.Objects);
+        _objects.End();
         _isNewestDamaged = false;
         Volatile.Write(ref _newest, manifest);
     }

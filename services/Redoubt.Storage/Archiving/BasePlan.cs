@@ -1,4 +1,5 @@
 using Redoubt.Archive;
+using Redoubt.Archive.Bases;
 using Redoubt.Storage.Pages;
 using Redoubt.Wal;
 
@@ -8,7 +9,8 @@ namespace Redoubt.Storage.Archiving;
 /// <remarks>
 /// A pack answers for all keys from its first one to the next pack's, so a new page always falls into some pack's range. A pack and the
 /// change sets up to one of them give its pages as of that set's LSN. So the newest sets can be left out and merged into the next one,
-/// if every pack is read that has changed since the last set that stays.
+/// if every pack is read that has changed since the last set that stays. A section of the manifest stands for its packs, and is
+/// loaded only if one of them may have to be read.
 /// </remarks>
 internal sealed class BasePlan
 {
@@ -17,29 +19,34 @@ internal sealed class BasePlan
 
     /// <summary>A base backup reads up to so many times the packs that it must, to merge more change sets.</summary>
     private const int MergeFactor = 2;
-    private readonly IReadOnlyList<PagePart> _parts = [];
-    private readonly KeyRange[] _ranges = [];
+    private readonly ChangeMarks? _marks;
+    private readonly HashSet<string> _lost;
+
+    /// <summary>The sections that are not loaded, by id. <see cref="_parts"/> has one entry for each.</summary>
+    private readonly Dictionary<string, PartSection> _closed = [];
+    private PagePart[] _parts = [];
+    private KeyRange[] _ranges = [];
 
     /// <summary>For each pack an LSN after which its range has not changed; the highest one for a pack that is lost.</summary>
-    private readonly ulong[] _changedAt = [];
+    private ulong[] _changedAt = [];
 
     /// <param name="before">The previous base backup; null: there is none.</param>
     /// <param name="marks">Of the WAL up to the next one; null: anything may have changed.</param>
-    /// <param name="isStored">Whether the archive still has an object.</param>
-    public BasePlan(BaseManifest? before, ChangeMarks? marks, Func<string, bool> isStored)
+    /// <param name="objects">Loads sections, and knows what is lost.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public BasePlan(BaseManifest? before, ChangeMarks? marks, BaseObjects objects, CancellationToken cancellation)
     {
-        if (before is null || RangesOf(before.Parts) is not { } ranges)
+        (_marks, _lost) = (marks, objects.Lost);
+        if (before is null)
         {
             return;
         }
 
-        (_parts, _ranges) = (before.Parts, ranges);
-        ulong[]? marked = marks?.LastChanges(ranges);
-        _changedAt = [.. _parts.Select((part, i) => marked is not null && isStored(part.Id) ? marked[i] : ulong.MaxValue)];
-        Stored = _parts.Where(part => isStored(part.Id)).ToDictionary(part => part.First);
-
-        var sets = before.Changes;
-        int kept = sets.Take(MostKept).TakeWhile(set => set.Parts.All(part => isStored(part.Id))).Count();
+        var (packs, sets) = (PartList.Of(before.Parts), before.Changes);
+        _closed = packs.Sections.Where(section => !_lost.Contains(section.Id)).ToDictionary(section => section.Id);
+        Take([.. packs.Inline, .. packs.Sections.Select(s => new PagePart(s.First, s.Id, s.Pages, s.Oldest))]);
+        int kept = sets.Take(MostKept).TakeWhile(set => IsWhole(PartList.Of(set.Parts))).Count();
+        Open((i, section) => IsChangedAfter(i, EndOf(kept)) || HasLoss(packs, section));
         if (kept < sets.Count || kept == MostKept)
         {
             long allowed = MergeFactor * PagesChangedAfter(EndOf(kept));
@@ -47,12 +54,25 @@ internal sealed class BasePlan
         }
 
         (Kept, KeptUpTo) = ([.. sets.Take(kept)], EndOf(kept));
+        Open((i, _) => IsChangedAfter(i, KeptUpTo));
+        Stored = _parts.Where(part => !_lost.Contains(part.Id) && !_closed.ContainsKey(part.Id)).ToDictionary(part => part.First);
+
+        bool IsWhole(PartList list) => !list.Inline.Any(part => _lost.Contains(part.Id)) && !list.Sections.Any(s => HasLoss(list, s));
+
+        bool HasLoss(PartList list, PartSection section) => _lost.Count > 0
+            && (_lost.Contains(section.Id) || objects.Load(list, section, cancellation).Any(part => _lost.Contains(part.Id)));
+
+        void Open(Func<int, PartSection, bool> opens) => Take([.. _parts.SelectMany((part, i) =>
+            _closed.TryGetValue(part.Id, out var section) && opens(i, section) ? objects.Load(packs, section, cancellation) : [part])]);
 
         ulong EndOf(int count) => count == sets.Count ? before.At : count == 0 ? 0 : sets[count - 1].At;
     }
 
-    /// <summary>The packs that the archive still has, by their first keys.</summary>
+    /// <summary>The loaded packs that the archive still has, by their first keys.</summary>
     public Dictionary<string, PagePart> Stored { get; } = [];
+
+    /// <summary>Of the loaded packs, lost ones too.</summary>
+    public IEnumerable<string> Ids => _parts.Select(part => part.Id);
 
     /// <summary>The change sets that stay.</summary>
     public IReadOnlyList<PageChanges> Kept { get; } = [];
@@ -63,11 +83,14 @@ internal sealed class BasePlan
     /// <summary>Pages of the previous base backup that are read again.</summary>
     public long PagesRead => PagesChangedAfter(KeptUpTo);
 
+    /// <summary>The section that a step takes over; null: it takes over one pack.</summary>
+    public PartSection? SectionOf(PagePart reused) => _closed.GetValueOrDefault(reused.Id);
+
     /// <summary>All keys in order: ranges with the pack that stays for them, and ranges without one, which are read.</summary>
     public IEnumerable<(KeyRange Range, PagePart? Reused)> Steps()
     {
         var rest = KeyRange.All;
-        for (int i = 0; i < _parts.Count; i++)
+        for (int i = 0; i < _parts.Length; i++)
         {
             if (!IsChangedAfter(i, KeptUpTo))
             {
@@ -88,11 +111,11 @@ internal sealed class BasePlan
     }
 
     /// <returns>Null: the manifest's keys are malformed or out of order, and nothing of it is used.</returns>
-    private static KeyRange[]? RangesOf(IReadOnlyList<PagePart> parts)
+    private static KeyRange[]? RangesOf(PagePart[] parts)
     {
-        var (ranges, end) = (new KeyRange[parts.Count], KeyRange.All.End);
+        var (ranges, end) = (new KeyRange[parts.Length], KeyRange.All.End);
         Span<byte> bytes = stackalloc byte[PageKey.EncodedLength];
-        for (int i = parts.Count - 1; i >= 0; i--)
+        for (int i = parts.Length - 1; i >= 0; i--)
         {
             if (Convert.FromHexString(parts[i].First, bytes, out _, out int length) != System.Buffers.OperationStatus.Done
                 || length != bytes.Length || PageKey.Read(bytes).CompareTo(end) >= 0)
@@ -105,6 +128,16 @@ internal sealed class BasePlan
         }
 
         return ranges;
+    }
+
+    private void Take(PagePart[] parts)
+    {
+        // The applier marks on meanwhile. What it adds is after the pin, and must not turn a closed section into a range to read.
+        var known = _parts.Zip(_changedAt).Where(pair => _closed.ContainsKey(pair.First.Id)).ToDictionary();
+        (_parts, _ranges) = RangesOf(parts) is { } ranges ? (parts, ranges) : ([], []);
+        ulong[]? marked = _marks?.LastChanges(_ranges);
+        _changedAt =
+            [.. _parts.Select((p, i) => marked is null || _lost.Contains(p.Id) ? ulong.MaxValue : known.GetValueOrDefault(p, marked[i]))];
     }
 
     private bool IsChangedAfter(int part, ulong lsn) => _changedAt[part] > Math.Max(_parts[part].At, lsn);

@@ -1,5 +1,7 @@
 using Redoubt.Archive;
+using Redoubt.Archive.Bases;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Confirmation;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
@@ -12,22 +14,24 @@ namespace Redoubt.Storage.Archiving;
 /// Only the key ranges that <see cref="BasePlan"/> names are read.
 /// </summary>
 /// <param name="source">What is there.</param>
-/// <param name="before">The base before; null: none.</param>
-/// <param name="isStored">Whether an object of the base before is still there: the pages of one that is lost are stored again.</param>
-/// <param name="store">Stores an object, if it is not there yet, and says its id. True: it is packed already.</param>
-/// <param name="idOf">Makes an id.</param>
-internal sealed class BaseWriter(
-    BaseSource source, BaseManifest? before, Func<string, bool> isStored, Func<ReadOnlyMemory<byte>, bool, string> store,
-    Func<byte[], string> idOf)
+/// <param name="parent">The base before, in format 4, whose objects are shared; null: none.</param>
+/// <param name="objects">Stores them.</param>
+internal sealed class BaseWriter(BaseSource source, BaseManifest? parent, BaseObjects objects)
 {
-    /// <summary>Of an object with rows.</summary>
-    public const int RowsBytes = 4 << 20;
-
     private readonly Pages _range = new();
     private readonly List<ulong> _changedAt = [];
     private readonly Pages _changed = new();
-    private readonly List<PagePart> _parts = [];
-    private readonly List<PagePart> _changes = [];
+    private readonly PartListWriter _parts = objects.NewList();
+    private readonly PartListWriter _changes = objects.NewList();
+
+    /// <summary>Every page is read, and the parent's packs are shared only by their hashes.</summary>
+    public bool ReadsAll { get; init; }
+
+    /// <summary>The key ranges that were read.</summary>
+    public List<KeyRange> Ranges { get; } = [];
+
+    /// <summary>Sum of <see cref="Digests.OfRow"/>.</summary>
+    public ulong RowsDigest { get; private set; }
 
     /// <summary>Relation pages that were read.</summary>
     public long PagesRead { get; private set; }
@@ -38,16 +42,25 @@ internal sealed class BaseWriter(
     /// <param name="cancellation">Ends it.</param>
     public BaseManifest Write(SnapshotPin pin, BaseManifest manifest, CancellationToken cancellation)
     {
+        var before = !ReadsAll && parent?.At <= pin.At ? parent : null;
+        objects.Begin(pin.At, cancellation);
+        objects.Share(parent?.Listed() ?? []);
+
         // The rows wait for the applier, and so for its marks. A first base needs none, and its rows come last: a restored volume gets
         // its free space after its pages.
-        var rows = before is null ? null : WriteRows(pin, manifest.PgVersion, cancellation);
+        manifest = before is null ? manifest : WriteRows(pin, manifest, cancellation);
         var marks = source.Marks();
-        var plan = new BasePlan(before?.At <= pin.At ? before : null, marks.Through >= pin.GroupEnd ? marks : null, isStored);
+        var plan = new BasePlan(before, marks.Through >= pin.GroupEnd ? marks : null, objects, cancellation);
+        objects.Share((before is null ? new BasePlan(parent, null, objects, cancellation) : plan).Ids);
         foreach (var (range, reused) in plan.Steps())
         {
             if (reused is null)
             {
                 WritePages(pin, plan, range, cancellation);
+            }
+            else if (plan.SectionOf(reused) is { } section)
+            {
+                _parts.Add(section);
             }
             else
             {
@@ -56,20 +69,24 @@ internal sealed class BaseWriter(
         }
 
         EndChanges(pin.At);
-        ulong oldest = _parts.Select(p => p.At).DefaultIfEmpty(ulong.MaxValue).Min();
-        var earlier = plan.Kept.Where(c => c.At > oldest);
+        var (parts, changes) = (_parts.Finish(objects.Archive, manifest.Group), _changes.Finish(objects.Archive, manifest.Group));
+        var earlier = plan.Kept.Where(c => c.At > parts.Oldest);
+        manifest = before is null ? WriteRows(pin, manifest, cancellation) : manifest;
+        objects.Finish();
         return manifest with
         {
-            Rows = rows ?? WriteRows(pin, manifest.PgVersion, cancellation),
-            Parts = _parts,
-            Changes = _changes.Count == 0 ? [.. earlier] : [.. earlier, new PageChanges(pin.At, _changes)],
-            Pages = _parts.Sum(p => (long)p.Pages),
+            IsSplit = true,
+            ChainFrom = before?.ChainFrom ?? pin.At,
+            Parts = parts,
+            Changes = changes.Count == 0 ? [.. earlier] : [.. earlier, new PageChanges(pin.At, changes)],
+            Pages = parts.Pages,
         };
     }
 
     private void WritePages(SnapshotPin pin, BasePlan plan, KeyRange range, CancellationToken cancellation)
     {
         PageKey? last = null;
+        Ranges.Add(range);
         foreach (var chunk in source.Pages.ReadAsync(pin, range, cancellation).ToBlockingEnumerable(cancellation))
         {
             for (int i = 0; i < chunk.Keys.Length / PageKey.EncodedLength; i++, PagesRead++)
@@ -91,10 +108,9 @@ internal sealed class BaseWriter(
         EndRange(pin.At, plan);
     }
 
-    private List<string> WriteRows(SnapshotPin pin, int version, CancellationToken cancellation)
+    private BaseManifest WriteRows(SnapshotPin pin, BaseManifest manifest, CancellationToken cancellation)
     {
-        var rows = new List<string>();
-        var pending = new MemoryStream();
+        var (rows, freeSpace, version) = (new RowsWriter(objects, pin.At), new RowsWriter(objects, pin.At), manifest.PgVersion);
         foreach (var chunk in source.Rows.BaseAsync(new GetBaseRequest { Pin = pin.Id }, cancellation).ToBlockingEnumerable(cancellation))
         {
             if (chunk.PgVersion != 0 && chunk.PgVersion != version)
@@ -102,15 +118,14 @@ internal sealed class BaseWriter(
                 throw new ArchiveException($"the volume is not upgraded to PostgreSQL {version} at {new Lsn(pin.At)}");
             }
 
-            pending.Write(chunk.Rows.Span);
-            if (pending.Length >= RowsBytes || chunk.Last)
+            StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
             {
-                rows.Add(store(pending.ToArray(), false));
-                pending.SetLength(0);
-            }
+                (key[0] == StoreKeys.FreeSpace ? freeSpace : rows).Add(key, value);
+                RowsDigest += Digests.OfRow(key, value);
+            });
         }
 
-        return rows;
+        return manifest with { Rows = rows.Finish(atLeastOne: true), FreeSpace = freeSpace.Finish(atLeastOne: false) };
     }
 
     /// <summary>Pages that follow each other are there: the same ones as in the base before, or others.</summary>
@@ -121,7 +136,7 @@ internal sealed class BaseWriter(
             return;
         }
 
-        string keys = idOf(_range.Keys.ToArray());
+        string keys = objects.Archive.IdOf(_range.Keys);
         if (plan.Stored.GetValueOrDefault(_range.First) is { } old && old.Keys == keys
             && _changedAt.Count(lsn => lsn > old.At) is var changed && changed <= _range.Count / 2)
         {
@@ -143,7 +158,7 @@ internal sealed class BaseWriter(
         }
         else
         {
-            _parts.Add(new PagePart(_range.First, store(_range.Encode(), true), _range.Count, at, keys));
+            _parts.Add(new PagePart(_range.First, objects.Store(_range.Encode(), true), _range.Count, at, keys));
         }
 
         _range.Clear();
@@ -154,7 +169,7 @@ internal sealed class BaseWriter(
     {
         if (_changed.Count > 0)
         {
-            _changes.Add(new PagePart(_changed.First, store(_changed.Encode(), true), _changed.Count, at));
+            _changes.Add(new PagePart(_changed.First, objects.Store(_changed.Encode(), true), _changed.Count, at));
             _changed.Clear();
         }
     }

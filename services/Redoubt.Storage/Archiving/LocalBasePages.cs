@@ -20,6 +20,9 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
     public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) =>
         ReadAsync(pin.Id, range, Partitions.All, only: null, waitsForBase: true, cancellation);
 
+    public IAsyncEnumerable<BasePages> ReadOwnAsync(string pin, KeyRange range, Partitions partitions, CancellationToken cancellation) =>
+        ReadAsync(pin, range, partitions, only: null, waitsForBase: true, cancellation);
+
     /// <summary>The pages of some partitions that also meet a condition.</summary>
     /// <remarks>A root's base backup follows the copying of a remote base, which saves a second download. Others read through.</remarks>
     /// <exception cref="SegmentNotReadyException">The store lacks a partition, is behind the pin, or its source is away.</exception>

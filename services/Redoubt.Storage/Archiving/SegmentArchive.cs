@@ -19,7 +19,10 @@ internal sealed class SegmentArchive
     {
         Volume = archive;
         _log = new LogArchiver(context, ledger, peers, archive, options);
-        _bases = new BaseArchiver(context, ledger, source, snapshots, _log, archive, options) { LogObjects = () => Estimate?.Objects ?? 0 };
+        _bases = new BaseArchiver(context, ledger, source, snapshots, _log, archive, options, peers)
+        {
+            LogObjects = () => Estimate?.Objects ?? 0,
+        };
         _backlog = new LogBacklog(context, () => State, archive, options);
         _notes = context.Group == 0 && options.Identity is { } identity ? new ArchiveNotes(context, ledger, peers, archive, identity, _log) : null;
     }

@@ -87,6 +87,8 @@ internal static class CallRules
         LocateLsnRequest r => r.Segment?.Volume,
         PutPinRequest r => r.Segment?.Volume,
         SyncPinsRequest r => r.Segment?.Volume,
+        DescribePinRequest r => r.Segment?.Volume,
+        DigestPagesRequest r => r.Segment?.Volume,
         GetBaseRequest r => r.Segment?.Volume,
         GetPinnedPagesRequest r => r.Segment?.Volume,
         FetchPinnedPagesRequest r => r.Segment?.Volume,

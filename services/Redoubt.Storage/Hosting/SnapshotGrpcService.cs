@@ -36,6 +36,12 @@ internal sealed class SnapshotGrpcService : SnapshotService.SnapshotServiceBase
     public override Task<SyncPinsReply> SyncPins(SyncPinsRequest request, ServerCallContext context) =>
         Task.FromResult(context.Segment(request.Segment).SyncPins(request));
 
+    public override Task<PinDescription> DescribePin(DescribePinRequest request, ServerCallContext context) =>
+        context.Segment(request.Segment).Holder.DescribeAsync(request, context.CancellationToken);
+
+    public override Task<PageDigests> DigestPages(DigestPagesRequest request, ServerCallContext context) =>
+        context.Segment(request.Segment).Holder.DigestAsync(request, context.CancellationToken);
+
     public override Task GetBase(GetBaseRequest request, IServerStreamWriter<BaseChunk> stream, ServerCallContext context) =>
         context.SendAsync(stream, context.Segment(request.Segment).BaseAsync(request, context.CancellationToken));
 

@@ -19,11 +19,11 @@ internal sealed class ArchiveSource : RestoreSource
     private readonly ConcurrentDictionary<int, ArchivedPages> _groups = [];
 
     /// <exception cref="ConfigurationException">The URL or the key file cannot be used.</exception>
-    public ArchiveSource(string volume, ArchivePoint point, DrillState drills)
+    public ArchiveSource(string volume, ArchivePoint point, DrillState drills, Action<string>? warn = null)
     {
         _point = point;
         (_archive, _store) = new ArchiveOptions(point.Url, point.KeyFile).Open(volume, drills);
-        _lease = new ArchiveLease(_archive, TimeProvider.System);
+        _lease = new ArchiveLease(_archive, TimeProvider.System) { Warn = warn };
         Name = $"{new Lsn(point.At)} of volume {volume} in {point.Url}";
     }
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Redoubt.Archive;
+using Redoubt.Archive.Bases;
 using Redoubt.Control.Restores;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Pages;
@@ -14,6 +15,7 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
 {
     /// <summary>Packs that are read ahead, so that the store, the checking and the disk work at the same time.</summary>
     private const int Ahead = 7;
+    private static readonly ReadAhead RowsAhead = new(16, long.MaxValue);
     private readonly Downloads<PagePack> _packs = new(3 * PackScans.MostAhead, time);
     private readonly Downloads<PagePack> _changes = new(time: time);
     private readonly PackScans _scans = new();
@@ -34,12 +36,18 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
             Groups = (uint)manifest.Groups,
             Pages = (ulong)manifest.Pages,
         };
-        for (int i = 0; i < manifest.Rows.Count; i++)
+        await foreach (var rows in RowsAsync(manifest, manifest.Rows, chunk, cancellation).ConfigureAwait(false))
         {
-            var rows = await archive.ReadPartAsync(group, manifest.Rows[i], cancellation).ConfigureAwait(false);
-            (chunk.Rows, chunk.Crc32C, chunk.Last) = (UnsafeByteOperations.UnsafeWrap(rows), Crc32C.Compute(rows.Span), i == manifest.Rows.Count - 1);
-            yield return chunk;
-            chunk = new BaseChunk();
+            yield return rows;
+        }
+    }
+
+    public async IAsyncEnumerable<BaseChunk> FreeSpaceAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var manifest = await ManifestAsync(cancellation).ConfigureAwait(false);
+        await foreach (var rows in RowsAsync(manifest, manifest.FreeSpace, new BaseChunk(), cancellation).ConfigureAwait(false))
+        {
+            yield return rows;
         }
     }
 
@@ -47,14 +55,16 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
     {
         var pages = new ReadOnlyMemory<byte>[keys.Length / PageKey.EncodedLength];
         var manifest = await ManifestAsync(cancellation).ConfigureAwait(false);
-        var byPart = Enumerable.Range(0, pages.Length).GroupBy(i => IndexOf(manifest.Parts, KeyAt(i))).Where(wanted => wanted.Key >= 0);
+        int[] parts = await Task.WhenAll(Enumerable.Range(0, pages.Length).Select(i => IndexOfAsync(manifest, KeyAt(i), cancellation)))
+            .ConfigureAwait(false);
+        var byPart = Enumerable.Range(0, pages.Length).GroupBy(i => parts[i]).Where(wanted => wanted.Key >= 0);
         await Task.WhenAll(byPart.Select(wanted => TakeAsync(wanted.Key, wanted))).ConfigureAwait(false);
         return pages;
 
         ReadOnlySpan<byte> KeyAt(int i) => keys.Span.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
 
         Task<PagePack> PackAsync(int part, CancellationToken leave) =>
-            _packs.GetAsync(manifest.Parts[part].Id, () => ReadAsync(manifest, part, CancellationToken.None), leave);
+            _packs.GetAsync(FormattableString.Invariant($"{part}"), () => ReadAsync(manifest, part, CancellationToken.None), leave);
 
         async Task TakeAsync(int part, IEnumerable<int> wanted)
         {
@@ -77,7 +87,7 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
     public async IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var manifest = await ManifestAsync(cancellation).ConfigureAwait(false);
-        int next = after.Length == 0 ? 0 : Math.Max(0, IndexOf(manifest.Parts, after.Span));
+        int next = after.Length == 0 ? 0 : Math.Max(0, await IndexOfAsync(manifest, after.Span, cancellation).ConfigureAwait(false));
         var coming = new Queue<Task<PagePack>>();
         var spare = new Stack<byte[]>();
         for (int done = next; done < manifest.Parts.Count; done++)
@@ -134,29 +144,35 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
     }
 
     /// <summary>The part in which a key is, if it is in any; -1: it is before all of them.</summary>
-    private static int IndexOf(IReadOnlyList<PagePart> parts, ReadOnlySpan<byte> key) => IndexOf(parts, Convert.ToHexStringLower(key));
+    private static Task<int> IndexOfAsync(BaseManifest manifest, ReadOnlySpan<byte> key, CancellationToken cancellation) =>
+        PartList.Of(manifest.Parts).IndexOfAsync(Convert.ToHexStringLower(key), cancellation).AsTask();
 
-    private static int IndexOf(IReadOnlyList<PagePart> parts, string wanted)
+    private async IAsyncEnumerable<BaseChunk> RowsAsync(
+        BaseManifest manifest, IReadOnlyList<string> ids, BaseChunk chunk, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        int low = 0, high = parts.Count;
-        while (low < high)
+        var reads = RowsAhead.ReadAsync(
+            AsyncEnumerable.Range(0, ids.Count), _ => 0, (i, token) => archive.ReadPartAsync(group, ids[i], token), cancellation);
+        await foreach (var (i, read) in reads.ConfigureAwait(false))
         {
-            int middle = (low + high) / 2;
-            (low, high) = string.CompareOrdinal(parts[middle].First, wanted) <= 0 ? (middle + 1, high) : (low, middle);
+            var rows = await read.ConfigureAwait(false);
+            rows = manifest.IsSplit ? ArchivedRows.Decode(rows.Span, manifest.At) : rows;
+            (chunk.Rows, chunk.Crc32C, chunk.Last) = (UnsafeByteOperations.UnsafeWrap(rows), Crc32C.Compute(rows.Span), i == ids.Count - 1);
+            yield return chunk;
+            chunk = new BaseChunk();
         }
-
-        return low - 1;
     }
 
     /// <summary>Pages of a part, as the base has them. Its pack and those of its changed pages come in one round trip.</summary>
     private async Task<PagePack> ReadAsync(BaseManifest manifest, int index, CancellationToken cancellation, byte[]? spare = null)
     {
-        var (part, end) = (manifest.Parts[index], manifest.Parts.ElementAtOrDefault(index + 1)?.First);
-        var packs = await Task.WhenAll(manifest.Changes
+        var parts = PartList.Of(manifest.Parts);
+        var part = await parts.AtAsync(index, cancellation).ConfigureAwait(false);
+        string? end = index + 1 < parts.Count ? (await parts.AtAsync(index + 1, cancellation).ConfigureAwait(false)).First : null;
+        var sets = await Task.WhenAll(manifest.Changes
             .Where(changes => changes.At > part.At)
-            .SelectMany(changes => changes.Parts
-                .Skip(IndexOf(changes.Parts, part.First))
-                .TakeWhile(changed => end is null || string.CompareOrdinal(changed.First, end) < 0))
+            .Select(changes => PartList.Of(changes.Parts).BetweenAsync(part.First, end, cancellation).AsTask())).ConfigureAwait(false);
+        var packs = await Task.WhenAll(sets
+            .SelectMany(set => set)
             .Select(changed => _changes.GetAsync(changed.Id, () => DownloadAsync(changed.Id, null, CancellationToken.None), cancellation))
             .Prepend(DownloadAsync(part.Id, spare, cancellation))).ConfigureAwait(false);
         Array.ForEach(packs[1..], packs[0].Take);

@@ -17,12 +17,13 @@ internal abstract class RestoreSource : IDisposable
     /// <param name="path">The restore file.</param>
     /// <param name="options">Of this copy of the new volume.</param>
     /// <param name="drills">What is wrong with an archive.</param>
+    /// <param name="warn">Gets why the lease on an archive does not hold.</param>
     /// <returns>Null when all is copied.</returns>
     /// <exception cref="ConfigurationException">The file is missing or damaged.</exception>
-    public static RestoreSource? Open(string path, VolumeOptions options, DrillState drills)
+    public static RestoreSource? Open(string path, VolumeOptions options, DrillState drills, Action<string>? warn = null)
     {
         var file = RestoreFile.Read(path);
-        return file.Done ? null : file.Archive is { } point ? new ArchiveSource(file.Volume, point, drills) : new SnapshotSource(path, file, options.Index, options.Shape.Groups);
+        return file.Done ? null : file.Archive is { } point ? new ArchiveSource(file.Volume, point, drills, warn) : new SnapshotSource(path, file, options.Index, options.Shape.Groups);
     }
 
     /// <summary>Rate at which all pages are copied from it (bytes per second); 0: as fast as it goes.</summary>

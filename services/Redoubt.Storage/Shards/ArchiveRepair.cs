@@ -59,7 +59,7 @@ internal sealed class ArchiveRepair(
         bool Keeps(SnapshotPin pin) =>
             pin.At >= plan[^1].From.At || pin.At == fork?.At || plan.Exists(s => s.From.At <= pin.At && pin.At <= s.To);
         context.Logger.RepairingFromArchive(partitions, new Lsn(plan[0].From.At), pins.Count(pin => !Keeps(pin)));
-        using var lease = new ArchiveLease(archive, context.Time).Hold(plan[0].From.At);
+        using var lease = new ArchiveLease(archive, context.Time) { Warn = context.Logger.ArchiveLeaseFailed }.Hold(plan[0].From.At);
         store.Held.Narrow(partitions);
         store.Held.Record();
         if (fork is not null)
@@ -84,7 +84,6 @@ internal sealed class ArchiveRepair(
         var trust = new ArchiveTrust(archive, audit);
         var bases = await archive.BasesAsync(cancellation).ConfigureAwait(false);
         var log = await audit.LogAsync(context.Group, cancellation).ConfigureAwait(false);
-        var parts = await audit.PartsAsync(context.Group, cancellation).ConfigureAwait(false);
         var damaged = _failures.Where(failure => failure.Value >= Attempts).Select(failure => failure.Key).ToList();
         var starts = new List<RepairPlan.Start>();
         foreach (var (at, _) in bases.Where(b => b.At <= applied && !damaged.Contains((b.At, false))))
@@ -97,7 +96,7 @@ internal sealed class ArchiveRepair(
 
             bool isOwn = manifest.ChainFrom is not null || (!await trust.MayBeMixedAsync(manifest, cancellation).ConfigureAwait(false)
                 && await trust.IsOneHistoryFromAsync(context.Group, manifest.GroupEnd, cancellation).ConfigureAwait(false));
-            if (isOwn && manifest.Objects.All(parts.Contains))
+            if (isOwn && (await audit.LostAsync(manifest, cancellation).ConfigureAwait(false)).Count == 0)
             {
                 var ends = damaged.Where(d => d.IsWal && d.At >= manifest.GroupEnd).Select(d => Math.Max(d.At, at));
                 starts.Add(RepairPlan.Start.Of(manifest, ends.Append(log.Around(manifest.LogStart).At).Min()));

@@ -74,7 +74,7 @@ internal sealed class BaseOverlay(PageStore store, PgVersion version)
                 forks.Add((rel, fork, PageStore.DecodeSize(value) ?? 0));
             }
         });
-        foreach (var chunk in pages.BaseAsync(cancellation).ToBlockingEnumerable(cancellation))
+        foreach (var chunk in pages.BaseAsync(cancellation).Concat(pages.FreeSpaceAsync(cancellation)).ToBlockingEnumerable(cancellation))
         {
             StoreRows.ForEach(chunk.Rows.Span, batch.Put);
             store.Write(batch);

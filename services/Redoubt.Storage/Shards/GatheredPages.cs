@@ -104,6 +104,9 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         waitsForBase: true,
         cancellation);
 
+    public IAsyncEnumerable<BasePages> ReadOwnAsync(string pin, KeyRange range, Partitions partitions, CancellationToken cancellation) =>
+        local.ReadOwnAsync(pin, range, partitions, cancellation);
+
     /// <exception cref="RpcException">The holder ends its stream early, or is silent for long.</exception>
     private static async Task<AsyncServerStreamingCall<T>> NextAsync<T>(AsyncServerStreamingCall<T> call, CancellationToken cancellation)
     {

@@ -112,7 +112,7 @@ internal sealed class Tenant : IAsyncDisposable
         try
         {
             Directory.CreateDirectory(Root.DataDir);
-            _source = Root.RestoreFile is { } file ? RestoreSource.Open(file, Root, _node.Drills) : null;
+            _source = Root.RestoreFile is { } file ? RestoreSource.Open(file, Root, _node.Drills, Logger.ArchiveLeaseFailed) : null;
             if (_source is not null && Seeding.IsNeeded(Root))
             {
                 _state = TenantState.Restoring;

@@ -1,4 +1,5 @@
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
@@ -11,6 +12,15 @@ namespace Redoubt.Storage.Volumes;
 /// <content>Pins of snapshots.</content>
 internal sealed partial class Segment
 {
+    /// <inheritdoc cref="LocalHolder"/>
+    public LocalHolder Holder => new(BaseSource);
+
+    private BaseSource BaseSource => new(
+        _parts.Pinned,
+        _parts.Pinned,
+        () => _parts.Applier.Changed,
+        () => (_parts.Pinned.StoredBytes(_parts.Slot.Bytes), _parts.Applier.Rows));
+
     /// <inheritdoc cref="PinSync.RunAsync"/>
     public Task RunPinSyncAsync(CancellationToken cancellation) => _parts.PinSync.RunAsync(cancellation);
 

@@ -85,8 +85,7 @@ internal sealed partial class Segment : IDisposable
 
     /// <summary>What writes this segment's part of an archive; nothing runs yet.</summary>
     public SegmentArchive NewArchive(VolumeParts volume, Redoubt.Archive.VolumeArchive archive, ArchiveOptions options) =>
-        new(_context, _ledger, new BaseSource(_parts.Pinned, _parts.Pinned, () => _parts.Applier.Changed, () => (_parts.Pinned.StoredBytes(_parts.Slot.Bytes), _parts.Applier.Rows)),
-            volume.Peers, volume.Snapshots, archive, options);
+        new(_context, _ledger, BaseSource, volume.Peers, volume.Snapshots, archive, options);
 
     /// <inheritdoc cref="Pacing.WorkBudget.IsIdle"/>
     public bool IsIdle => _context.Budget.IsIdle;
@@ -358,6 +357,7 @@ internal sealed partial class Segment : IDisposable
         state.Idle = IsIdle;
         state.Zone = _context.Options.Node.Zone;
         state.Archives = _archive?.Works ?? false;
+        state.ArchiveFormat = Redoubt.Archive.ObjectSeal.SplitFormat;
         if (_parts.Slot.Base.Remote is { Progress: var (done, total), Problem: var problem })
         {
             (state.Hydrating, state.HydratedPages, state.PagesToHydrate) = (true, done, Math.Max(total, done));

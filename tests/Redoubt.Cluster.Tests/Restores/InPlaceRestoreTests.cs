@@ -29,7 +29,7 @@ public sealed class InPlaceRestoreTests : IAsyncDisposable
         await SucceedAsync("up", "--dir", source.Dir, "--port", FreePort(), "--archive", "none", "--detach");
         await using var session = await OpenAsync(await UriAsync(source.Dir));
         await KillAfterAsync(source, InPlace.Step.Record);
-        await FlipAsync(Objects(source, "pages")[0]);
+        await FlipAsync(Objects(source, "packs")[0]);
 
         foreach (string[] command in (string[][])[["up"], ["restore", "--in-place", "--from", $"file://{source.Archive}"]])
         {
@@ -51,7 +51,7 @@ public sealed class InPlaceRestoreTests : IAsyncDisposable
         var wal = await LogChain.FollowAsync(found.Archive, 0, end.Base.GroupEnd, default).Where(piece => piece.To > piece.From)
             .Select(piece => piece.Name).ToListAsync();
         Assert.NotEmpty(wal);
-        foreach (string name in wal.Concat(end.Base.Objects.Select(id => VolumeArchive.PartFolder(0) + id)))
+        foreach (string name in wal.Concat(end.Base.Objects.Select(id => VolumeArchive.PartName(0, id))))
         {
             string file = Path.Combine(source.Archive, found.Archive.Volume, name);
             byte[] sound = await File.ReadAllBytesAsync(file);

@@ -1,4 +1,5 @@
 using Redoubt.Archive;
+using Redoubt.Archive.Bases;
 using Redoubt.Archive.Stores;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Tests.Branches.Catalog;
@@ -206,13 +207,17 @@ public sealed class ArchiveHistoryTests : IAsyncDisposable
         var pack = PagePack.Encode(key, TestRecords.Page(66));
         var foreign = clean.Parts[0] with { Id = Archive.IdOf(pack.Span), At = clean.At - 8 };
         await Archive.PutPartAsync(0, foreign.Id, pack, isPacked: true, Token);
-        await Archive.PutBaseAsync(clean with { ChainFrom = null, Parts = [foreign] }, Token);
+        var rows = await Archive.ReadPartAsync(0, clean.Rows[0], Token);
+        await Archive.PutPartAsync(0, Archive.IdOf(rows.Span), rows, isPacked: false, Token);
+        var old = clean with { IsSplit = false, ChainFrom = null, Parts = [foreign], Rows = [Archive.IdOf(rows.Span)] };
+        await Archive.PutBaseAsync(old, Token);
         Assert.Contains("may mix two histories", Assert.Single((await CheckAsync()).Problems), StringComparison.Ordinal);
 
         await _cluster.CommitAsync(DateTimeOffset.UtcNow);
         await _cluster.ReopenAsync(() => DeleteFolder("claim"));
         await UntilArchivedAsync();
-        Assert.Equal(clean.Parts[0].Id, (await new RestorePlanner(Archive).EndAsync(Token)).Base.Parts[0].Id);
+        var replaced = (await new RestorePlanner(Archive).EndAsync(Token)).Base;
+        Assert.Equal(PartId.Hash(clean.Parts[0].Id), PartId.Hash(replaced.Parts[0].Id));
         var report = await CheckAsync();
         Assert.Empty(report.Problems);
         Assert.Contains($"from {new Lsn(_cluster.End)} on are not affected", Assert.Single(report.Warnings), StringComparison.Ordinal);

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Tests.Archiving;
 public sealed class ArchiveRepairTests
 {
     [Theory]
-    [InlineData("pages/")]
+    [InlineData("packs/")]
     [InlineData("base/")]
     [InlineData("")]
     public async Task An_idle_volume_writes_again_what_the_store_has_lost(string prefix)
@@ -32,7 +32,7 @@ public sealed class ArchiveRepairTests
             await volume.AssertNewestBaseAsync();
             foreach (var part in round == 2 ? newest.Changes.SelectMany(c => c.Parts) : newest.Parts)
             {
-                await volume.Archive.DeleteAsync(VolumeArchive.PartFolder(0) + part.Id, default);
+                await volume.Archive.DeleteAsync(VolumeArchive.PartName(0, part.Id), default);
             }
         }
     }
@@ -87,7 +87,7 @@ public sealed class ArchiveRepairTests
     public async Task A_base_that_keeps_failing_is_said_while_the_log_goes_on()
     {
         await using var volume = await ArchivedVolume.StartAsync();
-        string pages = Path.GetDirectoryName(volume.Files("pages/")[0])!;
+        string pages = Path.GetDirectoryName(volume.Files("packs/")[0])!;
         await volume.RestartAsync(() =>
         {
             Directory.Delete(pages, recursive: true);

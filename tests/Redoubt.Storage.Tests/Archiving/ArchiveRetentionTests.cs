@@ -13,7 +13,9 @@ public sealed class ArchiveRetentionTests
     {
         using var store = await ListedArchive.CreateAsync();
         store.IsReadOnly = true;
-        await new ArchiveLease(store.Archive, _time).RenewAsync(1000);
+        var warnings = new List<string>();
+        await new ArchiveLease(store.Archive, _time) { Warn = warnings.Add }.RenewAsync(1000);
+        Assert.Contains("cannot be renewed (403)", Assert.Single(warnings), StringComparison.Ordinal);
         store.IsReadOnly = false;
 
         Assert.Equal(0, await TrimAsync(store, TimeSpan.Zero));
@@ -44,6 +46,22 @@ public sealed class ArchiveRetentionTests
 
         Assert.Equal(8, await TrimAsync(store, MostOfADay));
         Assert.Null(await store.Archive.FindAsync("lease/", default));
+
+        Assert.Null(lease.Problem);
+        await lease.RenewAsync(2700);
+        Assert.Contains("holds nothing", lease.Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_lease_holds_although_its_holders_clock_is_days_behind()
+    {
+        using var store = await ListedArchive.CreateAsync();
+        store.Time = _time;
+        await TrimAsync(store, TimeSpan.Zero);
+        _time.Skip(5 * Grace);
+        await new ArchiveLease(store.Archive, TimeProvider.System).RenewAsync(1000);
+        Assert.Equal(0, await TrimAsync(store, MostOfADay));
+        Assert.Equal(16, await TrimAsync(store, MostOfADay));
     }
 
     [Fact]

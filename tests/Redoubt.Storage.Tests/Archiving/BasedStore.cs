@@ -1,9 +1,11 @@
 using Redoubt.Archive;
+using Redoubt.Archive.Bases;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Restores;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
+using Redoubt.Storage.Confirmation;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Snapshots;
@@ -17,19 +19,30 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-bases-").FullName;
     private readonly StoreTree _tree = new();
-    private readonly IObjectStore _objects;
-    private readonly VolumeArchive _archive;
-    private readonly HashSet<string> _stored = [];
+    private readonly BaseObjects _stored;
     private SnapshotPin? _pin;
     private int _fill;
 
-    public BasedStore()
+    public BasedStore(int sectionParts = PartSection.MostParts)
     {
         Store = _tree.Root;
-        _objects = ObjectStores.Open($"file://{_folder}");
-        _archive = new VolumeArchive(_objects, new ObjectSeal(), "volume");
+        Objects = new CountedStore(ObjectStores.Open(Url));
+        Archive = new VolumeArchive(Objects, new ObjectSeal(), "volume");
+        _stored = new BaseObjects(Archive, 0, task => task.GetAwaiter().GetResult()) { SectionParts = sectionParts };
         Store.WriteRecords(TestRecords.ZeroCommitLog(0));
     }
+
+    public string Url => $"file://{_folder}";
+
+    public CountedStore Objects { get; }
+
+    public VolumeArchive Archive { get; }
+
+    /// <summary>What the writer gets in place of the applier's marks.</summary>
+    public ChangeMarks? WriterMarks { get; set; }
+
+    /// <summary>Rows that the writer and the holder get beside the store's.</summary>
+    public Action<StoreRows, ulong>? MoreRows { get; set; }
 
     public TestStore Store { get; private set; }
 
@@ -50,7 +63,7 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
 
     /// <summary>Reads <see cref="Newest"/> through a wrapper of the object store.</summary>
     public ArchivedPages ArchivedThrough(Func<IObjectStore, IObjectStore> wrap) =>
-        new(new VolumeArchive(wrap(_objects), new ObjectSeal(), "volume"), 0, new ArchivePoint("", null, Newest!.At, Newest.At));
+        new(new VolumeArchive(wrap(Objects), new ObjectSeal(), "volume"), 0, new ArchivePoint("", null, Newest!.At, Newest.At));
 
     /// <summary>Goes on in a branch, which has no base backup yet.</summary>
     public void Branch() => (Store, Newest) = (_tree.Branch(Store), null);
@@ -76,22 +89,37 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
         return page;
     }
 
-    /// <summary>Writes a base backup on top of <see cref="Newest"/>.</summary>
+    /// <summary>Writes, confirms and publishes a base backup on top of <see cref="Newest"/>.</summary>
     public async Task WriteAsync(SnapshotPin? at = null)
+    {
+        var written = Prepare(at);
+        await ConfirmAsync(written);
+        await BaseDrafts.PublishAsync(Archive, written.Manifest with { IsConfirmed = true }, Newest, default);
+        Newest = await Archive.ReadBaseAsync(written.Manifest.At, 0, default);
+        _stored.End();
+    }
+
+    public Task ConfirmAsync(WrittenBase written)
+    {
+        var holder = new LocalHolder(new BaseSource(this, this, () => Store.Marks, () => default));
+        return new BaseComparison(written, new ReadBack(Archive, 0), [(holder, Partitions.All)]).RunAsync(default);
+    }
+
+    /// <summary>Stores all but the manifest.</summary>
+    public WrittenBase Prepare(SnapshotPin? at = null)
     {
         Store.Commit();
         var pin = _pin = at ?? new SnapshotPin { Id = "", Name = "", At = Store.End, GroupEnd = Store.End, CreatedUnixMs = 0 };
-        var source = new BaseSource(this, this, () => Store.Marks, () => default);
-        var writer = new BaseWriter(source, Newest, _stored.Contains, Put, keys => _archive.IdOf(keys));
-        var manifest = writer.Write(pin, ListedArchive.Manifest(pin.At, 0), default);
-        await _archive.PutBaseAsync(manifest, default);
-        (Newest, PagesRead) = (manifest, writer.PagesRead);
+        var writer = new BaseWriter(new BaseSource(this, this, () => WriterMarks ?? Store.Marks, () => default), Newest, _stored);
+        var manifest = writer.Write(pin, ListedArchive.Manifest(pin.At, 0) with { Groups = 1 }, default);
+        PagesRead = writer.PagesRead;
+        return new WrittenBase(manifest, pin.Id, Newest?.At, writer.Ranges, _stored.Made, _stored.Uploaded, writer.RowsDigest);
     }
 
     public async Task LoseAsync(string id)
     {
-        _stored.Remove(id);
-        await _archive.DeleteAsync(VolumeArchive.PartFolder(0) + id, default);
+        _stored.Lose(id);
+        await Archive.DeleteAsync(VolumeArchive.PartName(0, id), default);
     }
 
     /// <summary>The newest base backup restores exactly the pages that ordinary reads find at its LSN.</summary>
@@ -136,7 +164,7 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
     public void Dispose()
     {
         _tree.Dispose();
-        _objects.Dispose();
+        Objects.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -144,13 +172,19 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
     {
         var rows = new StoreRows();
         PinnedRows.Read(Store.Store, _pin!, rows.Add);
+        MoreRows?.Invoke(rows, _pin!.At);
         return rows.Pieces(int.MaxValue)
             .Select(piece => new BaseChunk { Rows = Google.Protobuf.ByteString.CopyFrom(piece.Bytes.Span), Last = true })
             .ToAsyncEnumerable();
     }
 
-    async IAsyncEnumerable<BasePages> IBasePages.ReadAsync(
-        SnapshotPin pin, KeyRange range, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
+    IAsyncEnumerable<BasePages> IBasePages.ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) =>
+        ScanAsync(pin, range).Select(Tamper);
+
+    IAsyncEnumerable<BasePages> IBasePages.ReadOwnAsync(
+        string pin, KeyRange range, Partitions partitions, CancellationToken cancellation) => ScanAsync(_pin!, range);
+
+    private async IAsyncEnumerable<BasePages> ScanAsync(SnapshotPin pin, KeyRange range)
     {
         for (KeyRange? rest = range; rest is not null;)
         {
@@ -161,18 +195,7 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
             }
 
             rest = scan.Rest;
-            yield return Tamper(scan.Finish());
+            yield return scan.Finish();
         }
-    }
-
-    private string Put(ReadOnlyMemory<byte> contents, bool isPacked)
-    {
-        string id = _archive.IdOf(contents.Span);
-        if (_stored.Add(id))
-        {
-            _archive.PutPartAsync(0, id, contents, isPacked, default).GetAwaiter().GetResult();
-        }
-
-        return id;
     }
 }

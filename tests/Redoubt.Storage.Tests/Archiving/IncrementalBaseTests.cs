@@ -64,7 +64,7 @@ public sealed class IncrementalBaseTests
 
     [Fact]
     [Full]
-    public async Task After_appending_one_percent_a_base_reads_at_most_three()
+    public async Task After_a_restart_and_appending_one_percent_a_base_reads_at_most_three()
     {
         const int Pages = 40_000, Added = Pages / 100;
         using var volume = new BasedStore();
@@ -83,9 +83,12 @@ public sealed class IncrementalBaseTests
         Assert.Equal(4, volume.Newest!.Changes.Count);
         for (uint round = 0; round < 8; round++)
         {
+            volume.Store.Reopen();
+
             // A page of a catalog changes with each load.
             volume.Store.WriteRecords(Poke(Key(5, 50, 0)));
             volume.Import(Key(5, 100, Pages - 1 + (round * Added)), Added);
+            volume.Store.Reopen();
             await volume.WriteAsync();
             Assert.InRange(volume.PagesRead, Added, 3 * Added);
             Assert.InRange(volume.Newest.Changes.Count, 1, 5);
@@ -99,7 +102,12 @@ public sealed class IncrementalBaseTests
     public async Task A_base_reads_what_is_lost_or_was_changed_before_the_marks_began()
     {
         using var volume = await LoadedAsync();
+
+        // An older release applies WAL, and leaves the marks as they were.
+        byte[] head = "Maltered1"u8.ToArray(), before = volume.Store.Store.Get(head)!;
         volume.Store.WriteRecords(Poke(Key(5, 100, 3)));
+        volume.Store.Commit();
+        volume.Store.Store.Put(head, before);
         volume.Store.Reopen();
         await volume.WriteAsync();
         await volume.AssertRestoresAsync("a reopened store");
@@ -142,7 +150,7 @@ public sealed class IncrementalBaseTests
 
     [Fact]
     [Full]
-    public async Task A_copy_reads_only_what_changed_and_everything_after_a_restart()
+    public async Task A_copy_reads_only_what_changed_also_after_a_restart()
     {
         await using var volume = await ArchivedVolume.StartAsync(o => o with { BaseBytes = 64 << 10 });
         await WriteAsync(0, 1500, 2);
@@ -154,7 +162,7 @@ public sealed class IncrementalBaseTests
         await volume.Volume.UntilAppliedAsync(0, volume.Writer.End);
         await volume.RestartAsync();
         await WriteAsync(1515, 500, 5);
-        Assert.Equal(2015, volume.Volume.Server(0).Host.Segments[0].Archive!.BasePagesRead);
+        Assert.InRange(volume.Volume.Server(0).Host.Segments[0].Archive!.BasePagesRead, 501, 1500);
 
         async Task WriteAsync(uint first, int count, byte fill)
         {
@@ -164,13 +172,13 @@ public sealed class IncrementalBaseTests
         }
     }
 
-    private static PageKey Key(uint database, uint relation, uint block) => new(new(1663, database, relation), Fork.Main, block);
+    internal static PageKey Key(uint database, uint relation, uint block) => new(new(1663, database, relation), Fork.Main, block);
 
-    private static byte[] Poke(PageKey key) => TestRecords.Generic(key, 200, Guid.NewGuid().ToByteArray());
+    internal static byte[] Poke(PageKey key) => TestRecords.Generic(key, 200, Guid.NewGuid().ToByteArray());
 
-    private static async Task<BasedStore> LoadedAsync()
+    private static async Task<BasedStore> LoadedAsync(int sectionParts = 3)
     {
-        var volume = new BasedStore();
+        var volume = new BasedStore(sectionParts);
         volume.Import(Key(5, 100, 0), 1000);
         volume.Import(Key(5, 100, 0) with { Fork = Fork.VisibilityMap }, 1);
         volume.Import(Key(5, 200, 0), 800);
@@ -183,7 +191,7 @@ public sealed class IncrementalBaseTests
 
     private static async Task RunAsync(int seed, bool isBranch, int rounds)
     {
-        using var volume = await LoadedAsync();
+        using var volume = await LoadedAsync(sectionParts: seed % 2 == 0 ? 1024 : 2);
         if (isBranch)
         {
             volume.Branch();

@@ -24,6 +24,9 @@ internal sealed class ListedArchive : IObjectStore
 
     public bool IsReadOnly { get; set; }
 
+    /// <summary>Dates the objects that are written.</summary>
+    public TimeProvider Time { get; set; } = TimeProvider.System;
+
     public static async Task<ListedArchive> CreateAsync()
     {
         var made = new ListedArchive();
@@ -60,8 +63,11 @@ internal sealed class ListedArchive : IObjectStore
         Parts = [],
     };
 
-    public Task PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation) =>
-        IsReadOnly ? throw new ObjectStoreException("403") : _store.PutAsync(name, contents, cancellation);
+    public async Task PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation)
+    {
+        await (IsReadOnly ? throw new ObjectStoreException("403") : _store.PutAsync(name, contents, cancellation));
+        File.SetLastWriteTimeUtc(Path.Combine(_folder, name), Time.GetUtcNow().UtcDateTime);
+    }
 
     public Task<ArraySegment<byte>?> GetAsync(string name, byte[]? spare, CancellationToken cancellation) =>
         IsCold(name) ? throw new ObjectStoreException("InvalidObjectState") : _store.GetAsync(name, spare, cancellation);

@@ -1,4 +1,4 @@
-using Redoubt.Archive;
+using Redoubt.Archive.Bases;
 using Redoubt.Archive.Stores;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Tests.Archiving;
@@ -99,7 +99,7 @@ public sealed class ArchivedReadTests
     {
         public async Task<ArraySegment<byte>?> GetAsync(string name, byte[]? spare, CancellationToken cancellation)
         {
-            await (name.Contains(VolumeArchive.PartFolder(0), StringComparison.Ordinal) ? wait() : Task.CompletedTask);
+            await (name.Contains(PartId.Folder(0), StringComparison.Ordinal) ? wait() : Task.CompletedTask);
             return await store.GetAsync(name, spare, cancellation);
         }
 

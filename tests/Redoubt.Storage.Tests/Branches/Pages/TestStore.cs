@@ -269,5 +269,6 @@ internal sealed class TestStore : IDisposable
     }
 
     private void Start() =>
-        (_batch, _collector) = (new ApplyBatch(Store, new GroupRouter(1), 0, Version, new PageHeat(512)), new Collector());
+        (_batch, _collector) = (
+            new ApplyBatch(Store, new GroupRouter(1), 0, Version, new PageHeat(512)) { KeepsMarks = () => true }, new Collector());
 }

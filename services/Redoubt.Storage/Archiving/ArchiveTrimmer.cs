@@ -1,0 +1,47 @@
+using Redoubt.Archive;
+using Redoubt.Archive.Targets;
+using Redoubt.Storage.Segments;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>
+/// Runs retention by the slowest of three clocks: the machine's date, the time that this process has run, and the dates that the store
+/// gives its objects. One that jumps ahead therefore expires nothing (docs/decisions/0273).
+/// </summary>
+internal sealed class ArchiveTrimmer(SegmentContext context, VolumeArchive archive, ArchiveOptions options)
+{
+    /// <summary>Often enough that not much more is kept than has to be.</summary>
+    private const int TrimsInRetention = 24;
+    private readonly (DateTimeOffset Date, long Timestamp) _began = (context.Time.GetUtcNow(), context.Time.GetTimestamp());
+    private long _trimmed;
+
+    public bool IsDue => options.Retention > TimeSpan.Zero
+        && (_trimmed == 0 || context.Time.GetElapsedTime(_trimmed) > options.Retention / TrimsInRetention);
+
+    /// <returns>As <see cref="ArchiveRetention.TrimAsync"/>.</returns>
+    public async Task<(long Objects, Lsn From)> TrimAsync(LogArchiver log, CancellationToken cancellation)
+    {
+        _trimmed = context.Time.GetTimestamp();
+        await log.RequireClaimAsync(cancellation).ConfigureAwait(false);
+        var stored = DateTimeOffset.UnixEpoch;
+        foreach (string prefix in (string[])[Heartbeat.Name, LogObject.Before(context.Group, log.State.End)])
+        {
+            stored = await archive.FindAsync(prefix, cancellation).ConfigureAwait(false) is { Written: var written } && written > stored
+                ? written
+                : stored;
+        }
+
+        var now = new[] { context.Time.GetUtcNow(), _began.Date + context.Time.GetElapsedTime(_began.Timestamp), stored }.Min();
+        var retention = new ArchiveRetention(archive)
+        {
+            Grace = options.RetirementGrace,
+            Time = context.Time,
+            Now = now,
+            StoredBefore = stored - options.Retention,
+            LeaseExpired = context.Logger.ArchiveLeaseExpired,
+        };
+        return await retention.TrimAsync(context.Group, now - options.Retention, now - options.UnfinishedAge, cancellation)
+            .ConfigureAwait(false);
+    }
+}
