@@ -15,10 +15,21 @@ internal static class BaseDrafts
     /// <param name="manifest">In format 4.</param>
     /// <param name="parent">The only base backup whose objects it may share; null: there is none.</param>
     /// <param name="cancellation">Ends it.</param>
+    /// <returns>The manifest that the archive has now.</returns>
     /// <exception cref="ArchiveException">The parent is retired, so the shared objects may be deleted at any time.</exception>
-    public static async Task PublishAsync(
+    public static async Task<BaseManifest> PublishAsync(
         VolumeArchive archive, BaseManifest manifest, BaseManifest? parent, CancellationToken cancellation)
     {
+        // The faster of two writers releases the pin, so the slower one finds no holder. Only a repair may give up a confirmation.
+        bool isRepair = parent is { IsConfirmed: true } && parent.At == manifest.At;
+        if (!manifest.IsConfirmed && !isRepair
+            && await archive.FindAsync(manifest.Name, cancellation).ConfigureAwait(false) is { IsCold: false }
+            && await new ArchiveAudit(archive).ManifestAsync(manifest.At, manifest.Group, cancellation).ConfigureAwait(false)
+                is { IsConfirmed: true } faster)
+        {
+            return faster;
+        }
+
         if (parent is { IsSplit: false } && parent.At == manifest.At)
         {
             await PutAsync(archive, parent, cancellation).ConfigureAwait(false);
@@ -33,6 +44,7 @@ internal static class BaseDrafts
         }
 
         await archive.PutBaseAsync(manifest, cancellation).ConfigureAwait(false);
+        return manifest;
     }
 
     /// <summary>A group's drafts by LSN, ascending.</summary>

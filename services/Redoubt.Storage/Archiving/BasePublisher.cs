@@ -44,15 +44,15 @@ internal sealed class BasePublisher(
 
         var manifest = written.Manifest with { IsConfirmed = problem is null };
         await log.RequireClaimAsync(cancellation).ConfigureAwait(false);
-        await BaseDrafts.PublishAsync(objects.Archive, manifest, parent, cancellation).ConfigureAwait(false);
+        manifest = await BaseDrafts.PublishAsync(objects.Archive, manifest, parent, cancellation).ConfigureAwait(false);
         (MustReadAll, Dispute) = (false, null);
-        if (problem is null)
+        if (manifest.IsConfirmed)
         {
             _pause = TimeSpan.Zero;
         }
         else
         {
-            context.Logger.BaseUnconfirmed(context.Group, at, problem);
+            context.Logger.BaseUnconfirmed(context.Group, at, problem!);
             BackOff();
         }
 

@@ -62,12 +62,20 @@ public sealed class PackSweepTests : IDisposable
         Assert.Equal(_volume.Newest!.At, await TrimAsync());
     }
 
+    [Fact]
+    public async Task An_unconfirmed_base_does_not_replace_a_confirmed_one()
+    {
+        var (parent, slow) = await TwoWritersAsync();
+        await BaseDrafts.PublishAsync(Archive, slow with { IsConfirmed = false }, parent, default);
+        Assert.True(await new ArchiveAudit(Archive).IsConfirmedAsync(default));
+    }
+
     /// <summary>Two base backups of one LSN. The slow writer's shares the parent's pack, and the published one shares nothing.</summary>
     private async Task<(BaseManifest Parent, BaseManifest Slow)> TwoWritersAsync()
     {
         var parent = await WriteAsync();
         _volume.Store.WriteRecords(TestRecords.Commit(2000));
-        var slow = _volume.Prepare().Manifest;
+        var slow = _volume.Prepare().Manifest with { IsConfirmed = true };
         _volume.Newest = null;
         await _volume.WriteAsync();
         return (parent, slow);
