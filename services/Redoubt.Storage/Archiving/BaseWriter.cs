@@ -47,7 +47,7 @@ internal sealed class BaseWriter(BaseSource source, BaseManifest? parent, BaseOb
         objects.Share(parent?.Listed() ?? []);
 
         // The rows wait for the applier, and so for its marks. A first base needs none, and its rows come last: a restored volume gets
-        // its free space after its pages.
+        // its free space after it has opened.
         manifest = before is null ? manifest : WriteRows(pin, manifest, cancellation);
         var marks = source.Marks();
         var plan = new BasePlan(before, marks.Through >= pin.GroupEnd ? marks : null, objects, cancellation);
