@@ -46,7 +46,7 @@ public sealed class PostgresMetrics
 
     private static readonly string Questions = $"""
         SET SESSION AUTHORIZATION pg_monitor;
-        SELECT d.datname::text, pg_database_size(d.oid)::float8, age(d.datfrozenxid)::float8, mxid_age(d.datminmxid)::float8,
+        SELECT d.datname::text, age(d.datfrozenxid)::float8, mxid_age(d.datminmxid)::float8,
                {string.Join(", ", DatabaseCounters.Select(c => $"COALESCE(s.{c.Name}, 0)::float8"))}
           FROM pg_database d LEFT JOIN pg_stat_database s ON s.datid = d.oid WHERE d.datallowconn;
         SELECT COALESCE(datname::text, ''), COALESCE(state, ''), count(*)::float8, COALESCE(max(extract(epoch FROM clock_timestamp() - xact_start)), 0)::float8
@@ -55,8 +55,12 @@ public sealed class PostgresMetrics
           FROM pg_locks l LEFT JOIN pg_database d ON d.oid = l.database WHERE l.pid IS DISTINCT FROM pg_backend_pid() GROUP BY 1, 2;
         SELECT current_setting('max_connections')::float8, extract(epoch FROM pg_postmaster_start_time())::float8,
                (SELECT count(*)::float8 FROM pg_stat_activity
-                 WHERE backend_type = 'client backend' AND state = 'active' AND application_name <> '{AgentLogin.ApplicationName}')
+                 WHERE backend_type = 'client backend' AND state = 'active' AND application_name <> '{AgentLogin.ApplicationName}'),
+               concat_ws(' ', CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END,
+                         (SELECT sum(tup_inserted + tup_updated + tup_deleted) FROM pg_stat_database))
         """;
+
+    private const string Sizes = "SELECT datname::text, COALESCE(pg_database_size(oid), 0)::float8 FROM pg_database WHERE datallowconn";
 
     /// <summary>
     /// Schema of the extension, where only superusers can put anything in its place: PostgreSQL lets whoever began as a superuser become one again, so no
@@ -109,6 +113,9 @@ public sealed class PostgresMetrics
     private readonly Family[] _statements;
     private readonly Family[] _tables;
     private readonly SemaphoreSlim _oneAtATime = new(1);
+    private readonly CostlyQuestion _sizesQuestion = new(TimeProvider.System);
+    private readonly CostlyQuestion _tablesQuestion = new(TimeProvider.System);
+    private string _activity = "";
     private long _lookedAt;
     private long _lookedCloselyAt;
 
@@ -165,10 +172,12 @@ public sealed class PostgresMetrics
                     await using var connection = await login.OpenAsync(limited.Token).ConfigureAwait(false);
                     await ReadAsync(connection, limited.Token).ConfigureAwait(false);
                     isUp = true;
+                    await _sizesQuestion.AskIfDueAsync(_activity, () => ReadSizesAsync(connection, limited.Token)).ConfigureAwait(false);
                     if (_lookedCloselyAt == 0 || Stopwatch.GetElapsedTime(_lookedCloselyAt) >= DetailFreshness)
                     {
                         await ReadStatementsAsync(connection, limited.Token).ConfigureAwait(false);
-                        await ReadTablesAsync(login, connection, limited.Token).ConfigureAwait(false);
+                        await _tablesQuestion.AskIfDueAsync(_activity, () => ReadTablesAsync(login, connection, limited.Token))
+                            .ConfigureAwait(false);
                         _lookedCloselyAt = Stopwatch.GetTimestamp();
                     }
                 }
@@ -182,6 +191,8 @@ public sealed class PostgresMetrics
             {
                 Show([_sessions, _longest, _locks, _waiting], []); // they have ended with PostgreSQL, and must fire no alert
                 _active.Set(0);
+                _sizesQuestion.Reset();
+                _tablesQuestion.Reset();
             }
 
             _up.Set(isUp ? 1 : 0);
@@ -197,7 +208,7 @@ public sealed class PostgresMetrics
     {
         await using var command = new NpgsqlCommand(Questions, connection);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
-        foreach (var (families, labels) in new (Family[], int)[] { ([_size, _xidAge, _multixactAge, .. _databases], 1), ([_sessions, _longest], 2), ([_locks, _waiting], 2) })
+        foreach (var (families, labels) in new (Family[], int)[] { ([_xidAge, _multixactAge, .. _databases], 1), ([_sessions, _longest], 2), ([_locks, _waiting], 2) })
         {
             Show(families, await RowsAsync(reader, labels, cancellationToken).ConfigureAwait(false));
             await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
@@ -208,8 +219,12 @@ public sealed class PostgresMetrics
             _maxConnections.Set(reader.GetDouble(0));
             _started.Set(reader.GetDouble(1));
             _active.Set(reader.GetDouble(2));
+            _activity = reader.GetString(3);
         }
     }
+
+    private async Task ReadSizesAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        Show([_size], await AskAsync(connection, Sizes, labels: 1, cancellationToken).ConfigureAwait(false));
 
     /// <summary>The extension sees the statements of all databases from whichever it is in.</summary>
     private async Task ReadStatementsAsync(NpgsqlConnection connection, CancellationToken cancellationToken)

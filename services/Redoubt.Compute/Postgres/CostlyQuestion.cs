@@ -1,0 +1,40 @@
+namespace Redoubt.Compute.Postgres;
+
+/// <summary>Limits a query whose cost grows with the number of tables to a share of the time.</summary>
+internal sealed class CostlyQuestion(TimeProvider time)
+{
+    private const int PauseFactor = 20;
+
+    /// <summary>Not for ever: statistics can arrive after the change that they count.</summary>
+    private const int IdlePauseFactor = 1000;
+
+    private string? _answeredAt;
+    private long _ended;
+    private TimeSpan _cost;
+
+    /// <summary>The next call asks.</summary>
+    public void Reset() => _cost = TimeSpan.Zero;
+
+    /// <param name="activity">A text that changes when anything is written.</param>
+    /// <param name="ask">Runs the query and keeps its answer.</param>
+    public async Task AskIfDueAsync(string activity, Func<Task> ask)
+    {
+        if (time.GetElapsedTime(_ended) < _cost * (activity == _answeredAt ? IdlePauseFactor : PauseFactor))
+        {
+            return;
+        }
+
+        long began = time.GetTimestamp();
+        _answeredAt = null;
+        try
+        {
+            await ask().ConfigureAwait(false);
+            _answeredAt = activity;
+        }
+        finally
+        {
+            _ended = time.GetTimestamp();
+            _cost = time.GetElapsedTime(began, _ended);
+        }
+    }
+}
