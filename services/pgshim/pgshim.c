@@ -24,6 +24,7 @@
  *   REDOUBT_SHIM_MEMORY      folder of the agent for POSIX shared memory, which goes with it; missing: where libc puts it
  *   REDOUBT_SHIM_NO_ROOM     what error messages say for ENOSPC while storage lets no relation grow; missing: what libc says
  *   REDOUBT_SHIM_DATA        the data directory, for programs that PostgreSQL starts; missing: they must work in it
+ *   REDOUBT_SHIM_DEFERRED    list of the files that are created at first use, relative to REDOUBT_SHIM_DATA; missing: all exist
  *   REDOUBT_SHIM_TIMEOUT_MS  how long a read waits for the agent (default 30000)
  */
 #include "base/system.h"
@@ -34,6 +35,7 @@
 #include "base/environment.h"
 #include "base/process.h"
 #include "files/cache.h"
+#include "files/deferred.h"
 #include "files/locks.h"
 #include "files/log_page.h"
 #include "files/paths.h"
@@ -90,6 +92,7 @@ static void start_with_agent(void)
     clients_start();
     when_configured(check_files);
     find_data_folder();
+    deferred_start(getenv("REDOUBT_SHIM_DEFERRED"));
     is_active = 1;
     if (!postmaster_pid && *data_folder) track_inherited_files();
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
+using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Tests;
@@ -111,15 +112,11 @@ public sealed class DataDirectoryTests : IDisposable
 
         try
         {
-            var data = new BootstrapData();
-            for (uint i = 0; i < 3000; i++)
-            {
-                data.Forks.Add((new RelFileLocator(1663, 5, 16384 + i), Fork.Main), 1);
-            }
-
+            var forks = Enumerable.Range(16384, 3000).Select(i => new PackedFork(new RelFileLocator(1663, 5, (uint)i), Fork.Main, 1));
+            var data = new BootstrapData { Forks = ForkSizes.Of(forks) };
             for (int life = 0; life < 12; life++)
             {
-                var directory = NewDirectory(Path.Combine(small, "pgdata"));
+                var directory = NewDirectory(Path.Combine(small, "pgdata"), defersFiles: false);
                 directory.Recreate();
                 directory.Write(data, new Dictionary<RelFileLocator, byte[]>());
             }
@@ -132,7 +129,8 @@ public sealed class DataDirectoryTests : IDisposable
         }
     }
 
-    private static DataDirectory NewDirectory(string data) => new(data, PgVersion.Pg17, new OsAccount(Environment.UserName, 0, 0, MustChange: false));
+    private static DataDirectory NewDirectory(string data, bool defersFiles = true) =>
+        new(data, PgVersion.Pg17, new OsAccount(Environment.UserName, 0, 0, MustChange: false)) { DefersFiles = defersFiles };
 
     private static bool Mount(string type, string options, string folder) => Run("mount", "-t", type, "-o", options, type, folder);
 

@@ -15,7 +15,7 @@ internal static class InitDbArchitecture
     private const int PagesAtOnce = 8;
 
     /// <summary>pg_proc of template0, to which no user adds functions (pg_database.dat, pg_proc.h).</summary>
-    private static readonly RelFileLocator Functions = new(RelPath.DefaultSpace, 4, 1255);
+    public static readonly RelFileLocator Functions = new(RelPath.DefaultSpace, 4, 1255);
 
     /// <summary>Null when template0 was dropped or rewritten. Blocks.</summary>
     public static string? Find(BootstrapData data, PageFetcher fetcher)
@@ -24,7 +24,7 @@ internal static class InitDbArchitecture
         string? found = null;
 
         // The row is among the last.
-        for (long end = data.Forks.GetValueOrDefault((Functions, Fork.Main)); end > 0 && found is null; end -= PagesAtOnce)
+        for (long end = data.Forks.BlocksOf(Functions, Fork.Main); end > 0 && found is null; end -= PagesAtOnce)
         {
             int count = (int)Math.Min(PagesAtOnce, end);
             var pages = buffer.AsMemory(0, count * PageRedo.PageSize);

@@ -22,6 +22,9 @@ internal sealed class CacheFiles(string root, PgVersion version, CachePage page,
 
     public EvictedPages Evicted => evicted;
 
+    /// <summary>Null where all files exist.</summary>
+    public DeferredFiles? Deferred { get; init; }
+
     /// <summary>Null where no record is skipped.</summary>
     public IPageMarks? Marks { get; set; }
 

@@ -1,3 +1,5 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Compute.Cache;
 
 /// <summary>What is prepared for a <see cref="LocalCache"/> before PostgreSQL starts.</summary>
@@ -5,4 +7,5 @@ namespace Redoubt.Compute.Cache;
 /// <param name="Locks">Path of the <see cref="FileLocks"/>.</param>
 /// <param name="Budget">What the data directory may take of the disk.</param>
 /// <param name="IsDecoded">Logical decoders get their WAL from the agent.</param>
-internal sealed record CacheSetup(string CachePage, string Locks, DiskBudget Budget, bool IsDecoded);
+/// <param name="Owner">Owns PostgreSQL's files.</param>
+internal sealed record CacheSetup(string CachePage, string Locks, DiskBudget Budget, bool IsDecoded, OsAccount Owner);

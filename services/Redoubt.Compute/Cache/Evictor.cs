@@ -29,6 +29,7 @@ internal sealed class Evictor : IDisposable
     private const int LookShare = 20;
     private const int LookShareInNeed = 3;
     private const int MostLookMs = 10_000;
+    private const int IdleMsPerFile = 5; // about a thousand times what a look at it takes
     private const long Never = long.MinValue / 2;
 
     private readonly CachePage _page;
@@ -52,6 +53,8 @@ internal sealed class Evictor : IDisposable
     private long _moved;
     private long _lookedAt = Never;
     private long _lookMs;
+    private long _budgetedAt = Never;
+    private long _budgetedRoom;
 
     /// <param name="page">Shared with pgshim.</param>
     /// <param name="locks">Shared with pgshim.</param>
@@ -76,6 +79,9 @@ internal sealed class Evictor : IDisposable
 
     /// <summary>PostgreSQL's own log: what is more than its share goes before any page.</summary>
     public required LocalLog Log { get; init; }
+
+    /// <summary>Files that exist although no look finds them.</summary>
+    public required DeferredFiles Deferred { get; init; }
 
     /// <summary>Where pages of temporary files go.</summary>
     public required SpilledFiles Spilled { get; init; }
@@ -129,7 +135,7 @@ internal sealed class Evictor : IDisposable
                 CountTicks(ref room);
                 bool isShort = _page.Room < _budget.Low;
                 fullSince = isShort ? fullSince : Environment.TickCount64;
-                if (isShort || Environment.TickCount64 - _lookedAt > MostLookMs)
+                if (isShort || (Environment.TickCount64 - _budgetedAt > MostLookMs && !TrySkipIdleLook(ref room)))
                 {
                     // Looking costs a system call a file: no more than a share of the time, and a larger one when somebody waits.
                     bool looks = Environment.TickCount64 - _lookedAt >= _lookMs * (_page.Room > 0 ? LookShare : LookShareInNeed);
@@ -195,6 +201,22 @@ internal sealed class Evictor : IDisposable
         _taken %= tick;
     }
 
+    /// <summary>While no room is taken, many files are measured rarely. The size and the disk's free space still apply at once.</summary>
+    private bool TrySkipIdleLook(ref long room)
+    {
+        long now = Environment.TickCount64;
+        if (room != _budgetedRoom || !_files.IsComplete || now - _lookedAt > (long)_files.Count * IdleMsPerFile)
+        {
+            return false;
+        }
+
+        room = _budget.RoomFor(_files.Allocated);
+        _page.AddRoom(room - _budgetedRoom);
+        _page.SetLow(_budget.Low);
+        (_budgetedRoom, _budgetedAt) = (room, now);
+        return true;
+    }
+
     private void Look()
     {
         long began = Stopwatch.GetTimestamp(), before = _page.Room;
@@ -203,15 +225,21 @@ internal sealed class Evictor : IDisposable
         _next = -1;
         AskReadPoints();
         _facts.BeginLook();
+        var wasDeferred = Deferred.Snapshot(); // first, or a file that is created in between would be in neither
         _files.Look();
-        _facts.ForgetMissing(_files.Seen, _readPoints.Min());
+        if (_files.IsComplete)
+        {
+            _facts.ForgetMissing(rel => _files.Seen.Contains(rel) || wasDeferred(rel), _readPoints.Min());
+        }
+
         Spilled.ForgetMissing(_files.Root);
 
         // What was taken during the look may be in it or not: it is counted.
         long taken = Math.Max(0, before - _page.Room);
-        _page.AddRoom(_budget.RoomFor(_files.Allocated) - taken - _page.Room);
+        _budgetedRoom = _budget.RoomFor(_files.Allocated);
+        _page.AddRoom(_budgetedRoom - taken - _page.Room);
         _page.SetLow(_budget.Low);
-        _lookedAt = Environment.TickCount64;
+        _budgetedAt = _lookedAt = Environment.TickCount64;
         _lookMs = (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
     }
 

@@ -23,13 +23,15 @@ internal sealed class LocalCache : IDisposable
         _spilled = spilled;
         Page = new CachePage(files.CachePage);
         Locks = new FileLocks(files.Locks);
-        _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, evicted);
+        Deferred = new DeferredFiles(options.PgData, options.PgVersion, files.Owner, Locks);
+        _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, evicted) { Deferred = Deferred };
         _prefetchBytes = (long)options.CacheSizeMb << 20;
         IsStorageRemote = !options.Segments.All(segment => segment.Address.IsLoopback);
         _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled) { IgnoresSlots = files.IsDecoded };
         var local = new LocalFiles(options.PgData) { MovesDecodedChanges = files.IsDecoded };
         _evictor = new Evictor(Page, Locks, local, _budget, facts, evicted, options.Shape.Groups, readPoint, logger)
         {
+            Deferred = Deferred,
             Left = left,
             Log = _log,
             Spilled = spilled,
@@ -43,6 +45,8 @@ internal sealed class LocalCache : IDisposable
 
     /// <summary>Of its files.</summary>
     public FileLocks Locks { get; }
+
+    public DeferredFiles Deferred { get; }
 
     /// <summary>Pages that PostgreSQL has read from files, wherever they came from.</summary>
     public ulong Reads => Page.Reads;
@@ -114,6 +118,7 @@ internal sealed class LocalCache : IDisposable
     {
         _shared.Close();
         _evictor.Dispose();
+        Deferred.Dispose();
         Locks.Dispose();
         Page.Dispose();
     }

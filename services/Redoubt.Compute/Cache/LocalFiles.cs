@@ -41,10 +41,16 @@ internal sealed partial class LocalFiles(string root)
     /// <summary>All relations that had a file.</summary>
     public HashSet<RelFileLocator> Seen { get; } = [];
 
+    /// <summary>Files at the last look.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>False if the last look was cut short, so that <see cref="Seen"/> proves nothing to be gone.</summary>
+    public bool IsComplete { get; private set; }
+
     /// <summary>Looks at all files. One that vanishes meanwhile is left out.</summary>
     public void Look()
     {
-        _allocated = 0;
+        (_allocated, Count, IsComplete) = (0, 0, true);
         Relations.Clear();
         Seen.Clear();
         Walk(Path.GetDirectoryName(root)!);
@@ -77,6 +83,7 @@ internal sealed partial class LocalFiles(string root)
             {
                 var (inode, length, allocated) = State(path);
                 _allocated += allocated;
+                Count++;
                 if (path.Length <= root.Length || !path.StartsWith(root, StringComparison.Ordinal) || path[root.Length] != '/')
                 {
                     continue;
@@ -100,6 +107,7 @@ internal sealed partial class LocalFiles(string root)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // A folder went while it was looked through: the next look finds the rest.
+            IsComplete = false;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
@@ -18,7 +19,7 @@ public sealed class LogFacts
     private const int OldestRunningAt = 16;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<RelFileLocator, LoggedSince> _relations = [];
+    private readonly KnownRelations _relations;
     private readonly Dictionary<ulong, (Lsn From, Lsn To)> _prepared = [];
     private readonly ControlState _control;
     private int _generation;
@@ -31,19 +32,15 @@ public sealed class LogFacts
     /// <param name="control">Its counters.</param>
     /// <param name="forks">All forks that storage knows.</param>
     public LogFacts(ControlState control, IEnumerable<(RelFileLocator Rel, Fork Fork)> forks)
+        : this(control, forks.Any() ? ForkSizes.Of(forks.Select(f => new PackedFork(f.Rel, f.Fork, 0))) : ForkSizes.Empty)
+    {
+    }
+
+    internal LogFacts(ControlState control, ForkSizes forks)
     {
         _control = control;
         _oldestRunning = (uint)control.NextFullXid;
-        var unlogged = new HashSet<RelFileLocator>();
-        foreach (var (rel, fork) in forks)
-        {
-            _ = fork == Fork.Main ? _relations.TryAdd(rel, default) : fork == Fork.Init && unlogged.Add(rel);
-        }
-
-        foreach (var rel in unlogged)
-        {
-            _relations.Remove(rel);
-        }
+        _relations = new KnownRelations(forks);
     }
 
     /// <summary>No transaction before this one runs any more.</summary>
@@ -104,7 +101,7 @@ public sealed class LogFacts
     {
         lock (_gate)
         {
-            return _relations.TryGetValue(rel, out var since) && since.Lsn <= readPoint;
+            return _relations.IsLogged(rel, out var since) && since.Lsn <= readPoint;
         }
     }
 
@@ -113,7 +110,7 @@ public sealed class LogFacts
     {
         lock (_gate)
         {
-            return [.. _relations.Where(r => r.Value.SequenceEnd != 0).Select(r => (r.Key, new Lsn(r.Value.SequenceEnd)))];
+            return [.. _relations.Changed.Where(r => r.Value.SequenceEnd != 0).Select(r => (r.Key, new Lsn(r.Value.SequenceEnd)))];
         }
     }
 
@@ -151,19 +148,23 @@ public sealed class LogFacts
     }
 
     /// <summary>Forgets the relations that were known when the look began and had no file: their numbers may be another's one day.</summary>
-    /// <param name="seen">Those that had one.</param>
+    /// <param name="hasFile">True for those that had one.</param>
     /// <param name="readPoint">When the look began: what came later may not have had its file yet, because a replica hears of it before it replays it.</param>
-    public void ForgetMissing(HashSet<RelFileLocator> seen, ulong readPoint)
+    public void ForgetMissing(Func<RelFileLocator, bool> hasFile, ulong readPoint)
+    {
+        var missing = _relations.FindMissing(hasFile); // commits wait for the lock
+        lock (_gate)
+        {
+            _relations.Forget(missing, (rel, since) => since.Look < _generation && since.Lsn <= readPoint && !hasFile(rel));
+        }
+    }
+
+    /// <inheritdoc cref="KnownRelations.ToList"/>
+    internal ForkSizes Relations()
     {
         lock (_gate)
         {
-            foreach (var (rel, since) in _relations)
-            {
-                if (since.Look < _generation && since.Lsn <= readPoint && !seen.Contains(rel))
-                {
-                    _relations.Remove(rel);
-                }
-            }
+            return _relations.ToList();
         }
     }
 
@@ -174,9 +175,9 @@ public sealed class LogFacts
         {
             foreach (ref readonly var block in parts.Blocks)
             {
-                if (block.Fork == Fork.Main && _relations.TryGetValue(block.Rel, out var since))
+                if (block.Fork == Fork.Main && _relations.IsLogged(block.Rel, out var since))
                 {
-                    _relations[block.Rel] = since with { SequenceEnd = record.End.Value };
+                    _relations.SetLogged(block.Rel, since with { SequenceEnd = record.End.Value });
                 }
             }
         }

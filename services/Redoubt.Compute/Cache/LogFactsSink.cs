@@ -7,7 +7,8 @@ namespace Redoubt.Compute.Cache;
 /// <param name="now">For those that come.</param>
 /// <param name="prepared">By their ids, where the log has them.</param>
 /// <param name="record">Where the record is.</param>
-internal readonly struct LogFactsSink(Dictionary<RelFileLocator, LoggedSince> relations, LoggedSince now, Dictionary<ulong, (Lsn From, Lsn To)> prepared, (Lsn From, Lsn To) record) : IRecordSink
+internal readonly struct LogFactsSink(
+    KnownRelations relations, LoggedSince now, Dictionary<ulong, (Lsn From, Lsn To)> prepared, (Lsn From, Lsn To) record) : IRecordSink
 {
     public void Block(in BlockChange change)
     {
@@ -15,13 +16,13 @@ internal readonly struct LogFactsSink(Dictionary<RelFileLocator, LoggedSince> re
 
     public void RelationCreated(in RelFileLocator rel, Fork fork)
     {
-        if (fork == Fork.Main)
+        if (fork == Fork.Main && !relations.IsLogged(rel, out _))
         {
-            relations.TryAdd(rel, now);
+            relations.SetLogged(rel, now);
         }
         else if (fork == Fork.Init)
         {
-            relations.Remove(rel); // unlogged
+            relations.SetUnlogged(rel, now);
         }
     }
 
@@ -29,27 +30,15 @@ internal readonly struct LogFactsSink(Dictionary<RelFileLocator, LoggedSince> re
     {
     }
 
-    public void RelationDropped(in RelFileLocator rel) => relations.Remove(rel);
+    public void RelationDropped(in RelFileLocator rel) => relations.RemoveLogged(rel);
 
     public void DatabaseCreated(DatabaseId database)
     {
     }
 
-    public void DatabaseCopied(DatabaseId database, DatabaseId template)
-    {
-        foreach (var rel in relations.Keys.Where(r => r.Database == template).ToArray())
-        {
-            relations[new RelFileLocator(database, rel.RelNumber)] = now;
-        }
-    }
+    public void DatabaseCopied(DatabaseId database, DatabaseId template) => relations.CopyDatabase(database, template, now);
 
-    public void DatabaseDropped(DatabaseId database)
-    {
-        foreach (var rel in relations.Keys.Where(r => r.Database == database).ToArray())
-        {
-            relations.Remove(rel);
-        }
-    }
+    public void DatabaseDropped(DatabaseId database) => relations.DropDatabase(database);
 
     public void TablespaceCreated(uint spcOid, ReadOnlySpan<byte> path)
     {

@@ -41,6 +41,15 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
             _files.Remove(name);
         }
 
+        try
+        {
+            cache.Deferred?.Settle(key.Rel, Fork.Main);
+        }
+        catch (IOException)
+        {
+            return null; // A full disk. PostgreSQL tries again when it needs the file.
+        }
+
         return Open(cache.PathOf(name.Rel, name.Segment)) is { } handle
             ? _files[name] = new OpenFile(handle, NativeFile.Identity(handle).Inode, now)
             : null;

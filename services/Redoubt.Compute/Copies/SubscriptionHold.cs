@@ -102,6 +102,6 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
     {
         var map = data.Files.Find(file => file.Path == CatalogNames.SharedMap).Contents;
         var file = new RelFileLocator(RelPath.GlobalSpace, 0, CatalogNames.FileNumber(map.Span, SubscriptionRelation));
-        return data.Forks.GetValueOrDefault((file, Fork.Main)) > 0;
+        return data.Forks.BlocksOf(file, Fork.Main) > 0;
     }
 }

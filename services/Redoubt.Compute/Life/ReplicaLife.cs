@@ -349,7 +349,8 @@ internal sealed class ReplicaLife(
             return null;
         }
 
-        if (!_freeSpace!.TryForget(options.PgData, options.PgVersion) || _skipped?.TryResetFreeSpace(options.PgData, options.PgVersion, account) == false)
+        if (!_freeSpace!.TryForget(options.PgData, options.PgVersion)
+            || _skipped?.TryResetFreeSpace(options.PgData, options.PgVersion, account, _cache!.Deferred) == false)
         {
             logger.PromotedCold("its file system cannot punch holes");
             return null;
@@ -364,7 +365,7 @@ internal sealed class ReplicaLife(
 
         _directory.WriteFile("global/pg_control", controlFile);
         File.Delete(Path.Combine(options.PgData, "standby.signal"));
-        new CleanStop(options.PgData, options.Volume, options.PgVersion).Leave(_cache!.Leave(_logBegins));
+        new CleanStop(options.PgData, options.Volume, options.PgVersion).Leave(_cache!.Leave(_logBegins), _facts!);
         var promoted = promotion.TakeVolume();
         promoted.Connections = _source!.TakeConnections();
         return promoted;
@@ -384,7 +385,11 @@ internal sealed class ReplicaLife(
         _source = new PageSource(_volume, options.PageTimeoutMs, metrics.Pages);
         var fetcher = _fetcher = new PageFetcher(_source, freeSpace: null, _evicted, _router, metrics.Pages);
         _freeSpace = fetcher.Standby;
-        var reading = new BootstrapReader(_volume, options.Shape.Groups, fetcher, logger).ReadAsync(stop);
+        var reading = new BootstrapReader(_volume, options.Shape.Groups, fetcher, logger)
+        {
+            StatisticsSince = ulong.MaxValue,
+            OmitsUndecided = true,
+        }.ReadAsync(stop);
         _directory.Recreate();
         var data = await reading.ConfigureAwait(false);
         await _architecture.CheckAsync(data, fetcher, logger, stop).ConfigureAwait(false);
@@ -401,7 +406,7 @@ internal sealed class ReplicaLife(
         await settings.SettleAsync(controlFile, stop).ConfigureAwait(false);
         minimums.Begin(_control, data.Prepared.Count, data.Origins.Count, settings.InForce);
         _names = new CatalogNames(options.PgData, fetcher);
-        _facts = new LogFacts(_control, data.Forks.Keys);
+        _facts = new LogFacts(_control, data.Forks);
         _spilled = new SpilledFiles(processes, options.Volume, options.Name, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         _spilled.Clear();
         _cache = status.Cache = new LocalCache(_files.ForCache, options, _facts, _evicted, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
@@ -432,6 +437,7 @@ internal sealed class ReplicaLife(
     {
         yield return ("primary_conninfo", _sender!.ConnectionInfo(options.Name));
         yield return ("hot_standby", "on");
+        yield return ("recovery_init_sync_method", "syncfs"); // pgshim skips either, but fsync would open, and so create, every file
         yield return ("allow_in_place_tablespaces", "on"); // all are, and a standby would refuse them
         yield return ("wal_retrieve_retry_interval", "100ms");
         yield return ("wal_receiver_timeout", "60s"); // the user's is for subscriptions; the agent speaks only once a second when nothing is written

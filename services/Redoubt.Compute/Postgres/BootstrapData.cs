@@ -1,3 +1,5 @@
+using Redoubt.Compute.Cache;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -10,7 +12,10 @@ public sealed class BootstrapData
     public ReadOnlyMemory<byte> Control { get; private set; }
 
     /// <summary>Number of blocks of every fork and SLRU: the largest any group knows.</summary>
-    public Dictionary<(RelFileLocator Rel, Fork Fork), uint> Forks { get; } = [];
+    internal ForkSizes Forks { get; set; } = ForkSizes.Empty;
+
+    /// <summary>Storage was asked for some relations only, so no directory can be built from this.</summary>
+    public bool IsPartial { get; init; }
 
     /// <summary>Of every SLRU, its files in which a page is left.</summary>
     public Dictionary<Fork, SortedSet<uint>> SlruFiles { get; } = [];
@@ -31,11 +36,7 @@ public sealed class BootstrapData
     /// <summary>Leaves out what is gone: relations, and databases as relation 0.</summary>
     public void Remove(IReadOnlySet<RelFileLocator> gone)
     {
-        foreach (var key in Forks.Keys.Where(f => gone.Contains(f.Rel) || gone.Contains(new RelFileLocator(f.Rel.Database, 0))).ToArray())
-        {
-            Forks.Remove(key);
-        }
-
+        Forks = Forks.Where(f => !gone.Contains(f.Rel) && !gone.Contains(new RelFileLocator(f.Rel.Database, 0)));
         foreach (var database in gone.Where(r => r.RelNumber == 0).Select(r => r.Database))
         {
             Databases.Remove((database.DbOid, database.SpcOid));
@@ -45,8 +46,10 @@ public sealed class BootstrapData
     }
 
     /// <summary>Adds what one group said.</summary>
-    public void Add(IEnumerable<BootstrapChunk> chunks)
+    public void Add(IReadOnlyList<BootstrapChunk> chunks)
     {
+        using var packed = new MemoryStream(chunks.Sum(chunk => chunk.PackedForks.Length));
+        var unpacked = new List<PackedFork>();
         foreach (var chunk in chunks)
         {
             if (!chunk.Control.IsEmpty)
@@ -54,14 +57,14 @@ public sealed class BootstrapData
                 Control = chunk.Control.Memory;
             }
 
+            packed.Write(chunk.PackedForks.Span);
             foreach (var fork in chunk.Forks)
             {
-                var key = (new RelFileLocator(fork.Spc, fork.Db, fork.Rel), (Fork)fork.Fork);
-                Forks[key] = Math.Max(fork.Blocks, Forks.GetValueOrDefault(key));
+                unpacked.Add(new PackedFork(new RelFileLocator(fork.Spc, fork.Db, fork.Rel), (Fork)fork.Fork, fork.Blocks));
                 if (fork.SlruFiles.Count > 0)
                 {
-                    SlruFiles.TryAdd(key.Item2, []);
-                    SlruFiles[key.Item2].UnionWith(fork.SlruFiles);
+                    SlruFiles.TryAdd((Fork)fork.Fork, []);
+                    SlruFiles[(Fork)fork.Fork].UnionWith(fork.SlruFiles);
                 }
             }
 
@@ -77,5 +80,7 @@ public sealed class BootstrapData
             Undecided.AddRange(chunk.Undecided.Select(u => (new RelFileLocator(u.Spc, u.Db, u.Rel), u.Xid)));
             Origins.AddRange(chunk.Origins.Select(o => ((ushort)o.Origin, o.RemoteLsn)));
         }
+
+        Forks = Forks.Union(new ForkSizes(packed.GetBuffer()).Union(ForkSizes.Of(unpacked)));
     }
 }

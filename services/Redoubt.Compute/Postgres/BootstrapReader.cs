@@ -24,11 +24,20 @@ public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetche
     private const int LookAgainMs = 100;
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>Unless empty, the sizes of only these relations, the shared catalogs and the SLRUs are needed.</summary>
+    public IReadOnlyList<RelFileLocator> OnlyRelations { get; init; } = [];
+
+    /// <summary>Statistics that were kept before this LSN are not needed.</summary>
+    public ulong StatisticsSince { get; init; }
+
+    /// <summary>No dead transaction will be rolled back.</summary>
+    public bool OmitsUndecided { get; init; }
+
     /// <summary>Asks all groups at once and waits until each has answered.</summary>
     public async Task<BootstrapData> ReadAsync(CancellationToken cancellationToken)
     {
         var answers = await Task.WhenAll(Enumerable.Range(0, groups).Select(g => ReadGroupAsync(g, cancellationToken))).ConfigureAwait(false);
-        var data = new BootstrapData();
+        var data = new BootstrapData { IsPartial = OnlyRelations.Count > 0 };
         foreach (var chunks in answers)
         {
             data.Add(chunks);
@@ -41,7 +50,7 @@ public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetche
     /// <remarks>Blocks. Only this needs the fetcher.</remarks>
     public IReadOnlyDictionary<RelFileLocator, byte[]> ReadInitForks(BootstrapData data)
     {
-        var forks = data.Forks.Where(f => f.Key.Fork == Fork.Init).ToArray();
+        var forks = data.Forks.InitForks();
         var contents = new byte[forks.Length][];
         int next = -1;
         var readers = Enumerable.Range(0, Math.Min(ForksAtOnce, forks.Length)).Select(_ => Task.Factory.StartNew(
@@ -49,14 +58,14 @@ public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetche
             {
                 for (int i = Interlocked.Increment(ref next); i < forks.Length; i = Interlocked.Increment(ref next))
                 {
-                    contents[i] = ReadFork(forks[i].Key.Rel, forks[i].Value);
+                    contents[i] = ReadFork(forks[i].Rel, forks[i].Blocks);
                 }
             },
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default)).ToArray();
         Task.WaitAll(readers);
-        return forks.Select((f, i) => (f.Key.Rel, Pages: contents[i])).ToDictionary(f => f.Rel, f => f.Pages);
+        return forks.Select((f, i) => (f.Rel, Pages: contents[i])).ToDictionary(f => f.Rel, f => f.Pages);
     }
 
     private byte[] ReadFork(in RelFileLocator rel, uint blocks)
@@ -131,7 +140,17 @@ public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetche
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(AttemptTimeout);
-        var request = new GetBootstrapRequest { Segment = segment.Id, Epoch = targets.Epoch, ReadPoint = at.At, CompleteAt = at.GroupEnd };
+        var request = new GetBootstrapRequest
+        {
+            Segment = segment.Id,
+            Epoch = targets.Epoch,
+            ReadPoint = at.At,
+            CompleteAt = at.GroupEnd,
+            PacksForks = true,
+            OnlyRelations = { OnlyRelations.Select(rel => new ForkSize { Spc = rel.SpcOid, Db = rel.DbOid, Rel = rel.RelNumber }) },
+            StatisticsSince = StatisticsSince,
+            OmitsUndecided = OmitsUndecided,
+        };
         using var call = segment.Process.Client.GetBootstrap(request, cancellationToken: timeout.Token);
         var chunks = new List<BootstrapChunk>();
         await foreach (var chunk in call.ResponseStream.ReadAllAsync(timeout.Token).ConfigureAwait(false))

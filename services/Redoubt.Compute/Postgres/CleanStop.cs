@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Compute.Cache;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -15,22 +16,34 @@ namespace Redoubt.Compute.Postgres;
 internal sealed class CleanStop(string root, string volume, PgVersion version)
 {
     private const string BootId = "/proc/sys/kernel/random/boot_id";
+
+    /// <summary>Releases up to 0.3.0 accept no third line, and so never reuse a directory with deferred files.</summary>
+    private const string Format = "2";
+
     private readonly string _path = root + ".clean";
+    private readonly string _relations = root + ".relations";
 
     /// <summary>PostgreSQL ended cleanly.</summary>
     /// <param name="first">Where the log in its files begins.</param>
-    public void Leave(Lsn first) => File.WriteAllText(_path, $"{Identity()}\n{first}\n");
+    /// <param name="facts">They have followed all of its WAL.</param>
+    public void Leave(Lsn first, LogFacts facts)
+    {
+        File.WriteAllBytes(_relations, facts.Relations().Bytes);
+        File.WriteAllText(_path, $"{Identity()}\n{first}\n{Format}\n");
+    }
 
     /// <summary>Where the log of the directory begins, if PostgreSQL ended cleanly in it; null: it cannot be gone on with. It is asked once: from then on nobody knows.</summary>
-    public Lsn? Take()
+    public State? Take()
     {
         try
         {
             string[] lines = File.ReadAllLines(_path);
             File.Delete(_path);
-            return lines is [var identity, var first] && identity == Identity() ? Lsn.Parse(first) : null;
+            var relations = lines is [_, _, Format] ? new ForkSizes(File.ReadAllBytes(_relations)) : null;
+            File.Delete(_relations);
+            return lines is [_, _] or [_, _, Format] && lines[0] == Identity() ? new State(Lsn.Parse(lines[1]), relations) : null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or InvalidDataException)
         {
             return null;
         }
@@ -41,4 +54,8 @@ internal sealed class CleanStop(string root, string volume, PgVersion version)
         var (inode, born) = NativeFile.Identity(root);
         return string.Create(CultureInfo.InvariantCulture, $"{volume} {(int)version} {File.ReadAllText(BootId).Trim()} {inode} {born}");
     }
+
+    /// <param name="LogBegan">Where the WAL in the files begins.</param>
+    /// <param name="Relations"><see cref="KnownRelations.ToList"/>; null from releases up to 0.3.0, which deferred no files.</param>
+    public sealed record State(Lsn LogBegan, ForkSizes? Relations);
 }

@@ -8,7 +8,7 @@ namespace Redoubt.Compute.Postgres;
 
 /// <summary>
 /// Writes a data directory as of one LSN: every relation and SLRU file a hole of the right size, the small files, and a pg_control with a log
-/// that begins with the given checkpoint. Takes time by the number of files, not by their size.
+/// that begins with the given checkpoint. Most relation files are only listed (<see cref="DeferredFiles"/>).
 /// </summary>
 /// <remarks>
 /// Unlogged relations are reset as after a crash: the main fork becomes a copy of the init fork, as real data; their other forks are left out.
@@ -35,6 +35,9 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     private readonly HashSet<string> _folders = [];
 
     public string Root => root;
+
+    /// <summary>False for a server that runs without pgshim.</summary>
+    public bool DefersFiles { get; init; } = true;
 
     /// <summary>Where discarded folders are until they are deleted.</summary>
     private string Attic => root + ".old";
@@ -175,6 +178,11 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     /// <param name="initPages">All pages of an init fork, for unlogged relations.</param>
     public void Write(BootstrapData data, IReadOnlyDictionary<RelFileLocator, byte[]> initPages)
     {
+        if (data.IsPartial)
+        {
+            throw new InvalidOperationException("a data directory needs the sizes of all relations");
+        }
+
         MakeRoom(data.Forks.Count + data.Files.Count + data.Prepared.Count);
         foreach (uint oid in data.Tablespaces)
         {
@@ -248,7 +256,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     public void CompleteUnlogged(BootstrapData data, Func<IReadOnlyDictionary<RelFileLocator, byte[]>> readInitForks)
     {
         bool IsMissing(RelFileLocator rel) => !File.Exists(Path.Combine(root, RelPath.RelationFile(version, rel, Fork.Main)));
-        if (data.Forks.Keys.Any(f => f.Fork == Fork.Init && IsMissing(f.Rel)))
+        if (data.Forks.InitForks().Any(f => IsMissing(f.Rel)))
         {
             foreach (var (rel, pages) in readInitForks())
             {
@@ -371,24 +379,34 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     /// <summary>Several at once: making a file waits for the file system's journal, which storage next door keeps busy.</summary>
     private void MakeSparseFiles(BootstrapData data)
     {
-        var forks = data.Forks.Where(f => f.Key.Fork is >= Fork.SlruXact or Fork.Init || !data.Forks.ContainsKey((f.Key.Rel, Fork.Init))).ToArray();
-        foreach (var ((rel, fork), _) in forks)
+        var unlogged = data.Forks.Where(f => f.Fork == Fork.Init);
+        var forks = unlogged.Count == 0 ? data.Forks : data.Forks.Where(f => f.Fork == Fork.Init || !unlogged.IsUnlogged(f.Rel));
+        DatabaseId last = default;
+        foreach (var fork in forks.All)
         {
-            if (fork < Fork.SlruXact)
+            if (fork.Fork < Fork.SlruXact && fork.Rel.Database != last)
             {
-                MakeFolder(Path.Combine(root, RelPath.DatabaseFolder(version, rel.Database)));
+                last = fork.Rel.Database;
+                MakeFolder(Path.Combine(root, RelPath.DatabaseFolder(version, last)));
             }
         }
 
-        Parallel.ForEach(forks, new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce }, fork =>
+        if (DefersFiles)
         {
-            if (fork.Key.Fork >= Fork.SlruXact)
+            WriteFile(DeferredFiles.ListPath, DeferredFiles.Encode(forks.Where(DeferredFiles.CanDefer), version));
+            forks = forks.Where(f => !DeferredFiles.CanDefer(f));
+        }
+
+        Parallel.For(0, forks.Count, new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce }, i =>
+        {
+            var fork = forks.All[i];
+            if (fork.Fork >= Fork.SlruXact)
             {
-                MakeSlru(fork.Key.Fork, fork.Value, data.SlruFiles.GetValueOrDefault(fork.Key.Fork) ?? []);
+                MakeSlru(fork.Fork, fork.Blocks, data.SlruFiles.GetValueOrDefault(fork.Fork) ?? []);
             }
             else
             {
-                MakeFork(fork.Key.Rel, fork.Key.Fork, fork.Value);
+                MakeFork(fork.Rel, fork.Fork, fork.Blocks);
             }
         });
     }

@@ -26,12 +26,12 @@ internal static class KeptStatistics
         long left = MostBytes;
         foreach (string file in Directory.GetFiles(Path.Combine(root, Folder)).Append(Path.Combine(root, Prewarm)).Where(File.Exists).Order(StringComparer.Ordinal))
         {
-            byte[] contents = File.ReadAllBytes(file);
-            if (contents.Length > left)
+            if (new FileInfo(file).Length > left)
             {
                 continue;
             }
 
+            byte[] contents = File.ReadAllBytes(file);
             left -= contents.Length;
             string name = Path.GetFileName(file);
             for (int part = 0; part * PartLength < contents.Length; part++)
@@ -47,6 +47,9 @@ internal static class KeptStatistics
         BinaryPrimitives.WriteUInt64LittleEndian(said, WalAddress.NextRecordStart(KeptFile.Here(control, List, said).End).Value);
         yield return KeptFile.Here(control, List, said);
     }
+
+    /// <summary>Only a checkpoint follows statistics that count, so they were kept after this LSN.</summary>
+    public static ulong EarliestFor(ulong walEnd) => walEnd - Math.Min(walEnd, WalAddress.PageSize);
 
     /// <summary>The files that a clean stop has left.</summary>
     /// <param name="files">All small files of the volume; every group has them.</param>

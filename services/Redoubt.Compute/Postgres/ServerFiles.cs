@@ -141,7 +141,7 @@ public sealed class ServerFiles
     internal DiskBudget? Budget { get; private set; }
 
     /// <summary>From <see cref="Prepare"/> on.</summary>
-    internal CacheSetup ForCache => new(CachePage, Locks, Budget!, DecodedLocallyFrom.IsValid);
+    internal CacheSetup ForCache => new(CachePage, Locks, Budget!, DecodedLocallyFrom.IsValid, _account);
 
     /// <summary>What the shim reads at start.</summary>
     public IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>
@@ -161,6 +161,7 @@ public sealed class ServerFiles
         ["REDOUBT_SHIM_PORT"] = _options.Port.ToString(CultureInfo.InvariantCulture),
         ["REDOUBT_SHIM_MEMORY"] = MemoryFolder,
         ["REDOUBT_SHIM_DATA"] = _options.PgData,
+        ["REDOUBT_SHIM_DEFERRED"] = DeferredFiles.ListPath,
         ["REDOUBT_SHIM_TIMEOUT_MS"] = (_options.PageTimeoutMs + 5_000).ToString(CultureInfo.InvariantCulture),
     };
 

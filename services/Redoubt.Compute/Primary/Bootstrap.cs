@@ -15,6 +15,8 @@ namespace Redoubt.Compute.Primary;
 /// <summary>Makes the data directory match the end of the volume. It reuses the directory of a clean stop, or builds a new one.</summary>
 internal sealed class Bootstrap(RunContext run, RunVolume volume)
 {
+    private const int MostNamedRelations = 20_000;
+
     private readonly ComputeOptions _options = run.Options;
     private readonly DataDirectory _directory = run.Directory;
     private readonly ArchitectureGuard _architecture = new(run.Options);
@@ -45,12 +47,12 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         ProcessTree.WaitUntilGone(run.IsWake ? [] : ProcessTree.BeginKillIn(_options.PgData));
         var pages = new PagePath(run, volume);
         volume.Writer.FixReadFloor();
-        var reader = new BootstrapReader(pages.Targets, _options.Shape.Groups, pages.Fetcher, run.Logger);
+        var cleanStop = run.CleanStop.Take();
+        var reader = NewReader(pages, cleanStop?.Relations);
         var reading = reader.ReadAsync(stop);
 
         // Storage disks that were restored can be in the epoch of a crashed run, and lack WAL that its cached pages contain.
         run.Files.Prepare(LogPage.AllowsEnd(run.Files.LogPage, volume.Opened.End.Vdl) ? volume.Opened.EpochBefore : 0);
-        var cleanStop = run.CleanStop.Take();
         string? formerDirectory = cleanStop is null ? _directory.Recreate() : null;
 
         var data = await reading.ConfigureAwait(false);
@@ -61,6 +63,12 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         }
 
         var control = ControlAtEnd(data);
+        byte[]? controlFile = cleanStop is not null && _directory.ReadControl() is { } found && control.IsCleanEnd(found) ? found : null;
+        if (controlFile is null && data.IsPartial)
+        {
+            data = await NewReader(pages, known: null).ReadAsync(stop).ConfigureAwait(false);
+        }
+
         await _architecture.CheckAsync(data, pages.Fetcher, run.Logger, stop).ConfigureAwait(false);
         run.Files.Prepared = PreparedLoad.Of(data);
         run.Files.IsolatedCopy = _options.Inspects
@@ -68,15 +76,16 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
             : IsolationRecord.IsolatedCopy(_options.CopyId, _options.Branch is not null, data.Files);
 
         // These describe the volume as it was found. The agent's own records change both data and control.
-        RelFileLocator[] unlogged = [.. data.Forks.Where(f => f.Key.Fork == Fork.Init && f.Value == 0).Select(f => f.Key.Rel)];
+        RelFileLocator[] unlogged = [.. data.Forks.InitForks().Where(f => f.Blocks == 0).Select(f => f.Rel)];
         var statistics = KeptStatistics.Find(data.Files, control.LastRecordStart);
-        var facts = new LogFacts(control, data.Forks.Keys);
+        var relations = data.IsPartial ? cleanStop!.Relations!.Where(f => f.Fork == Fork.Main).Union(data.Forks) : data.Forks;
+        var facts = new LogFacts(control, relations);
         var router = new RecordRouter(_options.PgVersion, volume.Router, control, facts);
         var stored = new StoredState(reader, data, control, new AgentRecords(_options, volume.Writer, router, control, run.Logger));
 
         StartingLog log;
         bool isResumed = false;
-        if (cleanStop is { } logBegan && _directory.ReadControl() is { } controlFile && control.IsCleanEnd(controlFile))
+        if (cleanStop is not null && controlFile is not null)
         {
             run.Files.Routine.OmitsStart = run.IsWake;
             isResumed = run.Sleeper.IsUnchanged;
@@ -86,7 +95,12 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
                 await run.Settings.SettleAsync(controlFile, stop).ConfigureAwait(false);
             }
 
-            log = await ReuseDirectoryAsync(stored, logBegan, stop).ConfigureAwait(false);
+            if (cleanStop.Relations is null)
+            {
+                _directory.WriteMissing(DeferredFiles.ListPath, DeferredFiles.Encode(ForkSizes.Empty, _options.PgVersion));
+            }
+
+            log = await ReuseDirectoryAsync(stored, cleanStop.LogBegan, stop).ConfigureAwait(false);
             run.Logger.GoingOn(control.Lsn);
             run.Clock.End("bootstrap");
         }
@@ -103,6 +117,20 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         {
             Unlogged = unlogged,
             IsResumed = isResumed,
+        };
+    }
+
+    /// <summary>The directory of a clean stop has its statistics and knows its relations, so storage is asked only about a few.</summary>
+    private BootstrapReader NewReader(PagePath pages, ForkSizes? known)
+    {
+        RelFileLocator[] only = known?.InitForks() is { Length: < MostNamedRelations } unlogged
+            ? [InitDbArchitecture.Functions, .. unlogged.Select(fork => fork.Rel)]
+            : [];
+        return new BootstrapReader(pages.Targets, _options.Shape.Groups, pages.Fetcher, run.Logger)
+        {
+            OnlyRelations = only,
+            OmitsUndecided = only.Length > 0,
+            StatisticsSince = only.Length > 0 ? ulong.MaxValue : KeptStatistics.EarliestFor(volume.Opened.End.Vdl),
         };
     }
 

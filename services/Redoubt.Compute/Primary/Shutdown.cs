@@ -150,7 +150,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         Lsn begins = server.Start.Pages.Cache.Leave(server.Start.Log.First);
         await new StatisticsAtStop(run.Options, server.Writer, run.Directory, run.Logger)
             .KeepAsync(server.Start.Facts, QuorumTimeout).ConfigureAwait(false);
-        run.CleanStop.Leave(begins);
+        run.CleanStop.Leave(begins, server.Start.Facts);
 
         // The state below lets a successor start before this process ends, and the successor would fence the saving.
         await Task.WhenAny(saving, Task.Delay(WorkingSetWait, CancellationToken.None)).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Redoubt.Compute.Cache;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -49,10 +50,12 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
     /// these become holes that cover the whole table, and come from storage.
     /// </summary>
     /// <returns>False if the file system cannot punch holes; then the files must not be used.</returns>
-    public bool TryResetFreeSpace(string root, PgVersion version, OsAccount owner)
+    public bool TryResetFreeSpace(string root, PgVersion version, OsAccount owner, DeferredFiles deferred)
     {
         foreach (var table in _tables.Keys)
         {
+            deferred.Settle(table, Fork.Main);
+            deferred.Settle(table, Fork.FreeSpaceMap);
             long blocks = 0;
             for (uint segment = 0; new FileInfo(PathOf(table, Fork.Main, segment)) is { Exists: true } part; segment++)
             {

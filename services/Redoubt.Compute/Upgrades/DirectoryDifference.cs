@@ -57,7 +57,8 @@ internal sealed class DirectoryDifference
     {
         AddSmallFiles(importer);
         AddOrigins(importer);
-        foreach (var (rel, fork) in _data.Forks.Keys.Where(fork => !_linked.Contains(fork) && !_patched.Contains(fork)))
+        var forks = _data.Forks.All.ToArray().Select(fork => (fork.Rel, fork.Fork));
+        foreach (var (rel, fork) in forks.Where(fork => !_linked.Contains(fork) && !_patched.Contains(fork)))
         {
             importer.DropFork(rel, fork);
         }

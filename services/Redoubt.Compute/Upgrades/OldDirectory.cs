@@ -19,7 +19,7 @@ internal sealed class OldDirectory(ScratchFolder scratch, BootstrapData data, Co
     private const int BatchesAtOnce = 8;
     private readonly ConcurrentDictionary<PageKey, UInt128> _slruPages = [];
 
-    public DataDirectory Files { get; } = new(scratch.Old, control.Version, scratch.Account);
+    public DataDirectory Files { get; } = new(scratch.Old, control.Version, scratch.Account) { DefersFiles = false };
 
     /// <summary>The files that were not fetched.</summary>
     public List<(PageFile File, (ulong Inode, long Born) Identity)> Holes { get; } = [];
@@ -44,7 +44,7 @@ internal sealed class OldDirectory(ScratchFolder scratch, BootstrapData data, Co
 
         var catalogs = new CatalogFiles(scratch.Old, control.Version);
         var rest = PageFile.In(scratch.Old, control.Version);
-        rest.RemoveAll(file => file.First.Fork == Fork.Main && data.Forks.ContainsKey((file.First.Rel, Fork.Init))); // real data already
+        rest.RemoveAll(file => file.First.Fork == Fork.Main && data.Forks.IsUnlogged(file.First.Rel)); // real data already
         catalogs.ReadClasses(FetchKnown());
         FetchKnown();
         MostRelations = catalogs.MostRelations;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 using Google.Protobuf;
 using Redoubt.Protocol;
@@ -22,7 +23,7 @@ internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, Coun
         await reads.BeginAsync(request.Epoch, request.ReadPoint, request.CompleteAt, cancellation).ConfigureAwait(false);
         try
         {
-            return Read(request.ReadPoint, request.CompleteAt);
+            return Read(request);
         }
         finally
         {
@@ -49,8 +50,9 @@ internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, Coun
         }
     }
 
-    private List<BootstrapChunk> Read(ulong at, ulong completeAt)
+    private List<BootstrapChunk> Read(GetBootstrapRequest request)
     {
+        var (at, completeAt) = (request.ReadPoint, request.CompleteAt);
         using var lease = reads.Acquire(completeAt);
         var store = lease.Store;
         var chunks = new List<BootstrapChunk>();
@@ -62,40 +64,39 @@ internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, Coun
 
         AddSmall(store, at, chunk);
         int bytes = 0;
-        store.ForEachNewest(StoreKeys.ForkSize, [], at, (name, value) =>
+        var packed = new List<PackedFork>();
+        var rows = new BootstrapRows(store, request);
+        rows.ForEachUndecided(file =>
         {
-            if (PageStore.DecodeSize(value) is not { } blocks)
-            {
-                return;
-            }
-
-            var (rel, fork, _) = StoreKeys.ReadFork([StoreKeys.ForkSize, .. name, .. new byte[8]]);
-            var size = new ForkSize { Spc = rel.SpcOid, Db = rel.DbOid, Rel = rel.RelNumber, Fork = fork, Blocks = blocks };
-            if ((Fork)fork >= Fork.SlruXact)
-            {
-                size.SlruFiles.AddRange(SlruFiles.At(store, (Fork)fork, at));
-            }
-
-            chunk.Forks.Add(size);
-            if (chunk.Forks.Count == ForksPerChunk)
+            chunk.Undecided.Add(file);
+            if (chunk.Undecided.Count == ForksPerChunk)
             {
                 Next();
             }
         });
-        store.ForEachNewest(StoreKeys.SmallFile, [], at, (name, value) =>
+        rows.ForEachFork(fork =>
         {
-            if (value[0] == 1)
+            if (request.PacksForks && fork.Fork < Fork.SlruXact)
             {
-                chunk.Files.Add(new SmallFile
-                {
-                    Path = Encoding.UTF8.GetString(name.AsSpan(..^1)),
-                    Contents = ByteString.CopyFrom(value.AsSpan(1)),
-                });
-                bytes += value.Length;
-                if (bytes > BytesPerChunk)
-                {
-                    Next();
-                }
+                packed.Add(fork);
+            }
+            else
+            {
+                chunk.Forks.Add(ToMessage(fork, store, at));
+            }
+
+            if (chunk.Forks.Count + packed.Count == ForksPerChunk)
+            {
+                Next();
+            }
+        });
+        rows.ForEachFile((path, contents) =>
+        {
+            chunk.Files.Add(new SmallFile { Path = path, Contents = UnsafeByteOperations.UnsafeWrap(contents) });
+            bytes += contents.Length;
+            if (bytes > BytesPerChunk)
+            {
+                Next();
             }
         });
         store.ForEachNewest(StoreKeys.Prepared, [], at, (name, value) =>
@@ -114,15 +115,29 @@ internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, Coun
                 }
             }
         });
-        chunks.Add(chunk);
+        Next();
         return chunks;
 
         void Next()
         {
+            chunk.PackedForks = ByteString.CopyFrom(MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(packed)));
+            packed.Clear();
             chunks.Add(chunk);
             chunk = new BootstrapChunk();
             bytes = 0;
         }
+    }
+
+    private static ForkSize ToMessage(PackedFork fork, PageStore store, ulong at)
+    {
+        var rel = fork.Rel;
+        var size = new ForkSize { Spc = rel.SpcOid, Db = rel.DbOid, Rel = rel.RelNumber, Fork = (uint)fork.Fork, Blocks = fork.Blocks };
+        if (fork.Fork >= Fork.SlruXact)
+        {
+            size.SlruFiles.AddRange(SlruFiles.At(store, fork.Fork, at));
+        }
+
+        return size;
     }
 
     private static void AddSmall(PageStore store, ulong at, BootstrapChunk chunk)
@@ -147,13 +162,6 @@ internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, Coun
                     Oid = BinaryPrimitives.ReadUInt32BigEndian(name.AsSpan(4)),
                     Path = Encoding.UTF8.GetString(value.AsSpan(1)),
                 });
-            }
-        });
-        store.ForEachNewest(StoreKeys.Undecided, [], at, (name, value) =>
-        {
-            if (value[0] == 1)
-            {
-                chunk.Undecided.Add(ApplyBatch.ReadUndecided(name, value));
             }
         });
         store.ForEachNewest(StoreKeys.Origin, [], at, (name, value) =>

@@ -5,6 +5,7 @@
 
 #include "../base/dlsym.h"
 #include "../base/environment.h"
+#include "../files/deferred.h"
 #include "../files/descriptors.h"
 #include "../pages/reads.h"
 #include "../pages/writes.h"
@@ -137,6 +138,7 @@ static int shim_truncate(const char *path, off_t length)
 {
     int fd, result, saved;
     const char *rel = is_active ? relative_path(path) : NULL;
+    if (settle_file(AT_FDCWD, path) != 0) return -1;
     if (!rel || !tracked_path(rel)) return (int) syscall(SYS_truncate, path, length);
     if ((fd = track_file(sys_openat(AT_FDCWD, path, O_WRONLY | O_CLOEXEC, 0), path)) < 0) return -1;
     result = shim_ftruncate(fd, length);
@@ -189,6 +191,8 @@ EXPORT int fdatasync(int fd)
     if (is_log(fd)) return log_flush_sync();
     return is_active ? 0 : (int) syscall(SYS_fdatasync, fd);
 }
+
+EXPORT int syncfs(int fd) { return is_active ? 0 : (int) syscall(SYS_syncfs, fd); }
 
 EXPORT int sync_file_range(int fd, off64_t off, off64_t length, unsigned flags)
 {

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "../base/environment.h"
+#include "../files/deferred.h"
 #include "../files/descriptors.h"
 #include "../sessions/clients.h"
 #include "../wal/log_reads.h"
@@ -18,7 +19,7 @@
 static int open_file(const char *path, int flags, mode_t mode)
 {
     if ((flags & O_TRUNC) && outbound_refuses_overwrite(path)) return -1;
-    int fd = sys_openat(AT_FDCWD, path, flags, mode);
+    int fd = settle_and_open(AT_FDCWD, path, flags, mode);
     if (fd < 0 && errno == ENOENT && is_active) fd = open_earlier_log(path, flags, mode);
     return track_file(fd, path);
 }
@@ -31,7 +32,7 @@ EXPORT int __open64_2(const char *path, int flags) { return open_file(path, flag
 /* PostgreSQL names no file relative to a folder other than its working directory. */
 static int open_at(int dir, const char *path, int flags, mode_t mode)
 {
-    int fd = sys_openat(dir, path, flags, mode);
+    int fd = settle_and_open(dir, path, flags, mode);
     return track_file(fd, dir == AT_FDCWD || path[0] == '/' ? path : "");
 }
 

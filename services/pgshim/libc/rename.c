@@ -1,5 +1,6 @@
 /* rename and unlink, with which PostgreSQL saves and drops replication slots, and begins a timeline. */
 #include "../base/environment.h"
+#include "../files/deferred.h"
 #include "../files/log_page.h"
 #include "../files/paths.h"
 #include "../wal/kept_files.h"
@@ -21,6 +22,7 @@ EXPORT int rename(const char *from, const char *to)
 {
     int result;
     if (is_active && to[0] == 'p') stay_standby(to);
+    if (settle_file(AT_FDCWD, from) != 0 || settle_file(AT_FDCWD, to) != 0) return -1;
     result = (int) syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
     if (result == 0 && is_active && to[0] == 'p') keep_renamed(from, to);
     return result;
@@ -28,7 +30,7 @@ EXPORT int rename(const char *from, const char *to)
 
 EXPORT int unlink(const char *path)
 {
-    int result = (int) syscall(SYS_unlinkat, AT_FDCWD, path, 0);
+    int result = settle_and_unlink(AT_FDCWD, path, 0);
     if (result == 0 && is_active) keep_unlinked(path);
     return result;
 }

@@ -4,6 +4,7 @@
 #include "../base/dlsym.h"
 #include "../base/environment.h"
 #include "../base/process.h"
+#include "../files/deferred.h"
 #include "../files/descriptors.h"
 #include "io.h"
 #include "outbound.h"
@@ -35,6 +36,7 @@ static FILE *shim_fopen(const char *name, const char *path, const char *mode)
     const char *rel = is_active ? relative_path(path) : NULL;
     if (rel && mode[0] == 'w' && !strcmp(rel, "promote")) { errno = EPERM; return NULL; }
     if (mode[0] == 'w' && outbound_refuses_overwrite(path)) return NULL;
+    if (settle_file(AT_FDCWD, path) != 0) return NULL;
     if (is_active && ends_with(path, "/pg_stat_tmp/redoubt.conf")) path = "/dev/null"; /* keeps away servers that have no pgshim */
     if ((reads && rel && (tracked_path(rel) || is_scratch_path(rel))) || (reads && !postmaster_pid && *data_folder))
     {

@@ -4,6 +4,7 @@
  */
 #include "../base/environment.h"
 #include "../base/process.h"
+#include "../files/deferred.h"
 #include "../files/paths.h"
 
 static int is_tablespace(const char *path)
@@ -53,5 +54,5 @@ EXPORT int mkdir(const char *path, mode_t mode)
 
 EXPORT int rmdir(const char *path)
 {
-    return syscall(SYS_unlinkat, AT_FDCWD, path, AT_REMOVEDIR) == 0 || (errno == ENOTEMPTY && is_tablespace(path) && replays()) ? 0 : -1;
+    return settle_and_unlink(AT_FDCWD, path, AT_REMOVEDIR) == 0 || (errno == ENOTEMPTY && is_tablespace(path) && replays()) ? 0 : -1;
 }

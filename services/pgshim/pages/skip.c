@@ -18,6 +18,7 @@
 
 #include "../base/checks.h"
 #include "../base/postgres_abi.h"
+#include "../files/deferred.h"
 #include "../files/locks.h"
 #include "skip.h"
 
@@ -127,7 +128,7 @@ static int open_file(const struct abi_tag *tag)
     if (segment) snprintf(path, sizeof path, "%s/%u.%u", folder, tag->rlocator.relNumber, segment);
     else snprintf(path, sizeof path, "%s/%u", folder, tag->rlocator.relNumber);
     pg.pfree(folder);
-    return (int) syscall(SYS_openat, AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
+    return settle_and_open(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
 }
 
 /* True a moment ago; try_mark() decides. A page in a buffer costs no system call. */

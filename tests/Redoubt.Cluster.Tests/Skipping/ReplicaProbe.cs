@@ -62,6 +62,7 @@ internal sealed class ReplicaProbe(TestCluster cluster, string name)
             """));
         string folder = (await cluster.StatusAsync()).Processes.Single(p => p.Name == name).DataDir!;
         string path = Path.Combine(folder, "pgdata", await QueryAsync<string>($"SELECT pg_relation_filepath('{relation}')"));
+        await QueryAsync<byte[]>($"SELECT pg_read_binary_file(pg_relation_filepath('{relation}'), 0, 0)"); // the file may be deferred
         using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
         for (long? at = NativeFile.SeekData(file, 0); at is { } data; at = NativeFile.SeekData(file, data + PageRedo.PageSize))
         {

@@ -90,6 +90,26 @@ public sealed class PromotionTests
     }
 
     [Fact]
+    public async Task A_promoted_replica_has_the_tables_that_it_never_opened_and_all_unlogged_ones()
+    {
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
+        var primary = await volume.StartAgentAsync("one", Pod(volume, "one", "compute", "1"));
+        await primary.AskAsync("CREATE TABLE t AS SELECT 1; CREATE UNLOGGED TABLE early (i int UNIQUE); CHECKPOINT", "postgres", Password);
+        var replica = await volume.StartAgentAsync("two", Pod(volume, "two", "replica", ""));
+        await primary.AskAsync("CREATE UNLOGGED TABLE late (i serial UNIQUE)", "postgres", Password);
+        await primary.AskAsync("CREATE DATABASE copied STRATEGY file_copy", "postgres", Password);
+        await primary.AskAsync("CREATE DATABASE logged STRATEGY wal_log", "postgres", Password);
+
+        Pod(volume, "two", "compute", "2");
+        await replica.WhenLoggedAsync("Ready: postgres");
+        const string Use = "INSERT INTO early TABLE t; INSERT INTO late DEFAULT VALUES; SELECT count(*) FROM early NATURAL JOIN late";
+        foreach (string database in new[] { "template1", "copied", "logged" })
+        {
+            Assert.Equal("1", await replica.AskAsync(Use, "postgres", Password, database));
+        }
+    }
+
+    [Fact]
     public async Task A_promotion_that_gives_up_its_files_does_not_take_the_volume_back_from_a_newer_writer()
     {
         await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));

@@ -1,0 +1,106 @@
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Cache;
+
+/// <summary>The logged and the unlogged relations: those at the start of the run, and the changes since. Not thread-safe.</summary>
+/// <remarks>A relation that a transaction has dropped stays until its files are seen to be gone.</remarks>
+internal sealed class KnownRelations(ForkSizes atStart)
+{
+    private readonly Dictionary<RelFileLocator, LoggedSince> _logged = [];
+    private readonly Dictionary<RelFileLocator, LoggedSince> _unlogged = [];
+    private readonly HashSet<RelFileLocator> _goneSinceStart = [];
+
+    /// <summary>The logged relations that <see cref="SetLogged"/> has named.</summary>
+    public IReadOnlyDictionary<RelFileLocator, LoggedSince> Changed => _logged;
+
+    public bool IsLogged(in RelFileLocator rel, out LoggedSince since) => _logged.TryGetValue(rel, out since)
+        || (atStart.IndexOf(rel, Fork.Main) >= 0 && !atStart.IsUnlogged(rel) && !_goneSinceStart.Contains(rel));
+
+    public void SetLogged(in RelFileLocator rel, LoggedSince since) => _logged[rel] = since;
+
+    public void SetUnlogged(in RelFileLocator rel, LoggedSince since)
+    {
+        RemoveLogged(rel);
+        _unlogged[rel] = since;
+    }
+
+    public void RemoveLogged(in RelFileLocator rel)
+    {
+        _logged.Remove(rel);
+        if (atStart.IndexOf(rel, Fork.Main) >= 0)
+        {
+            _goneSinceStart.Add(rel);
+        }
+    }
+
+    public void CopyDatabase(DatabaseId database, DatabaseId template, LoggedSince since)
+    {
+        foreach (var fork in Of(template).All)
+        {
+            (fork.Fork == Fork.Main ? _logged : _unlogged)[new RelFileLocator(database, fork.Rel.RelNumber)] = since;
+        }
+    }
+
+    public void DropDatabase(DatabaseId database)
+    {
+        foreach (var fork in Of(database).All)
+        {
+            RemoveLogged(fork.Rel);
+        }
+    }
+
+    /// <summary>The main forks of the start whose relations have no file. Needs no lock.</summary>
+    public ForkSizes FindMissing(Func<RelFileLocator, bool> hasFile) => atStart.Where(fork => fork.Fork == Fork.Main && !hasFile(fork.Rel));
+
+    public void Forget(ForkSizes missing, Func<RelFileLocator, LoggedSince, bool> isGone)
+    {
+        foreach (var fork in missing.All)
+        {
+            _goneSinceStart.Add(fork.Rel);
+        }
+
+        foreach (var relations in new[] { _logged, _unlogged })
+        {
+            foreach (var (rel, since) in relations)
+            {
+                if (isGone(rel, since))
+                {
+                    relations.Remove(rel);
+                }
+            }
+        }
+    }
+
+    /// <summary>A main fork for each logged relation, and an init fork for each that may be unlogged. The sizes mean nothing.</summary>
+    public ForkSizes ToList() => List(atStart, _ => true);
+
+    private ForkSizes Of(DatabaseId database) =>
+        List(atStart.Where(fork => fork.Rel.Database == database), rel => rel.Database == database);
+
+    private ForkSizes List(ForkSizes ofStart, Func<RelFileLocator, bool> isWanted)
+    {
+        var notLogged = new HashSet<RelFileLocator>(_goneSinceStart);
+        foreach (var fork in ofStart.InitForks())
+        {
+            notLogged.Add(fork.Rel);
+        }
+
+        var added = new List<PackedFork>();
+        Add(_logged, Fork.Main);
+        Add(_unlogged, Fork.Init);
+        return ofStart.Where(fork => fork.Fork == Fork.Init || (fork.Fork == Fork.Main && !notLogged.Contains(fork.Rel)))
+            .Union(ForkSizes.Of(added));
+
+        void Add(Dictionary<RelFileLocator, LoggedSince> relations, Fork fork)
+        {
+            foreach (var (rel, _) in relations)
+            {
+                if (isWanted(rel))
+                {
+                    added.Add(new PackedFork(rel, fork, 0));
+                }
+            }
+        }
+    }
+}

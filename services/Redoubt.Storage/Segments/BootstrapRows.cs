@@ -1,0 +1,158 @@
+using System.Buffers.Binary;
+using System.Text;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pages;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>The rows of a bootstrap that grow with the number of tables. What the request leaves out is not read.</summary>
+internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request)
+{
+    private const int DatabasePrefix = 9;
+    private const int RelationPrefix = 13;
+    private const int KeyLength = 22;
+    private const int MostValueBytes = 64;
+
+    /// <summary>A table that was just loaded has had as many sizes as it has blocks.</summary>
+    private const int VersionsWorthASeek = 16;
+
+    private const string StatisticsList = KeptFile.Statistics + ".list";
+
+    private static readonly byte[] Statistics = [StoreKeys.SmallFile, .. Encoding.UTF8.GetBytes(KeptFile.Statistics)];
+
+    /// <summary>In ascending order.</summary>
+    public void ForEachFork(Action<PackedFork> visit)
+    {
+        foreach (byte[] prefix in ForkPrefixes())
+        {
+            ForEachNewest(prefix, (key, value) =>
+            {
+                if (PageStore.DecodeSize(value) is { } blocks)
+                {
+                    var (rel, fork, _) = StoreKeys.ReadFork(key);
+                    visit(new PackedFork(rel, (Fork)fork, blocks));
+                }
+            });
+        }
+    }
+
+    /// <summary>Every relation that was created within the history has rows here.</summary>
+    public void ForEachUndecided(Action<UndecidedFile> visit)
+    {
+        if (request.OmitsUndecided)
+        {
+            return;
+        }
+
+        ForEachNewest([StoreKeys.Undecided], (key, value) =>
+        {
+            if (value[0] == 1)
+            {
+                visit(ApplyBatch.ReadUndecided(key[1..], value));
+            }
+        });
+    }
+
+    /// <summary>Reads one version of each file: every clean stop adds a version of the statistics, which can be megabytes.</summary>
+    public void ForEachFile(Action<string, ReadOnlyMemory<byte>> visit)
+    {
+        _ = store.Newest(StoreKeys.SmallFile, StoreKeys.PathName(StatisticsList), request.ReadPoint, out ulong keptAt);
+        bool omitsStatistics = keptAt < request.StatisticsSince;
+        using var rows = store.NewIterator(scan: true);
+        rows.Seek([StoreKeys.SmallFile]);
+        while (rows.Valid() && rows.GetKeySpan() is [StoreKeys.SmallFile, ..] key)
+        {
+            // The parts of statistics are in subfolders. The volume's records beside them, such as its isolation, are always needed.
+            if (omitsStatistics && key.StartsWith(Statistics)
+                && key[Statistics.Length..^sizeof(ulong)].IndexOf((byte)'/') is > 0 and int end)
+            {
+                rows.Seek([.. key[..(Statistics.Length + end + 1)], byte.MaxValue]);
+                continue;
+            }
+
+            byte[] name = key[1..^sizeof(ulong)].ToArray();
+            string path = Encoding.UTF8.GetString(name.AsSpan(..^1));
+            if (!(omitsStatistics && path == StatisticsList)
+                && store.Newest(StoreKeys.SmallFile, name, request.ReadPoint, out _) is [1, ..] value)
+            {
+                visit(path, value.AsMemory(1));
+            }
+
+            rows.Seek(StoreKeys.Versioned(StoreKeys.SmallFile, name, ulong.MaxValue));
+        }
+
+        PageStore.Check(rows);
+    }
+
+    /// <summary>Like <see cref="PageStore.ForEachNewest"/> for short rows, without an allocation for each.</summary>
+    private void ForEachNewest(ReadOnlySpan<byte> prefix, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> visit)
+    {
+        using var rows = store.NewIterator();
+        Span<byte> keyBuffer = stackalloc byte[KeyLength], valueBuffer = stackalloc byte[MostValueBytes];
+        ulong at = request.ReadPoint;
+        rows.Seek(prefix);
+        ReadOnlySpan<byte> key = rows.Valid() ? rows.GetKeySpan() : default;
+        while (key.StartsWith(prefix))
+        {
+            key.CopyTo(keyBuffer);
+            var current = keyBuffer[..key.Length];
+            var newest = valueBuffer[..0];
+            for (int versions = 1; key.StartsWith(current[..^sizeof(ulong)]); versions++)
+            {
+                if (versions == VersionsWorthASeek)
+                {
+                    newest = store.Newest(current[0], current[1..^sizeof(ulong)], at, out _);
+                    BinaryPrimitives.WriteUInt64BigEndian(current[^sizeof(ulong)..], ulong.MaxValue);
+                    rows.Seek(current);
+                }
+                else
+                {
+                    if (StoreKeys.LsnOf(key) <= at)
+                    {
+                        var value = rows.GetValueSpan();
+                        value.CopyTo(newest = valueBuffer[..value.Length]);
+                    }
+
+                    rows.Next();
+                }
+
+                key = rows.Valid() ? rows.GetKeySpan() : default;
+            }
+
+            if (!newest.IsEmpty)
+            {
+                visit(current, newest);
+            }
+        }
+
+        PageStore.Check(rows);
+    }
+
+    private List<byte[]> ForkPrefixes()
+    {
+        if (request.OnlyRelations.Count == 0)
+        {
+            return [[StoreKeys.ForkSize]];
+        }
+
+        // SLRUs and shared catalogs have no database.
+        List<byte[]> prefixes =
+        [
+            Prefix(default, DatabasePrefix),
+            Prefix(new RelFileLocator(RelPath.GlobalSpace, 0, 0), DatabasePrefix),
+            .. request.OnlyRelations.Where(named => named.Db != 0).Select(named => new RelFileLocator(named.Spc, named.Db, named.Rel))
+                .Distinct().Select(rel => Prefix(rel, RelationPrefix)),
+        ];
+        prefixes.Sort((a, b) => a.AsSpan().SequenceCompareTo(b));
+        return prefixes;
+    }
+
+    private static byte[] Prefix(RelFileLocator rel, int length)
+    {
+        Span<byte> key = stackalloc byte[KeyLength];
+        StoreKeys.WriteFork(key, StoreKeys.ForkSize, rel, 0, 0);
+        return key[..length].ToArray();
+    }
+}

@@ -1,0 +1,39 @@
+/* libc's calls that ask about a file by its name. They answer for a deferred file without creating it. */
+#include "../files/deferred.h"
+
+/* On both architectures, struct stat and struct stat64 are the kernel's. */
+static int stat_at(int dir, const char *path, void *st, int flags)
+{
+    long entry = deferred_file(dir, path);
+    if (entry == NOT_LISTED) return (int) syscall(SYS_newfstatat, dir, path, st, flags);
+    deferred_stat(entry, st);
+    return 0;
+}
+
+/* Named for the assembler, because the headers of glibc before 2.33 define some of these names inline. */
+#define REPLACE(name, parameters, dir, flags) \
+    EXPORT int shim_##name parameters __asm__(#name); \
+    int shim_##name parameters { return stat_at(dir, path, st, flags); }
+
+REPLACE(stat, (const char *path, void *st), AT_FDCWD, 0)
+REPLACE(stat64, (const char *path, void *st), AT_FDCWD, 0)
+REPLACE(lstat, (const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
+REPLACE(lstat64, (const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
+REPLACE(fstatat, (int dir, const char *path, void *st, int flags), dir, flags)
+REPLACE(fstatat64, (int dir, const char *path, void *st, int flags), dir, flags)
+
+/* What a program calls that was built with those headers. */
+REPLACE(__xstat, (int version, const char *path, void *st), AT_FDCWD, 0)
+REPLACE(__xstat64, (int version, const char *path, void *st), AT_FDCWD, 0)
+REPLACE(__lxstat, (int version, const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
+REPLACE(__lxstat64, (int version, const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
+REPLACE(__fxstatat, (int version, int dir, const char *path, void *st, int flags), dir, flags)
+REPLACE(__fxstatat64, (int version, int dir, const char *path, void *st, int flags), dir, flags)
+
+/* GetNewRelFileNumber takes any failure to mean that the number is free. */
+EXPORT int access(const char *path, int mode)
+{
+    if (deferred_file(AT_FDCWD, path) == NOT_LISTED) return (int) syscall(SYS_faccessat, AT_FDCWD, path, mode);
+    if (mode & X_OK) { errno = EACCES; return -1; }
+    return 0;
+}
