@@ -87,7 +87,7 @@ public sealed class DeferredFileTests
     {
         await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, groups: 2), version);
         var primary = await StartAsync(volume, "first");
-        await RunAsync(primary, Tables, "CREATE TABLESPACE far LOCATION ''", "CREATE TABLE f TABLESPACE far AS SELECT 1", "VACUUM t19",
+        await RunAsync(primary, Tables, "CREATE TABLESPACE far LOCATION ''", "CREATE TABLE f TABLESPACE far AS SELECT 1", "VACUUM t19, f",
             "COPY f TO PROGRAM 'cat >/dev/null'", "CHECKPOINT");
         string real = await primary.QueryAsync(Sizes), unused = await primary.QueryAsync("SELECT pg_relation_filepath('t20')");
         string dropped = await primary.QueryAsync("SELECT pg_relation_filepath('t1')");
