@@ -1,3 +1,4 @@
+using System.Globalization;
 using Grpc.Core;
 
 namespace Redoubt.Protocol;
@@ -5,7 +6,7 @@ namespace Redoubt.Protocol;
 /// <summary>A <see cref="Refusal"/> as a gRPC status: the code says what a client that knows no more should do, the trailer <c>redoubt-reason</c> which one it is.</summary>
 public static class RefusalStatus
 {
-    private const string Trailer = "redoubt-reason";
+    private const string Trailer = "redoubt-reason", EarliestTrailer = "redoubt-earliest";
 
     /// <summary>The error that a server answers with.</summary>
     public static RpcException ToException(this Refusal refusal, string sentence) =>
@@ -16,6 +17,20 @@ public static class RefusalStatus
     {
         string? name = error.Trailers.GetValue(Trailer);
         return Enum.GetValues<Refusal>().FirstOrDefault(r => r != Protocol.Refusal.Unknown && NameOf(r) == name);
+    }
+
+    /// <summary>If a branch was refused because its point is too old: the earliest LSN for one. Release 0.3.0 sends none.</summary>
+    public static ulong? Earliest(this RpcException error) =>
+        ulong.TryParse(error.Trailers.GetValue(EarliestTrailer), CultureInfo.InvariantCulture, out ulong lsn) ? lsn : null;
+
+    internal static RpcException WithEarliest(this RpcException refusal, ulong? earliest)
+    {
+        if (earliest is { } lsn)
+        {
+            refusal.Trailers.Add(EarliestTrailer, lsn.ToString(CultureInfo.InvariantCulture));
+        }
+
+        return refusal;
     }
 
     /// <summary>The gRPC code.</summary>

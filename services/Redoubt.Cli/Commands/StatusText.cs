@@ -4,6 +4,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
+using Redoubt.Wal;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Commands;
@@ -29,6 +30,7 @@ internal static class StatusText
             ("Survives:", status is { Copies: > 1, Survives: { } loss } ? $"{Losses.Describe(loss)}, within this machine" : null),
             ("Pages:", status.PageLayout?.Message),
             ("Undo:", History(status.History)),
+            ("", status.History?.FromLsn is null ? null : Archived(status)),
             ("Branches:", status.Branches is { } branches ? Plural.Of(branches.Count, "branch", "branches") : null),
         ];
         foreach (var (label, value) in facts.Where(fact => fact.Value is not null))
@@ -91,6 +93,14 @@ internal static class StatusText
 
     private static string Pages(ClusterStatus.Segment segment) =>
         segment.Shards?.Held switch { [] => ", WAL only", [var shard] => $", shard {shard}", _ => "" };
+
+    /// <summary>Null unless the archive reaches further back than the copies do.</summary>
+    private static string? Archived(ClusterStatus status) =>
+        status.Processes.SelectMany(process => process.Segments ?? []).Select(segment => segment.Archive?.Window)
+            .Where(window => window?.From is not null).MaxBy(window => Lsn.Parse(window!.From!).Value) is { } latest
+        && Lsn.Parse(latest.From!) < Lsn.Parse(status.History!.FromLsn!)
+            ? $"and through the archive from {(latest.FromTime is { } time ? $"{time.UtcDateTime.AddSeconds(1):s}Z" : latest.From)}"
+            : null;
 
     private static string? History(HistoryStatus? history)
     {

@@ -14,6 +14,9 @@ internal sealed class ChangeLog(StorageClient storage, string root)
 {
     private ulong? _nextXid;
 
+    /// <summary>Just before the oldest commit that the command is about. A writer before that is not searched in the archive.</summary>
+    public ulong Floor { get; set; } = ulong.MaxValue;
+
     /// <summary>For other questions.</summary>
     public HistoryCopies Copies { get; } = new(storage, root);
 
@@ -26,7 +29,7 @@ internal sealed class ChangeLog(StorageClient storage, string root)
         FindTransactionReply found;
         try
         {
-            found = await Copies.AskAsync((to, with) => to.FindTransactionAsync(new() { Root = root, Xid = xid }, with), cancellation);
+            found = await FateAsync(xid, after: 0, cancellation);
         }
         catch (PastGoneException)
         {
@@ -60,13 +63,10 @@ internal sealed class ChangeLog(StorageClient storage, string root)
     /// <summary>The transaction of a row's <c>xmin</c>, or the lower half of an XID; null if the history lacks it.</summary>
     public async Task<Commit?> WriterAsync(uint xmin, CancellationToken cancellation)
     {
-        Task<FindTransactionReply> AskAsync(ulong xid) =>
-            Copies.AskAsync((to, with) => to.FindTransactionAsync(new() { Root = root, Xid = xid }, with), cancellation);
-
         try
         {
-            ulong next = _nextXid ??= (await AskAsync(ulong.MaxValue)).NextXid;
-            var found = await AskAsync(next + (ulong)(int)(xmin - (uint)next));
+            ulong next = _nextXid ??= (await FateAsync(ulong.MaxValue, Floor, cancellation)).NextXid;
+            var found = await FateAsync(next + (ulong)(int)(xmin - (uint)next), Floor, cancellation);
             return found.Fate is TransactionFate.Committed or TransactionFate.Subtransaction ? Commit.Of(found.Transaction) : null;
         }
         catch (PastGoneException)
@@ -75,9 +75,18 @@ internal sealed class ChangeLog(StorageClient storage, string root)
         }
     }
 
-    /// <summary>How far the history reaches now.</summary>
+    /// <summary>How far the history reaches without the archive.</summary>
     public Task<HistoryReach> ReachAsync(CancellationToken cancellation) =>
         Copies.AskAsync((to, with) => to.GetReachAsync(new() { Root = root }, with), cancellation);
+
+    /// <summary>The same with the archive, unless storage's own disks have all commits since a time.</summary>
+    public async Task<HistoryReach> ReachAsync(DateTimeOffset? since, CancellationToken cancellation)
+    {
+        var local = await ReachAsync(cancellation);
+        return !local.HasArchive || (local.HasLostUntil && since > TransactionTime.ToMoment(local.LostUntil))
+            ? local
+            : await Copies.AskAsync((to, with) => to.GetReachAsync(new() { Root = root, WithArchive = true }, with), cancellation);
+    }
 
     /// <summary>The blocks of its database in which the states before and after a commit may differ.</summary>
     public Task<ChangedBlocks> ChangedByAsync(Commit commit, CancellationToken cancellation) =>
@@ -145,6 +154,9 @@ internal sealed class ChangeLog(StorageClient storage, string root)
 
     private static IReadOnlyList<BlockRange> Merged(IEnumerable<FileBlocks> parts) =>
         BlockRange.Merge(parts.SelectMany(part => part.Firsts.Zip(part.Counts, (first, count) => new BlockRange(first, count))));
+
+    private Task<FindTransactionReply> FateAsync(ulong xid, ulong after, CancellationToken cancellation) =>
+        Copies.AskAsync((to, with) => to.FindTransactionAsync(new() { Root = root, Xid = xid, After = after }, with), cancellation);
 
     private async Task<Dictionary<uint, ChangedBlocks>?> BlocksAsync(ChangedBlocksRequest request, CancellationToken cancellation)
     {

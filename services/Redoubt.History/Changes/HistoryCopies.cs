@@ -19,6 +19,22 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
     /// <summary>The volume of the cluster, or of a branch.</summary>
     public string Root => root;
 
+    /// <summary>Reads what lies before every copy's horizon; null: nothing does.</summary>
+    public Func<ReadPastRequest, CancellationToken, Task<ReadPastReply>>? OlderPages { get; set; }
+
+    /// <inheritdoc cref="AskAsync"/>
+    public async Task<ReadPastReply> ReadPastAsync(ReadPastRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await AskAsync((to, with) => to.ReadPastAsync(request, with), cancellation);
+        }
+        catch (PastGoneException) when (OlderPages is not null)
+        {
+            return await OlderPages(request, cancellation);
+        }
+    }
+
     /// <exception cref="PastGoneException">A copy says so, and no other one knows better.</exception>
     /// <exception cref="HistoryException">No copy answers.</exception>
     public async Task<T> AskAsync<T>(

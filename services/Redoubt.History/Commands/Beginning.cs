@@ -2,6 +2,7 @@ using System.Globalization;
 using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Undo;
+using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.History.Commands;
@@ -9,14 +10,16 @@ namespace Redoubt.History.Commands;
 /// <summary>Tells a user who asks for too early a point where the history begins, and what works instead.</summary>
 internal static class Beginning
 {
-    private const string Named = "the earliest point for a branch is ";
+    /// <summary>Null unless a part of the archive is missing from the history.</summary>
+    public static string? ArchiveNote(HistoryReach reach) =>
+        reach.ArchiveProblem.Length > 0 ? $"Older transactions are not known: {reach.ArchiveProblem.TrimEnd('.')}." : null;
 
-    /// <summary>A <paramref name="refusal"/> of storage may name the point: a new cluster's WAL begins before its first state.</summary>
-    public static async Task<string> ExplainAsync(ChangeLog log, HistoryRequest request, string? refusal, CancellationToken cancellation)
+    /// <summary>A refusal of storage may have named the <paramref name="earliest"/> state.</summary>
+    public static async Task<string> ExplainAsync(ChangeLog log, HistoryRequest request, ulong? earliest, CancellationToken cancellation)
     {
-        var reach = await log.ReachAsync(cancellation);
-        DateTimeOffset? time = reach.HasLostUntil ? TransactionTime.ToMoment(reach.LostUntil) : null;
-        string lsn = refusal?.Split(Named) is [_, var rest] ? rest.Split(',', ';')[0] : new Lsn(reach.Oldest).ToString();
+        var reach = await log.ReachAsync(since: null, cancellation);
+        DateTimeOffset? time = reach.HasLostUntil && !(earliest < reach.Oldest) ? TransactionTime.ToMoment(reach.LostUntil) : null;
+        var lsn = new Lsn(earliest ?? reach.Oldest);
         string begins = $"The history begins at LSN {lsn}"
             + (time is null ? "" : string.Create(CultureInfo.InvariantCulture, $" ({time:u})"));
         string within = request.Verb == HistoryVerb.Diff
@@ -33,9 +36,15 @@ internal static class Beginning
             _ when (request.From?.Time ?? request.Since) is { } wanted => $"--to-time {PlainText.Time(wanted)}",
             _ => "--to-time TIME",
         };
-        string before = await log.Copies.IsArchivedAsync(cancellation)
-            ? $"\"{request.Advice($"restore {target} --as rescued")}\" restores an earlier point that the archive has"
-            : "Without an archive, only a snapshot has an earlier point";
-        return $"{begins}, and {within}. {before}; a longer history window (--history, spec.history.window) keeps more from then on.";
+        if (ArchiveNote(reach) is { } note)
+        {
+            return $"{begins}, and {within}. {note} `diff`, `recover --at` and branches reach each point that `archive check` shows.";
+        }
+
+        return $"{begins}, and {within}. " + (await log.Copies.IsArchivedAsync(cancellation)
+            ? $"\"{request.Advice($"restore {target} --as rescued")}\" restores an earlier point that the archive has, such as one "
+                + "before an in-place restore or a major upgrade."
+            : "Without an archive, only a snapshot has an earlier point; a longer history window (--history, spec.history.window) "
+                + "keeps more from then on.");
     }
 }

@@ -15,9 +15,6 @@ namespace Redoubt.History.Commands;
 /// <summary><c>diff</c>: opens the two states, asks the log where they may differ, and pairs their databases by OID.</summary>
 internal static class DiffCommand
 {
-    /// <summary>In a refusal of storage, an LSN follows this.</summary>
-    private const string Earliest = "the earliest point for a branch is ";
-
     private static readonly ChangedBlocks Unchanged = new(new Dictionary<FileId, IReadOnlyList<BlockRange>>());
 
     /// <returns>The exit status, which is 0 whether or not anything differs.</returns>
@@ -43,6 +40,7 @@ internal static class DiffCommand
         // A branch that commits an inherited prepared transaction shows its rows without writing their blocks.
         var changed = request.Branch is not null
             ? before.HadPreparedTransactions ? null : await context.Log.ChangedInBranchAsync(after.SourceVolume, cancellation)
+                ?? await context.Log.ChangedAsync(before.Lsn, after.Lsn, cancellation)
             : areUnrelated ? null : await context.Log.ChangedAsync(before.Lsn, after.Lsn, cancellation);
         if (changed is null)
         {
@@ -75,7 +73,7 @@ internal static class DiffCommand
         {
             return await context.Past.OpenBothAsync(from, to, cancellation);
         }
-        catch (HistoryException e) when (e.IsTooOld && from.Time is not null && e.InnerException?.Message.Split(Earliest) is [_, var rest])
+        catch (HistoryException e) when (from.Time is not null && e.Earliest is { } earliest)
         {
             if ((await context.Log.ReachAsync(cancellation)).Oldest > VdlRecovery.FirstRecord)
             {
@@ -83,7 +81,7 @@ internal static class DiffCommand
             }
 
             await context.Terminal.Notes.WriteLineAsync("The cluster is younger than --from, so this starts at its first state.");
-            return await OpenFirstAsync(context, Lsn.Parse(rest.Split(',', ';')[0]).Value, to, cancellation);
+            return await OpenFirstAsync(context, earliest, to, cancellation);
         }
     }
 

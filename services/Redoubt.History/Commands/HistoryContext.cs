@@ -22,6 +22,7 @@ internal sealed class HistoryContext : IAsyncDisposable
         (Request, Terminal, _host) = (request, terminal, host);
         Log = new ChangeLog(host.Storage, branch?.Volume ?? host.Root);
         Past = new PastServers(host.Storage, host.Root, host.Bin, host.Start, request, branch);
+        Log.Copies.OlderPages = Past.Pages.ReadAsync;
     }
 
     public HistoryRequest Request { get; }

@@ -64,7 +64,7 @@ internal static class HistoryProgram
         }
         catch (HistoryException e) when (e.IsTooOld)
         {
-            string advice = await Beginning.ExplainAsync(context.Log, context.Request, e.InnerException?.Message, cancellation);
+            string advice = await Beginning.ExplainAsync(context.Log, context.Request, e.Earliest, cancellation);
             throw new HistoryException($"{e.Message} {advice}", e);
         }
     }

@@ -26,12 +26,22 @@ internal static class ListCommand
 
         try
         {
-            var reach = await log.ReachAsync(cancellation);
-            long? count = await PrintAsync(new HistoryList(log.Copies, request, reach), request, terminal, cancellation);
+            var reach = await log.ReachAsync(request.Since, cancellation);
+            var list = new HistoryList(log.Copies, request, reach);
+            long? count = await PrintAsync(list, request, terminal, cancellation);
+            if (reach.IsArchived && list.WhyCutShort is { } why)
+            {
+                throw new HistoryException($"The list is incomplete ({why.TrimEnd('.')}).");
+            }
+
             if (count == 0)
             {
                 await terminal.Notes.WriteLineAsync(
                     $"The history has no such transaction. {await Beginning.ExplainAsync(log, request, null, cancellation)}");
+            }
+            else if (count is not null && Beginning.ArchiveNote(reach) is { } note)
+            {
+                await terminal.Notes.WriteLineAsync(note);
             }
             else if (count is not null && reach.HasLostUntil && TransactionTime.ToMoment(reach.LostUntil) is var begin
                 && request.Since <= begin)

@@ -62,7 +62,7 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
                 _catalog = new(context.Log.Copies, (PgVersion)session.PostgreSqlVersion.Major, database, withSequences: true);
             }
 
-            var next = (await _catalog.ReadAsync(drop.End, cancellation)).WithOid(sequence);
+            var next = (await _catalog.ReadAsync(drop.End, new TableKeys([], [sequence]), cancellation)).WithOid(sequence);
             return (state, next is null ? null : new FileId(next.File.SpcOid, next.File.RelNumber));
         }
         catch (Exception e) when (e is PastGoneException or HistoryException)

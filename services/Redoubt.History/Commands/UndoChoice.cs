@@ -20,7 +20,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
     /// <exception cref="HistoryException">There are none, or they are not all of one database.</exception>
     public async Task<List<HistoryEntry>> ReadAsync(CancellationToken cancellation)
     {
-        var reach = await log.ReachAsync(cancellation);
+        var reach = await (request.Xid is null ? log.ReachAsync(request.Since, cancellation) : log.ReachAsync(cancellation));
         var entries = await (request.Xid is { } xid
             ? NamedAsync([xid, .. request.MoreXids ?? []], reach, cancellation)
             : InPeriodAsync(reach, cancellation));
@@ -42,6 +42,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
         }
 
         entries.Reverse();
+        log.Floor = entries[0].Commit.End - 1;
         return entries;
     }
 
@@ -80,7 +81,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
             }
             catch (PastGoneException)
             {
-                // Only a snapshot and the WAL after it still make its states, so storage has no catalog to read.
+                // Opening its states then says why they cannot be read.
                 entries.Add(new HistoryEntry(commit, $"with OID {commit.Database}"));
             }
         }
@@ -103,6 +104,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
         }
 
         RefuseAmbiguousName(entries, list.Parents);
+        log.Floor = entries is [.., var oldest] ? oldest.Commit.End - 1 : log.Floor;
         int count = entries.Count;
         entries = await InForceAsync(entries, cancellation);
         if (entries.Count < count)

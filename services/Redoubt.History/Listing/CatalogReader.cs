@@ -12,6 +12,7 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
 {
     // OIDs, and offsets of columns (catalog/pg_class.h, pg_database.h, pg_inherits.h, pg_largeobject.h, pg_namespace.h).
     private const uint Class = 1259, Databases = 1262, Inherits = 2611, LargeObjects = 2613, Namespaces = 2615, FirstNormalOid = 16384;
+    private const uint ClassByOid = 2662, ClassByFile = 3455, InheritsByChild = 2680, NamespacesByOid = 2685;
     private const int DatTablespace = 92, InhParent = 4, RelNamespace = 68, RelFilenode = 88, RelTablespace = 92;
 
     private readonly PastFiles _files = new(copies);
@@ -20,7 +21,11 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
     private readonly (int Persistence, int Kind, int IsPartition) _class = version >= PgVersion.Pg18 ? (118, 119, 131) : (114, 115, 127);
     private uint _databaseXmin;
 
-    public async Task<PastCatalog> ReadAsync(ulong lsn, CancellationToken cancellation)
+    /// <summary>With all tables.</summary>
+    public Task<PastCatalog> ReadAsync(ulong lsn, CancellationToken cancellation) => ReadAsync(lsn, wanted: null, cancellation);
+
+    /// <summary>With some, whose number decides the cost.</summary>
+    public async Task<PastCatalog> ReadAsync(ulong lsn, TableKeys? wanted, CancellationToken cancellation)
     {
         await _files.MoveToAsync(lsn, cancellation);
         var global = new DatabaseId(RelPath.GlobalSpace, 0);
@@ -37,21 +42,52 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
             _databaseXmin = row.Xmin;
         }
 
-        return new PastCatalog(databases, database, await TablesAsync(new DatabaseId(row.UInt32(DatTablespace), database), cancellation));
+        var home = new DatabaseId(row.UInt32(DatTablespace), database);
+        return new PastCatalog(databases, database, await TablesAsync(home, wanted, cancellation));
     }
 
-    private async Task<List<PastTable>> TablesAsync(DatabaseId home, CancellationToken cancellation)
+    /// <summary>In <c>pg_class</c>, a mapped catalog has no file, and the database's own tablespace is 0.</summary>
+    private async Task<HashSet<uint>> OidsAsync(
+        TableKeys wanted, DatabaseId home, Dictionary<uint, uint> map, CancellationToken cancellation)
+    {
+        var byFile = new CatalogIndex(
+            _files, new RelFileLocator(home, map[Class]), new RelFileLocator(home, map[ClassByFile]), RelTablespace, RelFilenode);
+        var rows = await byFile.AliveAsync(
+            [.. wanted.Files.Select(file => new[] { file.SpcOid == home.SpcOid ? 0 : file.SpcOid, file.RelNumber })], cancellation);
+        var mapped = map.Keys.Where(oid => wanted.Files.Contains(new RelFileLocator(home, map[oid])));
+        return [.. wanted.Oids, .. mapped, .. rows.Select(row => row.Oid)];
+    }
+
+    private async Task<List<PastTable>> TablesAsync(DatabaseId home, TableKeys? wanted, CancellationToken cancellation)
     {
         // DROP DATABASE removes the files before it commits.
         var map = await _files.MapAsync(RelPath.RelationMap(version, home), cancellation);
-        var classes = map.TryGetValue(Class, out uint own) ? await _files.RowsAsync(new RelFileLocator(home, own), cancellation) : [];
-        if (!classes.TryGetValue(Namespaces, out var namespaces) || !classes.TryGetValue(Inherits, out var inherits))
+        if (!map.TryGetValue(Class, out uint own))
         {
             return [];
         }
 
-        var schemas = await _files.RowsAsync(FileOf(namespaces), cancellation);
-        var parents = (await _files.AliveAsync(FileOf(inherits), cancellation)).ToLookup(link => link.Oid, link => link.UInt32(InhParent));
+        var byOid = new CatalogIndex(_files, new RelFileLocator(home, own), new RelFileLocator(home, map[ClassByOid]), 0);
+        uint[] needed = [Namespaces, NamespacesByOid, Inherits, InheritsByChild];
+        var system = PastFiles.Visible(await byOid.AliveAsync(needed, cancellation));
+        if (system.Count < needed.Length)
+        {
+            return [];
+        }
+
+        var byChild = new CatalogIndex(_files, FileOf(system[Inherits]), FileOf(system[InheritsByChild]), 0);
+        var oids = wanted is null ? null : await OidsAsync(wanted, home, map, cancellation);
+        var links = await byChild.AliveAsync(oids, cancellation);
+        while (oids is not null && !oids.IsSupersetOf(links.Select(link => link.UInt32(InhParent))))
+        {
+            oids.UnionWith(links.Select(link => link.UInt32(InhParent)));
+            links = await byChild.AliveAsync(oids, cancellation);
+        }
+
+        var classes = PastFiles.Visible(await byOid.AliveAsync(oids, cancellation));
+        var schemas = PastFiles.Visible(await new CatalogIndex(_files, FileOf(system[Namespaces]), FileOf(system[NamespacesByOid]), 0)
+            .AliveAsync(oids is null ? null : classes.Values.Select(row => row.UInt32(RelNamespace)), cancellation));
+        var parents = links.ToLookup(link => link.Oid, link => link.UInt32(InhParent));
         return
         [
             .. classes.Values

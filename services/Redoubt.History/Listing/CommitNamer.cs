@@ -8,10 +8,13 @@ namespace Redoubt.History.Listing;
 /// <summary>Names what commits did, by the catalogs just before and just after each. It is cheapest for the newest commit first.</summary>
 internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
 {
+    /// <summary>For more files than this, reading all tables is cheaper than looking each up.</summary>
+    private const int MostLookedUp = 256;
+
     private readonly Dictionary<uint, CatalogReader> _readers = [];
 
-    /// <summary>By database: the catalog that was read last, and the last change of any catalog before it.</summary>
-    private readonly Dictionary<uint, (ulong Since, PastCatalog Catalog)> _last = [];
+    /// <summary>By database: the catalog that was read last.</summary>
+    private readonly Dictionary<uint, Known> _last = [];
 
     /// <summary>Files that have turned out to be TOAST tables or catalogs, whose rows storage need not count.</summary>
     public HashSet<RelFileLocator> Unlisted { get; } = [];
@@ -22,15 +25,14 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
     public async Task<HistoryEntry> NameAsync(CommittedTransaction commit, CancellationToken cancellation)
     {
         // Files come and go only in commits that change a catalog.
-        bool isKnown = _last.TryGetValue(commit.Database, out var last) && last.Since == commit.End;
-        var after = isKnown ? last.Catalog : null;
-        var before = await AtAsync(commit.Database, commit.CatalogEnd, commit.End - 1, cancellation);
+        var known = await BeforeAsync(commit, cancellation);
+        var (before, after) = (known.Catalog, known.Catalog);
         if (commit.Dropped.Count + commit.DroppedDatabases.Count > 0 || commit.Files.Any(f => before.WithFile(f.File.ToLocator()) is null))
         {
-            after ??= await ReaderOf(commit.Database).ReadAsync(commit.End, cancellation);
+            var wanted = known.Wanted is { } keys ? keys with { Oids = [.. before.Tables.Select(table => table.Oid)] } : null;
+            after = await ReaderOf(commit.Database).ReadAsync(commit.End, wanted, cancellation);
         }
 
-        after ??= before;
         string database = before.DatabaseName(commit.Database) ?? (commit.Database == 0 ? "(unknown)" : $"(database {commit.Database})");
         var entry = new HistoryEntry(commit, database);
         entry.DroppedDatabases.AddRange(
@@ -102,8 +104,22 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
     private static TableRows NoRows(PastCatalog catalog, PastTable table) =>
         new(catalog.NameOf(table), table.Parent == 0 ? null : catalog.NameOf(catalog.Lineage(table).Last()), 0, 0, 0);
 
-    private async Task<PastCatalog> AtAsync(uint database, ulong since, ulong lsn, CancellationToken cancellation) =>
-        _last.TryGetValue(database, out var last) && last.Since == since
-            ? last.Catalog
-            : (_last[database] = (since, await ReaderOf(database).ReadAsync(lsn, cancellation))).Item2;
+    private async Task<Known> BeforeAsync(CommittedTransaction commit, CancellationToken cancellation)
+    {
+        HashSet<RelFileLocator> files = [.. commit.Files.Select(rows => rows.File).Concat(commit.Dropped).Select(file => file.ToLocator())];
+        var last = _last.GetValueOrDefault(commit.Database) is { } found && found.Since == commit.CatalogEnd ? found : null;
+        if (last is not null && last.Wanted?.Files.IsSupersetOf(files) != false)
+        {
+            return last;
+        }
+
+        // The same catalogs are read at the same LSN again, whose pages are at hand.
+        files.UnionWith(last?.Wanted?.Files ?? []);
+        var (lsn, wanted) = (last?.Lsn ?? commit.End - 1, files.Count > MostLookedUp ? null : new TableKeys(files, []));
+        var catalog = await ReaderOf(commit.Database).ReadAsync(lsn, wanted, cancellation);
+        return _last[commit.Database] = new Known(commit.CatalogEnd, lsn, wanted, catalog);
+    }
+
+    /// <summary>A catalog, where and for which tables it was read, and the last change of any catalog before it.</summary>
+    private sealed record Known(ulong Since, ulong Lsn, TableKeys? Wanted, PastCatalog Catalog);
 }

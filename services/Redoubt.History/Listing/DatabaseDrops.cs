@@ -17,7 +17,7 @@ internal static class DatabaseDrops
         var (reader, oldest) = await OpenAsync(copies, cancellation);
         var catalog = await reader.ReadAsync(lsn, cancellation);
         uint oid = catalog.Databases.FirstOrDefault(oid => catalog.DatabaseName(oid) == name);
-        return catalog.IsBeingDropped(oid) ? await SearchAsync(reader, oid, oldest, lsn, cancellation) : lsn;
+        return catalog.IsBeingDropped(oid) ? await SearchAsync(reader, oid, oldest < lsn ? oldest : 0, lsn, cancellation) : lsn;
     }
 
     /// <summary>The last LSN that has a database which is dropped after another LSN; null if it is not.</summary>

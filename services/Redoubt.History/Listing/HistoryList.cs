@@ -16,7 +16,10 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
     private readonly long? _since = request.Since is { } since ? TransactionTime.Of(since) : null;
 
     /// <summary>The window has moved past transactions before they were listed.</summary>
-    public bool IsCutShort { get; private set; }
+    public bool IsCutShort => WhyCutShort is not null;
+
+    /// <summary>What storage said then.</summary>
+    public string? WhyCutShort { get; private set; }
 
     /// <inheritdoc cref="TableSearch.Parents"/>
     public HashSet<string> Parents { get; } = [];
@@ -25,6 +28,7 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
     public async IAsyncEnumerable<HistoryEntry> EntriesAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var filter = new ListTransactionsRequest { Root = copies.Root, MinRows = (ulong)Math.Max(request.MinRows ?? 0, 0) };
+        filter.WithArchive = reach.IsArchived;
         if (_since is { } since)
         {
             filter.Since = since;
@@ -62,9 +66,9 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
                     yield break;
                 }
             }
-            catch (PastGoneException)
+            catch (PastGoneException e)
             {
-                IsCutShort = true;
+                WhyCutShort = e.Message;
                 yield break;
             }
 
@@ -139,6 +143,7 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
     {
         ulong last = reach.LastCommits.TryGetValue(database, out ulong end) ? end : reach.End;
         var changes = new CatalogChangesRequest { Root = copies.Root, Database = database, After = reach.Oldest, UpTo = last };
+        changes.WithArchive = reach.IsArchived;
         if (_since is { } since)
         {
             changes.Since = since;

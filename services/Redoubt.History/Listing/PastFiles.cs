@@ -20,15 +20,22 @@ internal sealed class PastFiles(HistoryCopies copies)
     private readonly Dictionary<RelFileLocator, uint> _sizes = [];
     private readonly Dictionary<PageKey, ReadOnlyMemory<byte>> _commitLog = [];
     private ulong _lsn;
+    private bool _hasMoved;
 
     /// <summary>Goes to a state, and fetches in one call the files, sizes and commit log pages that earlier states needed.</summary>
     public async Task MoveToAsync(ulong lsn, CancellationToken cancellation)
     {
-        _lsn = lsn;
+        if (lsn == _lsn && _hasMoved)
+        {
+            return;
+        }
+
+        (_lsn, _hasMoved) = (lsn, false);
         PageKey[] keys = [.. _commitLog.Keys.Take(PagesPerCall)];
         _commitLog.Clear();
         var pages = await FetchAsync([.. _files.Keys], [.. _sizes.Keys], keys, cancellation);
         Array.ForEach(pages, page => _commitLog[page.Key] = page.Bytes);
+        _hasMoved = true;
     }
 
     /// <summary>Forgets the heap pages. A database that was copied has the LSNs of its template.</summary>
@@ -54,9 +61,12 @@ internal sealed class PastFiles(HistoryCopies copies)
     }
 
     /// <summary>The visible rows of a catalog by their first column. A key whose version cannot be told is left out.</summary>
-    public async Task<Dictionary<uint, HeapRow>> RowsAsync(RelFileLocator file, CancellationToken cancellation)
+    public async Task<Dictionary<uint, HeapRow>> RowsAsync(RelFileLocator file, CancellationToken cancellation) =>
+        Visible(await AliveAsync(file, blocks: null, cancellation));
+
+    /// <summary>The same of rows among which are all live versions of each key.</summary>
+    public static Dictionary<uint, HeapRow> Visible(HeapRow[] alive)
     {
-        HeapRow[] alive = await AliveAsync(file, cancellation);
         var visible = new Dictionary<uint, HeapRow>(alive.Length);
         foreach (var row in alive.Where(row => !row.MayBeDeleted))
         {
@@ -71,15 +81,28 @@ internal sealed class PastFiles(HistoryCopies copies)
         return visible;
     }
 
-    /// <summary>The rows of a catalog that are not known to be deleted.</summary>
-    public async Task<HeapRow[]> AliveAsync(RelFileLocator file, CancellationToken cancellation)
+    /// <summary>One page of a catalog or of its index.</summary>
+    public async Task<ReadOnlyMemory<byte>> PageAsync(RelFileLocator file, uint block, CancellationToken cancellation)
+    {
+        var key = new PageKey(file, Fork.Main, block);
+        if (Cached(key) is null)
+        {
+            Keep(key, (await FetchAsync([], [], [key], cancellation))[0].Bytes);
+        }
+
+        return Cached(key)!.Value;
+    }
+
+    /// <summary>The rows of a catalog that are not known to be deleted, in some blocks or in all.</summary>
+    public async Task<HeapRow[]> AliveAsync(RelFileLocator file, IEnumerable<uint>? blocks, CancellationToken cancellation)
     {
         if (!_sizes.ContainsKey(file))
         {
             await FetchAsync([], [file], [], cancellation);
         }
 
-        PageKey[] keys = [.. Enumerable.Range(0, (int)_sizes[file]).Select(block => new PageKey(file, Fork.Main, (uint)block))];
+        blocks ??= Enumerable.Range(0, (int)_sizes[file]).Select(block => (uint)block);
+        PageKey[] keys = [.. blocks.Where(block => block < _sizes[file]).Select(block => new PageKey(file, Fork.Main, block))];
         foreach (var (key, page) in await PagesAsync(keys.Where(key => Cached(key) is null), cancellation))
         {
             Keep(key, page);
@@ -161,7 +184,7 @@ internal sealed class PastFiles(HistoryCopies copies)
             Relations = { relations.Select(file => file.ToMessage()) },
             Keys = UnsafeByteOperations.UnsafeWrap(encoded),
         };
-        var reply = await copies.AskAsync((to, with) => to.ReadPastAsync(request, with), cancellation);
+        var reply = await copies.ReadPastAsync(request, cancellation);
         foreach (var (path, contents) in paths.Zip(reply.Files))
         {
             _files[path] = contents;

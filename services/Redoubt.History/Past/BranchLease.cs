@@ -35,7 +35,7 @@ internal sealed class BranchLease : IAsyncDisposable
     /// <exception cref="RpcException">Storage refuses, or does not answer.</exception>
     public static async Task<BranchLease> TakeAsync(StorageClient storage, CreateBranchRequest request, CancellationToken cancellation)
     {
-        var term = Term;
+        var term = (request.Lsn, request.UnixUs) == (0, 0) ? Term : ReplayTerm;
         for (int volumes = 1; ; volumes++)
         {
             string id = Guid.NewGuid().ToString("D");
@@ -52,13 +52,7 @@ internal sealed class BranchLease : IAsyncDisposable
             catch (Exception e) when (e is OperationCanceledException || (e is RpcException failed && !StorageClient.IsRefusal(failed)))
             {
                 await DeleteAsync(storage, request.Root, request.Volume);
-                if (e is not RpcException { StatusCode: StatusCode.DeadlineExceeded } || term == ReplayTerm
-                    || (request.Lsn, request.UnixUs) == (0, 0))
-                {
-                    throw;
-                }
-
-                term = ReplayTerm;
+                throw;
             }
         }
     }
@@ -105,7 +99,7 @@ internal sealed class BranchLease : IAsyncDisposable
     private async Task RenewAsync(CancellationToken end)
     {
         using var timer = new PeriodicTimer(RenewalPeriod);
-        while (await timer.WaitForNextTickAsync(end))
+        for (bool isLong = Branch.ExpiresUnixMs > After(Term); isLong || await timer.WaitForNextTickAsync(end); isLong = false)
         {
             try
             {

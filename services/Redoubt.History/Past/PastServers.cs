@@ -29,6 +29,9 @@ internal sealed class PastServers(
     /// <summary>All that were opened, also those that have ended.</summary>
     public IEnumerable<PastServer> Opened => _opened;
 
+    /// <summary>For reading catalogs without a server.</summary>
+    public PastPages Pages { get; } = new(storage, root, source?.Volume ?? root);
+
     /// <exception cref="HistoryException">There is no such point, storage does not keep it, or PostgreSQL does not start on it.</exception>
     public async Task<PastServer> OpenAsync(HistoryPoint point, CancellationToken cancellation)
     {
@@ -86,7 +89,7 @@ internal sealed class PastServers(
         await _end.CancelAsync();
         await (_present ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _end.Dispose();
-        await Task.WhenAll(_opened.Select(server => server.DisposeAsync().AsTask()));
+        await Task.WhenAll(_opened.Select(server => server.DisposeAsync().AsTask()).Append(Pages.DisposeAsync().AsTask()));
     }
 
     /// <summary>The first failure ends the other, and is the one that is thrown.</summary>
@@ -120,8 +123,8 @@ internal sealed class PastServers(
         }
 
         string words = e.Status.Detail.TrimEnd('.');
-        return e.StatusCode == StatusCode.OutOfRange
-            ? new HistoryException("That point is older than the history.", e) { IsTooOld = true }
+        return e.Earliest() is { } earliest
+            ? new HistoryException("That point is older than the history.", e) { IsTooOld = true, Earliest = earliest }
             : new HistoryException($"{char.ToUpperInvariant(words[0])}{words[1..]}.", e);
     }
 
@@ -149,7 +152,7 @@ internal sealed class PastServers(
             wanted.UnixUs = Math.Max(0, (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
         }
 
-        return await TakeAsync(wanted, cancellation);
+        return (point.Lsn is null ? null : await Pages.TakeAsync(wanted.Lsn, cancellation)) ?? await TakeAsync(wanted, cancellation);
     }
 
     /// <summary>A sibling at the same LSN. The branch's own pin keeps that state of the parent, also of one that is deleted.</summary>

@@ -5,4 +5,7 @@ internal sealed class HistoryException(string message, Exception? cause = null) 
 {
     /// <summary>The history may not reach back far enough. The program adds where it begins, and what reaches further.</summary>
     public bool IsTooOld { get; init; }
+
+    /// <summary>The LSN of the first state, if storage has named it. A new cluster's WAL begins before that.</summary>
+    public ulong? Earliest { get; init; }
 }

@@ -121,7 +121,8 @@ internal sealed class StatusVerb : Verb
 
         if (status.History is { } history)
         {
-            Section(Window(history));
+            Section(Window(history)
+                + (status.Archive?.FromTime is { } from ? $"\nThrough the archive, branches and undo reach back to {from}" : ""));
         }
 
         if (UpgradeOperations.Describe(cluster).ToList() is [_, ..] upgrade)

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Redoubt.Archive;
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
@@ -15,8 +16,11 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
 
     public PgVersion Version => groups[0].Context.Options.PgVersion;
 
+    /// <summary>Has the WAL that this copy has removed, from an LSN on; null: only the copy's is read.</summary>
+    public (VolumeArchive Archive, ulong From)? Archived { get; init; }
+
     /// <summary>Every group has the records that end above it.</summary>
-    public ulong Start => groups.Max(g => g.Ledger.Chain.LogStart);
+    public ulong Start => Archived?.From ?? groups.Max(g => g.Ledger.Chain.LogStart);
 
     /// <summary>Every group is complete and durable up to here.</summary>
     public ulong End => groups.Min(g => g.Ledger.Chain.Durable().At);
@@ -65,57 +69,90 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
     /// <returns>Null, or the start of a long record inside which the range begins. Nothing was given then.</returns>
     private ulong? ReadGroup(int group, ulong position, ulong upTo, IWalReader reader, CancellationToken cancellation)
     {
-        var (context, ledger, _) = groups[group];
         var records = new RecordAssembler();
-        byte[] buffer = [];
         bool hasBegun = false;
+        foreach (var (frame, from, to) in Frames(group, position, upTo, cancellation))
+        {
+            foreach (var entry in LogFrame.Checked(frame.Span).Entries)
+            {
+                ulong end = entry.End.Value;
+                if (end <= position || end <= from || end > to)
+                {
+                    continue;
+                }
+
+                if (end > upTo)
+                {
+                    return null;
+                }
+
+                if (!hasBegun && entry.Kind.IsPart() && entry.Start < entry.PrevEnd)
+                {
+                    return entry.Start.Value;
+                }
+
+                (hasBegun, position) = (true, end);
+                if (entry.Kind == LogEntryKind.Import)
+                {
+                    reader.TakeImport();
+                }
+                else if ((entry.GroupMask == 0 || BitOperations.TrailingZeroCount(entry.GroupMask) == group)
+                    && records.TryTake(entry, out var record))
+                {
+                    reader.Take(record, isOfGroupZero: group == 0);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Each with the range of its entries that counts. A frame lasts until the next is asked for.</summary>
+    private IEnumerable<(ReadOnlyMemory<byte> Frame, ulong From, ulong To)> Frames(
+        int group, ulong position, ulong upTo, CancellationToken cancellation)
+    {
+        var (context, ledger, _) = groups[group];
+        if (Archived is var (archive, _) && position < ledger.Chain.LogStart)
+        {
+            var pieces = LogReader.ReadAsync(archive, group, position, upTo, ReadAhead.Default, cancellation);
+            foreach (var (piece, frames) in pieces.ToBlockingEnumerable(cancellation))
+            {
+                foreach (var frame in LogFrames.Split(frames))
+                {
+                    yield return (frame, position, piece.To);
+                }
+
+                position = Math.Max(position, Math.Max(piece.To, piece.At));
+                if (position >= ledger.Chain.LogStart)
+                {
+                    break;
+                }
+            }
+
+            if (position < Math.Min(upTo, ledger.Chain.LogStart))
+            {
+                throw new ArchiveException($"the archive lacks the WAL of group {group} after {new Lsn(position)}");
+            }
+        }
+
+        byte[] buffer = [];
         while (position < upTo && ledger.Chain.DurableRuns(position, BatchBytes, out _) is [_, ..] runs)
         {
             cancellation.ThrowIfCancellationRequested();
             foreach (var run in runs)
             {
-                if (!ledger.Log.TryRead(run.At, ref buffer, fromMemory: true))
-                {
-                    throw Unreadable(groups[group], run);
-                }
-
-                foreach (var entry in LogFrame.Checked(buffer).Entries)
-                {
-                    ulong end = entry.End.Value;
-                    if (end <= position || end <= run.From || end > run.To)
-                    {
-                        continue;
-                    }
-
-                    if (end > upTo)
-                    {
-                        return null;
-                    }
-
-                    if (!hasBegun && entry.Kind.IsPart() && entry.Start < entry.PrevEnd)
-                    {
-                        return entry.Start.Value;
-                    }
-
-                    hasBegun = true;
-                    if (entry.Kind == LogEntryKind.Import)
-                    {
-                        reader.TakeImport();
-                    }
-                    else if ((entry.GroupMask == 0 || BitOperations.TrailingZeroCount(entry.GroupMask) == group)
-                        && records.TryTake(entry, out var record))
-                    {
-                        reader.Take(record, isOfGroupZero: group == 0);
-                    }
-                }
-
+                yield return ledger.Log.TryRead(run.At, ref buffer, fromMemory: true)
+                    ? (buffer, run.From, run.To)
+                    : throw Unreadable(groups[group], run);
                 position = run.To;
             }
         }
 
         // Corruption that was found meanwhile has cut the chain short.
-        return position >= upTo || ledger.Chain.Durable().At >= upTo ? null
-            : throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"{context.Name} lacks the WAL behind {new Lsn(position)}");
+        if (position < upTo && ledger.Chain.Durable().At < upTo)
+        {
+            throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"{context.Name} lacks the WAL behind {new Lsn(position)}");
+        }
     }
 
     private static Exception Unreadable(GroupParts group, LogRun run)

@@ -8,9 +8,9 @@ namespace Redoubt.Storage.History;
 /// The summaries of the WAL that this copy keeps, one for each 16 MiB of LSNs (docs/decisions/0205). Each is made from its WAL and the open
 /// transactions of the one before. Thread-safe; no lock is held while one is made, so a query never waits for the background thread.
 /// </summary>
-internal sealed class Summaries(DurableWal wal, SummaryFiles files)
+internal sealed class Summaries(DurableWal wal, SummaryFiles files) : ISummaries
 {
-    private const ulong Stride = WalAddress.SegmentSize;
+    public const ulong Stride = WalAddress.SegmentSize;
     private const int MostLosses = 64;
     private readonly Lock _gate = new();
     private Summary[]? _finished;
@@ -75,12 +75,6 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files)
         throw new SummaryLostException($"the summary of the WAL behind {new Lsn(summary.From)} does not read back");
     }
 
-    /// <inheritdoc cref="Read"/>
-    public EndingReader EndingsOf(Summary summary) => new(summary, Read(summary, SummarySection.Endings));
-
-    /// <inheritdoc cref="Read"/>
-    public OpenTransactions OpenAfter(Summary summary) => OpenTransactions.Read(Read(summary, SummarySection.Open));
-
     private List<Summary> Cover(ulong start, ulong upTo, bool withTail, CancellationToken cancellation)
     {
         var chain = new List<Summary>();
@@ -141,7 +135,9 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files)
 
     private Summary Make(ulong from, ulong to, Summary? before, CancellationToken cancellation)
     {
-        var open = before is null ? new OpenTransactions { NextXid = wal.XidAbove(from), CatalogEnd = from } : OpenAfter(before);
+        var open = before is null
+            ? new OpenTransactions { NextXid = wal.XidAbove(from), CatalogEnd = from }
+            : OpenTransactions.Read(Read(before, SummarySection.Open));
         open.WholeFrom = before is null ? open.NextXid : open.WholeFrom;
         var builder = new SummaryBuilder(wal.Version, from, to, open);
         wal.Read(from, to, builder, cancellation);

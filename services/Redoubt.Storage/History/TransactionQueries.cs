@@ -7,7 +7,7 @@ namespace Redoubt.Storage.History;
 /// <param name="summaries">Reads their sections.</param>
 /// <param name="chain">Those of the kept WAL, oldest first.</param>
 /// <param name="cancellation">Ends a query.</param>
-internal sealed class TransactionQueries(Summaries summaries, List<Summary> chain, CancellationToken cancellation)
+internal sealed class TransactionQueries(ISummaries summaries, List<Summary> chain, CancellationToken cancellation)
 {
     private const int MostListed = 10_000;
 
@@ -100,6 +100,10 @@ internal sealed class TransactionQueries(Summaries summaries, List<Summary> chai
 
         return reply;
     }
+
+    /// <summary>Whether a transaction that commits in a range may have written before an LSN.</summary>
+    public bool BeginsBefore(ulong lsn, ulong after, ulong upTo) => Entries(chain.Where(s => s.Overlaps(after, upTo)))
+        .Any(entry => entry.IsCommit && entry.End > after && entry.End <= upTo && (entry.IsPartial || entry.First < lsn));
 
     /// <summary>The entries of summaries. Each is valid until the next one is asked for.</summary>
     public IEnumerable<EndingReader> Entries(IEnumerable<Summary> of)

@@ -1,3 +1,4 @@
+using Redoubt.Archive;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
@@ -12,6 +13,12 @@ namespace Redoubt.Storage.History;
 internal sealed class VolumeHistory
 {
     public static readonly TimeSpan SummarizeEvery = TimeSpan.FromSeconds(1);
+    /// <summary>Comparing whole tables is taken to be cheaper than downloading more WAL than this.</summary>
+    private const ulong MostArchivedBytes = 4UL << 30;
+
+    /// <summary>A list of the recent past waits no longer for an archive that hangs, or whose summaries are still being made.</summary>
+    private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(15);
+
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1), CatchUpPoll = TimeSpan.FromMilliseconds(5);
     private readonly IReadOnlyList<GroupParts> _groups;
     private readonly SegmentContext _context;
@@ -19,9 +26,11 @@ internal sealed class VolumeHistory
     private readonly DurableWal _wal;
     private readonly Summaries _summaries;
     private readonly StoreReads _stores;
+    private readonly ArchivedHistory? _archived;
 
-    public VolumeHistory(IReadOnlyList<GroupParts> groups, SnapshotMaker snapshots)
+    public VolumeHistory(IReadOnlyList<GroupParts> groups, SnapshotMaker snapshots, VolumeArchive? archive)
     {
+        _archived = archive is null ? null : new ArchivedHistory(groups, archive);
         (_groups, _context, _snapshots) = (groups, groups[0].Context, snapshots);
         (_wal, _stores) = (new DurableWal(groups), new StoreReads(groups));
         _summaries = new Summaries(_wal, new SummaryFiles(_context.Disk, Path.Combine(_context.Folder, "summaries")));
@@ -41,52 +50,100 @@ internal sealed class VolumeHistory
         }
     }
 
+    /// <summary>Stores the summaries of the archived WAL, if this copy writes the archive. It blocks.</summary>
+    public void ArchiveSummaries(bool isWriter, CancellationToken cancellation)
+    {
+        if (isWriter && !_context.Budget.IsResting)
+        {
+            Safely(() => _archived?.Store(_wal.Applied, cancellation));
+        }
+    }
+
     /// <summary>Removes the summaries whose WAL is gone. A failure is logged.</summary>
     public void TrimSafely() => Safely(_summaries.Trim);
 
-    public async Task<HistoryReach> ReachAsync(CancellationToken cancellation)
+    public async Task<HistoryReach> ReachAsync(bool withArchive, CancellationToken cancellation)
     {
         ulong end = await EndAsync(0, cancellation).ConfigureAwait(false);
         ulong oldest = Math.Min(Math.Max(Oldest, SegmentCore.FirstRecordLsn), end);
-        var (chain, lostUntil) = _summaries.Query(
-            end, all => (all, new TransactionQueries(_summaries, all, cancellation).TimeAt(oldest)), cancellation);
-        var reach = new HistoryReach { Oldest = oldest, End = end, PgVersion = (uint)_wal.Version };
-        if (lostUntil is { } time)
+        var reach = _summaries.Query(
+            end, all => ReachOf(all, oldest, end, new TransactionQueries(_summaries, all, cancellation).TimeAt(oldest)), cancellation);
+        if (!withArchive || !reach.HasArchive)
         {
-            reach.LostUntil = time;
+            return reach;
         }
 
-        foreach (var (database, last) in chain.SelectMany(summary => summary.LastCommits).Where(commit => commit.Value > reach.Oldest))
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(ReachTimeout);
+        try
         {
-            reach.LastCommits[database] = Math.Min(last, end);
+            return await _archived!.QueryAsync(end, chain =>
+            {
+                var further = chain.Start.At < oldest ? ReachOf(chain.Heads, chain.Start.At, end, chain.Start.Time) : reach;
+                (further.IsArchived, further.ArchiveProblem) = (chain.Start.At < oldest, chain.Start.Gap ?? "");
+                return further;
+            }, timeout.Token).ConfigureAwait(false);
         }
-
-        return reach;
+        catch (Exception e) when (e is ArchiveUnreadableException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            reach.ArchiveProblem = timeout.IsCancellationRequested ? "the archive is slow, or is still being summarized" : e.Message;
+            return reach;
+        }
     }
 
     public async Task<ListTransactionsReply> ListAsync(ListTransactionsRequest request, CancellationToken cancellation)
     {
         ulong end = await EndAsync(request.UpTo, cancellation).ConfigureAwait(false);
+        bool isStrict = request.WithArchive || request.Undoes != 0;
+        try
+        {
+            if (_archived is not null && (request.WithArchive || (request.After != 0 && request.After < _wal.Start)))
+            {
+                return await AskArchiveAsync(request.After, end, queries => queries.List(request, end), cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (e is ArchiveUnreadableException or HorizonException && !isStrict)
+        {
+            // The caller takes what is kept.
+        }
 
         // A list ends where the WAL does by now, but no undo may be missed.
-        return Ask(request.Undoes == 0 ? ulong.MaxValue : request.After, end, queries => queries.List(request, end), cancellation);
+        return Ask(isStrict ? request.After : ulong.MaxValue, end, queries => queries.List(request, end), cancellation);
     }
 
     public async Task<CatalogChangesReply> CatalogChangesAsync(CatalogChangesRequest request, CancellationToken cancellation)
     {
         ulong end = await EndAsync(request.UpTo, cancellation).ConfigureAwait(false);
-        return Ask(ulong.MaxValue, end, queries => queries.CatalogChanges(request, end), cancellation);
+        return request.WithArchive
+            ? await AskArchiveAsync(request.After, end, queries => queries.CatalogChanges(request, end), cancellation).ConfigureAwait(false)
+            : Ask(ulong.MaxValue, end, queries => queries.CatalogChanges(request, end), cancellation);
     }
 
-    public async Task<FindTransactionReply> FindAsync(ulong xid, CancellationToken cancellation)
+    public async Task<FindTransactionReply> FindAsync(FindTransactionRequest request, CancellationToken cancellation)
     {
         var now = (await NowAsync(cancellation).ConfigureAwait(false))[0];
-        ulong nextXid = ControlState.Decode(now.Control.Span).NextFullXid, start = _wal.Start;
+        ulong xid = request.Xid, nextXid = ControlState.Decode(now.Control.Span).NextFullXid, start = _wal.Start;
 
         // Behind a snapshot or a branch, the WAL makes the states that the horizon has passed.
-        ulong oldest = _groups[0].Ledger.Pins.All.Where(pin => pin.IsInForce() && pin.At >= start)
+        ulong oldest = _groups[0].Ledger.Pins.All.Where(pin => pin.IsInForce() && !pin.IsOverArchive() && pin.At >= start)
             .Select(pin => pin.At).Append(Oldest).Min();
-        return Ask(ulong.MaxValue, now.At, queries => queries.Find(xid, nextXid, oldest), cancellation);
+        var found = Ask(ulong.MaxValue, now.At, queries => queries.Find(xid, nextXid, oldest), cancellation);
+        bool isTooOld = found.Fate == TransactionFate.TooOld;
+        if (_archived is null || !request.HasAfter || request.After >= oldest || !(isTooOld || found.Transaction is { Partial: true }))
+        {
+            return found;
+        }
+
+        try
+        {
+            var archived = await _archived.QueryAsync(now.At, chain => chain.Queries.Find(xid, nextXid, chain.Start.At), cancellation)
+                .ConfigureAwait(false);
+            return archived.Fate == TransactionFate.TooOld ? found : archived;
+        }
+        catch (ArchiveUnreadableException) when (!isTooOld)
+        {
+            return found;
+        }
     }
 
     public async Task<FindTimeReply> FindTimeAsync(FindTimeRequest request, CancellationToken cancellation)
@@ -100,18 +157,62 @@ internal sealed class VolumeHistory
     public async Task<ChangedBlocksReply> ChangedBlocksAsync(ChangedBlocksRequest request, CancellationToken cancellation)
     {
         ulong end = await EndAsync(request.UpTo, cancellation).ConfigureAwait(false);
+        if (_archived is not null && request.After < end && request.After + MostArchivedBytes > Math.Min(end, _wal.Start)
+            && (request.After < _wal.Start || Ask(ulong.MaxValue, end, q => q.BeginsBefore(_wal.Start, request.After, end), cancellation)))
+        {
+            try
+            {
+                return await _archived.QueryAsync(
+                    end, chain => new WalBlocks(chain.Wal, chain, cancellation).Find(chain.Heads, request.After, end, request.CommitsOnly),
+                    cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is ArchiveUnreadableException or HorizonException)
+            {
+                // Without the blocks, the caller compares whole tables.
+            }
+        }
+
         return _summaries.Query(
             end, chain => new WalBlocks(_wal, _summaries, cancellation).Find(chain, request.After, end, request.CommitsOnly), cancellation);
     }
 
-    public async Task<ChangedBlocksReply> BranchBlocksAsync(Partitions wanted, CancellationToken cancellation) => _context.Seat is null
-        ? throw new ArgumentException($"volume {_context.Options.Volume} is no branch")
-        : await _stores.OwnBlocksAsync(await NowAsync(cancellation).ConfigureAwait(false), wanted, cancellation).ConfigureAwait(false);
+    public async Task<ChangedBlocksReply> BranchBlocksAsync(Partitions wanted, CancellationToken cancellation) => _context switch
+    {
+        { Seat: null } => throw new ArgumentException($"volume {_context.Options.Volume} is no branch"),
+        { Parent: null } => throw new HorizonException("a branch from the archive stores its own pages among those that it has copied"),
+        _ => await _stores.OwnBlocksAsync(await NowAsync(cancellation).ConfigureAwait(false), wanted, cancellation).ConfigureAwait(false),
+    };
 
     public async Task<ReadPastReply> ReadAsync(ReadPastRequest request, CancellationToken cancellation) =>
         await EndAsync(request.Lsn, cancellation).ConfigureAwait(false) == request.Lsn
             ? await _stores.ReadAsync(request, cancellation).ConfigureAwait(false)
             : throw new ArgumentException($"there is no {new Lsn(request.Lsn)} yet");
+
+    private HistoryReach ReachOf(List<Summary> chain, ulong oldest, ulong end, long? lostUntil)
+    {
+        bool hasArchive = _archived is not null && oldest > SegmentCore.FirstRecordLsn;
+        var reach = new HistoryReach { Oldest = oldest, End = end, PgVersion = (uint)_wal.Version, HasArchive = hasArchive };
+        if (lostUntil is { } time)
+        {
+            reach.LostUntil = time;
+        }
+
+        foreach (var (database, last) in chain.SelectMany(summary => summary.LastCommits).Where(commit => commit.Value > oldest))
+        {
+            reach.LastCommits[database] = Math.Min(last, end);
+        }
+
+        return reach;
+    }
+
+    /// <exception cref="HorizonException">The archived history begins above <paramref name="after"/>.</exception>
+    private Task<T> AskArchiveAsync<T>(ulong after, ulong upTo, Func<TransactionQueries, T> query, CancellationToken cancellation) =>
+        (_archived ?? throw new HorizonException($"{_context.Options.Name} has no archive")).QueryAsync(
+            upTo,
+            chain => chain.Start.At > after
+                ? throw new HorizonException($"the archive has all WAL from {new Lsn(chain.Start.At)} on, not from {new Lsn(after)}")
+                : query(chain.Queries),
+            cancellation);
 
     /// <exception cref="HorizonException">The kept WAL begins above <paramref name="after"/>.</exception>
     private T Ask<T>(ulong after, ulong upTo, Func<TransactionQueries, T> query, CancellationToken cancellation) => _summaries.Query(

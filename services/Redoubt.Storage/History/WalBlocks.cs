@@ -9,7 +9,7 @@ namespace Redoubt.Storage.History;
 /// Finds the blocks in which two states may show different rows: those that the WAL between changes, and those that the transactions
 /// which commit between had changed before. One instance answers one request.
 /// </summary>
-internal sealed class WalBlocks(DurableWal wal, Summaries summaries, CancellationToken cancellation) : IWalReader
+internal sealed class WalBlocks(DurableWal wal, ISummaries summaries, CancellationToken cancellation) : IWalReader
 {
     private readonly BlockSet _blocks = new();
 

@@ -91,7 +91,7 @@ internal sealed class GuardInterceptor(NodeOptions options, DrillState drills, I
             case HorizonException:
                 return Refusal.Horizon.ToException(e.Message);
             case SnapshotException snapshot:
-                return snapshot.Refusal.ToException(e.Message);
+                return snapshot.Refusal.ToException(e.Message).WithEarliest(snapshot.Earliest);
             case ShapeMismatchException:
                 return Refusal.Shape.ToException(e.Message);
             case UnknownSegmentException:

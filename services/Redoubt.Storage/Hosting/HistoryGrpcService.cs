@@ -8,13 +8,13 @@ namespace Redoubt.Storage.Hosting;
 internal sealed class HistoryGrpcService : HistoryService.HistoryServiceBase
 {
     public override Task<HistoryReach> GetReach(ReachRequest request, ServerCallContext context) =>
-        context.Volume(request.Root).History.ReachAsync(context.CancellationToken);
+        context.Volume(request.Root).History.ReachAsync(request.WithArchive, context.CancellationToken);
 
     public override Task<ListTransactionsReply> ListTransactions(ListTransactionsRequest request, ServerCallContext context) =>
         context.Volume(request.Root).History.ListAsync(request, context.CancellationToken);
 
     public override Task<FindTransactionReply> FindTransaction(FindTransactionRequest request, ServerCallContext context) =>
-        context.Volume(request.Root).History.FindAsync(request.Xid, context.CancellationToken);
+        context.Volume(request.Root).History.FindAsync(request, context.CancellationToken);
 
     public override Task<CatalogChangesReply> ListCatalogChanges(CatalogChangesRequest request, ServerCallContext context) =>
         context.Volume(request.Root).History.CatalogChangesAsync(request, context.CancellationToken);

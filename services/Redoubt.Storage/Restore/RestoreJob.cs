@@ -60,6 +60,14 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
 
     private void Pace(RemoteBase remote, int pages, CancellationToken cancellation)
     {
+        // A branch leaves the last free space to its root.
+        while (context.Space.StoreRefusal is { } refusal)
+        {
+            remote.Problem = refusal;
+            cancellation.WaitHandle.WaitOne(RetryAfter);
+            cancellation.ThrowIfCancellationRequested();
+        }
+
         if (source.Rate(context.Options) is > 0 and long rate)
         {
             cancellation.WaitHandle.WaitOne(TimeSpan.FromSeconds((double)pages * PageRedo.PageSize / rate));

@@ -27,6 +27,7 @@ internal static class PinMessages
                 AbsentPartitions = ledger.Shards.Pages.Held.Absent,
                 BranchBackups = true,
                 BranchVersions = true,
+                ArchivedBranches = true,
                 HorizonWithheld = request.Horizon - floor,
             };
         });

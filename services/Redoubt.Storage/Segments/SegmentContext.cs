@@ -44,6 +44,9 @@ internal sealed record SegmentContext(
     /// <summary>What a branch reads through to; null: this is no branch's segment.</summary>
     public ParentSegment? Parent { get; init; }
 
+    /// <summary>Whose shards a branch follows: its parent's, also if it comes from the archive and reads no page there.</summary>
+    public ParentSegment? ShardLeader { get => field ?? Parent; init; }
+
     /// <summary>The process's; null: no page is kept in memory.</summary>
     public HotPages? Hot { get; init; }
 

@@ -22,8 +22,11 @@ internal sealed record SegmentFile
 {
     public const string FileName = "segment";
 
-    /// <summary>The newest format: of a root with a branch of a newer major version. An earlier program would drop that entry.</summary>
-    public const int Format = 11;
+    /// <summary>The newest format: of a root with a branch from the archive. An earlier program would drop that entry.</summary>
+    public const int Format = 12;
+
+    /// <summary>Of a root with a branch of a newer major version. An earlier program would drop that entry.</summary>
+    public const int FormatWithVersions = 11;
 
     /// <summary>Of a root whose configuration has partial members.</summary>
     public const int FormatWithShards = 10;
@@ -279,7 +282,8 @@ internal sealed record SegmentFile
     private (byte[] Header, byte[] Json) Encode(PinFile.Extent? pins)
     {
         var (format, stored) = HasPinFile ? (FormatWithBranches, this with { Pins = [], StoredPins = pins }) : (FormatWithoutBranches, this);
-        format = Pins.Exists(static p => p.Branch?.PgVersion is not null) ? Format
+        format = Pins.Exists(static p => p.IsOverArchive()) ? Format
+            : Pins.Exists(static p => p.Branch?.PgVersion is not null) ? FormatWithVersions
             : Configuration?.Members.Any(m => m.Role != MemberRole.Full) == true ? FormatWithShards
             : Pins.Exists(static p => p.Branch?.Backup.Version > 0) ? FormatWithBackups
             : Memory is null ? format : FormatWithMemory;

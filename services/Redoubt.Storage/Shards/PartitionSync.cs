@@ -88,7 +88,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
     private OpenPages Pages()
     {
         using var lease = slot.Acquire();
-        context.Parent?.Limit(lease.Store);
+        context.ShardLeader?.Limit(lease.Store);
         return ledger.Shards.Pages;
     }
 

@@ -18,6 +18,15 @@ internal sealed record BranchData
     /// <summary>LSN of its pin in the parent.</summary>
     public ulong PinnedAt { get; init; }
 
+    /// <summary>The most that its base backup and the WAL after that take on a copy; 0: it starts from a pin.</summary>
+    public long ArchivedBytes { get; init; }
+
+    /// <summary>It starts from the root's base backup at <see cref="PinnedAt"/>, and has no pin (docs/decisions/0274).</summary>
+    public bool IsFromArchive => ArchivedBytes != 0;
+
+    /// <summary>What it is made of may go at any time, so it gets its name only after a write quorum has opened it.</summary>
+    public bool IsSeededFirst => At > PinnedAt || IsFromArchive;
+
     /// <summary>Of the root's configuration when it was proposed.</summary>
     public ulong Generation { get; init; }
 
@@ -70,6 +79,7 @@ internal sealed record BranchData
         Parent = branch.Parent,
         At = branch.At,
         PinnedAt = branch.PinnedAt,
+        ArchivedBytes = branch.ArchivedBytes,
         Generation = branch.Generation,
         Serial = branch.Serial,
         Replaces = branch.Replaces,
@@ -90,6 +100,7 @@ internal sealed record BranchData
         Parent = Parent,
         At = At,
         PinnedAt = PinnedAt,
+        ArchivedBytes = ArchivedBytes,
         Generation = Generation,
         Serial = Serial,
         Replaces = Replaces,
@@ -114,8 +125,8 @@ internal sealed record BranchData
 
     /// <summary>True when both come from one proposal. Two attempts with one volume id may have chosen different points.</summary>
     public bool IsSameProposal(BranchData other) =>
-        (Parent, At, PinnedAt, Generation, Serial, Replaces, PgVersion)
-        == (other.Parent, other.At, other.PinnedAt, other.Generation, other.Serial, other.Replaces, other.PgVersion);
+        (Parent, At, PinnedAt, Generation, Serial, Replaces, PgVersion, ArchivedBytes)
+        == (other.Parent, other.At, other.PinnedAt, other.Generation, other.Serial, other.Replaces, other.PgVersion, other.ArchivedBytes);
 
     /// <summary>This with what another copy knows of the same proposal. The order of joining does not matter.</summary>
     public BranchData Join(BranchData other)

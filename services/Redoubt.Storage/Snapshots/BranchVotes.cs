@@ -12,7 +12,8 @@ internal static class BranchVotes
     /// <param name="pin">Of the request.</param>
     /// <param name="volume">That is asked.</param>
     public static bool IsVoteOnly(SnapshotPin pin, string? volume) =>
-        pin.Branch is { IsEntry: true } branch && (branch.Stage != BranchStage.Proposed || branch.IsAbandoned || branch.Parent != volume);
+        pin.Branch is { IsEntry: true } branch
+        && (branch.Stage != BranchStage.Proposed || branch.IsAbandoned || branch.Parent != volume || branch.IsFromArchive);
 
     /// <summary>Of two entries with one name, true when the first is the later one.</summary>
     public static bool Outranks(SnapshotPin one, SnapshotPin other) =>

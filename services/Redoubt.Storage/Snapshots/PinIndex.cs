@@ -18,7 +18,7 @@ internal sealed class PinIndex
         {
             _byId[pin.Id] = pin;
             InForce += pin.IsInForce() ? 1 : 0;
-            if (pin.Holds())
+            if (pin.Holds() || pin.IsOverArchive())
             {
                 Held++;
                 _held.TryAdd(pin.At, pin);

@@ -8,4 +8,7 @@ namespace Redoubt.Storage.Snapshots;
 public sealed class SnapshotException(Refusal refusal, string message) : Exception(message)
 {
     public Refusal Refusal => refusal;
+
+    /// <summary>If the point is too old: the earliest LSN at which a branch can begin.</summary>
+    internal ulong? Earliest { get; init; }
 }

@@ -17,6 +17,9 @@ internal sealed record SnapshotPin
     /// <summary>The id of the pin with which a snapshot is rehearsed. No copy may keep that pin.</summary>
     public const string RehearsalId = "";
 
+    /// <summary>The LSN of the entries of a branch from the archive and of its descendants. No page has a version there.</summary>
+    public const ulong Nowhere = 1;
+
     /// <summary>What <see cref="NeededBy"/> says of the pin from which a base backup is written.</summary>
     public const string NeededByArchive = "the archive, until a base is written";
 
@@ -46,7 +49,7 @@ internal sealed record SnapshotPin
     public long DeletedUnixMs { get; init; }
 
     /// <summary>This copy has every version that a read at the LSN needs. Never true again once it was false, but in another page store.</summary>
-    public bool IsHeld { get; init; }
+    public bool IsHeld { get => field || IsOverArchive(); init; }
 
     /// <summary>Null for a snapshot, and for a branch's pin that has come through a program without branches.</summary>
     [JsonIgnore]
@@ -58,8 +61,11 @@ internal sealed record SnapshotPin
 
     public bool IsInForce() => DeletedUnixMs == 0;
 
+    /// <summary>In force at <see cref="Nowhere"/>: it needs nothing of this volume, so no copy lacks it.</summary>
+    public bool IsOverArchive() => At == Nowhere && IsInForce();
+
     /// <summary>In force, and readable here.</summary>
-    public bool Holds() => DeletedUnixMs == 0 && IsHeld;
+    public bool Holds() => DeletedUnixMs == 0 && IsHeld && !IsOverArchive();
 
     /// <summary>In force, and a user's. The pin of a base backup, a stream or a history command can be taken anew.</summary>
     public bool HoldsData() => IsInForce() && !IsOfStream() && NeededBy != NeededByArchive && Id != RehearsalId
@@ -68,7 +74,7 @@ internal sealed record SnapshotPin
     public SnapshotPin Deleted(long unixMs) => this with { DeletedUnixMs = unixMs, IsHeld = false, Control = [], Branch = Branch?.Tombstone() };
 
     /// <summary>The branch data of a message, whichever field has it.</summary>
-    public static PinBranch? BranchOf(Pin pin) => pin.NewerBranch ?? pin.Branch;
+    public static PinBranch? BranchOf(Pin pin) => pin.ArchivedBranch ?? pin.NewerBranch ?? pin.Branch;
 
     public static SnapshotPin Of(Pin pin) => new()
     {
@@ -97,7 +103,8 @@ internal sealed record SnapshotPin
         Control = UnsafeByteOperations.UnsafeWrap(Control),
         DeletedUnixMs = DeletedUnixMs,
         Held = IsHeld,
-        Branch = Branch is { PgVersion: null } ? Branch.ToMessage() : null,
-        NewerBranch = Branch is { PgVersion: not null } ? Branch.ToMessage() : null,
+        Branch = Branch is { PgVersion: null } && !IsOverArchive() ? Branch.ToMessage() : null,
+        NewerBranch = Branch is { PgVersion: not null } && !IsOverArchive() ? Branch.ToMessage() : null,
+        ArchivedBranch = IsOverArchive() ? Branch?.ToMessage() : null,
     };
 }

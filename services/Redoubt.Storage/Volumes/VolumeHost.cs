@@ -38,7 +38,7 @@ internal sealed class VolumeHost : IDisposable
             throw;
         }
 
-        History = new VolumeHistory([.. Segments.Select(s => s.ForHistory)], parts.Snapshots);
+        History = new VolumeHistory([.. Segments.Select(s => s.ForHistory)], parts.Snapshots, parts.Archive);
     }
 
     /// <summary>Raised after each round of maintenance, on its thread.</summary>
@@ -92,11 +92,18 @@ internal sealed class VolumeHost : IDisposable
                 () => History.Summarize(stopping), stopping));
         }
 
+        if (Parts.Archive is not null)
+        {
+            _tasks.Add(Scheduler.RepeatAsync(
+                Scheduler.Background, Budget, () => (VolumeHistory.SummarizeEvery, Options.Node.IdleUpkeepEvery),
+                () => History.ArchiveSummaries(Segments[0].Archive?.State.IsWriter == true, stopping), stopping));
+        }
+
         foreach (var segment in Segments)
         {
             _tasks.Add(Task.Run(() => segment.RunGossipAsync(stopping)));
             _tasks.Add(Task.Run(() => segment.RunPinSyncAsync(stopping)));
-            if (Parts.Source is { } source)
+            if (Parts is { Source: { } source, CopiesSource: true })
             {
                 _tasks.Add(Scheduler.Background.RunAsync(() => segment.RunRestore(source, stopping)));
             }

@@ -55,6 +55,9 @@ internal sealed record VolumeParts
     /// <summary>What the volume is restored from, while that is needed.</summary>
     public RestoreSource? Source { get; init; }
 
+    /// <summary>False for a temporary branch, which fetches only the pages that are read.</summary>
+    public bool CopiesSource { get; init; } = true;
+
     /// <summary>Null without the setting, and for a temporary branch.</summary>
     public Window.HistoryWindow? Window { get; init; }
 
@@ -70,7 +73,7 @@ internal sealed record VolumeParts
     /// <summary>Of a branch, by group: its membership.</summary>
     public IReadOnlyList<BranchSeat>? Seats { get; init; }
 
-    /// <summary>Of a branch, by group: what it reads through to.</summary>
+    /// <summary>Of a branch, by group: what it reads through to, unless it has a <see cref="Source"/>.</summary>
     public IReadOnlyList<ParentSegment>? Parents { get; init; }
 
     /// <summary>What one group's segment is made of. It creates the segment's folder.</summary>
@@ -91,7 +94,8 @@ internal sealed record VolumeParts
             IsArchived = () => Archive is not null || IsBackedUp?.Invoke() == true,
             Seat = Seats?[group],
             IsBackedUp = IsBackedUp,
-            Parent = Parents?[group],
+            Parent = Source is null ? Parents?[group] : null,
+            ShardLeader = Parents?[group],
         };
         return new SegmentInputs(context, Peers)
         {

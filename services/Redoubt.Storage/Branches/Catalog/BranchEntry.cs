@@ -19,6 +19,15 @@ internal sealed record BranchEntry
     /// <summary>The LSN of its pin in the parent.</summary>
     public ulong PinnedAt { get; init; }
 
+    /// <inheritdoc cref="BranchData.ArchivedBytes"/>
+    public long ArchivedBytes { get; init; }
+
+    /// <inheritdoc cref="BranchData.IsFromArchive"/>
+    public bool IsFromArchive => ArchivedBytes != 0;
+
+    /// <summary>What its folder may take. Pages from the archive do not count against <see cref="MaxBytes"/>.</summary>
+    public long SpaceLimit => Math.Min(MaxBytes, long.MaxValue - ArchivedBytes) + ArchivedBytes;
+
     /// <summary>Null: the root's.</summary>
     public PgVersion? PgVersion { get; init; }
 

@@ -143,7 +143,7 @@ internal sealed class BranchMaker(
         if (pin is null || pin.Branch!.Stage == BranchStage.Proposed)
         {
             var point = pin is null
-                ? await points.FindAsync(request, view, quorum.NowUnixMs, cancellation).ConfigureAwait(false)
+                ? await FindPointAsync(request, view, cancellation).ConfigureAwait(false)
                 : await points.RefindAsync(pin.Branch!, cancellation).ConfigureAwait(false)
                     ?? throw Spent(request, "was proposed at a point that storage no longer keeps");
             pin = pin is null ? Propose(request, view, point) : Request(pin, BranchStage.Proposed);
@@ -160,7 +160,7 @@ internal sealed class BranchMaker(
             }
         }
 
-        if (pin.Branch!.At > pin.Branch.PinnedAt && pin.Branch is { IsUndecided: true, MayBeKept: false })
+        if (pin.Branch!.IsSeededFirst && pin.Branch is { IsUndecided: true, MayBeKept: false })
         {
             // The WAL between may go at any time, so the branch gets its name only when it needs that no more.
             var chosen = await quorum.VoteAsync(Request(pin, BranchStage.Chosen), 0, cancellation).ConfigureAwait(false);
@@ -182,6 +182,24 @@ internal sealed class BranchMaker(
 
         var confirmed = Request(pin, BranchStage.Confirmed, BranchVerdict.Keep);
         return (await quorum.VoteAsync(confirmed, 0, cancellation).ConfigureAwait(false), pin);
+    }
+
+    private Task<BranchPoint> FindPointAsync(CreateBranchRequest request, CatalogView view, CancellationToken cancellation)
+    {
+        return points.FindAsync(request, view, quorum.NowUnixMs, RequireArchivedAsync, cancellation);
+
+        async Task RequireArchivedAsync()
+        {
+            // A store without a parent redoes all of its changes by one major version.
+            BranchLimits.Require(
+                VersionOf(request, view) is null,
+                "a branch from the archive has the cluster's major version; create it, and then a branch of it with the newer version");
+            if ((await quorum.ReadAsync(cancellation, hearsAll: true).ConfigureAwait(false)).WithoutArchived is { } older)
+            {
+                throw new SnapshotException(
+                    Refusal.OlderRelease, $"{older} runs a release that cannot branch from the archive; upgrade all storage first");
+            }
+        }
     }
 
     /// <summary>
@@ -211,7 +229,8 @@ internal sealed class BranchMaker(
             {
                 Parent = request.ParentVolume,
                 At = point.At,
-                PinnedAt = point.Pins[0].At,
+                PinnedAt = point.Start,
+                ArchivedBytes = point.ArchivedBytes,
                 Generation = quorum.Generation,
                 Serial = Math.Max(Math.Max(now, 1), view.Index.All.Select(p => (p.Branch?.Serial ?? 0) + 1).DefaultIfEmpty().Max()),
                 Replaces = request.Replaces,

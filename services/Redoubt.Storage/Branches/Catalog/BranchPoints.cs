@@ -18,15 +18,23 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
     private static readonly TimeSpan SeedingTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Says of a volume why this copy keeps failing to seed it from the archive; null: it does not.</summary>
+    public Func<string, string?> WhyUnseedable { get; set; } = static _ => null;
+
     /// <summary>Finds the point that a request names.</summary>
     /// <param name="request">Its parent is known to exist.</param>
     /// <param name="view">The catalog.</param>
     /// <param name="nowUnixMs">The copies' time.</param>
+    /// <param name="requireArchived">Throws if this branch cannot start from a base backup.</param>
     /// <param name="cancellation">Ends it.</param>
     /// <exception cref="SnapshotException">There is no such point, or too few copies answer.</exception>
-    public async Task<BranchPoint> FindAsync(CreateBranchRequest request, CatalogView view, long nowUnixMs, CancellationToken cancellation)
+    public async Task<BranchPoint> FindAsync(
+        CreateBranchRequest request, CatalogView view, long nowUnixMs, Func<Task> requireArchived, CancellationToken cancellation)
     {
         var parent = SnapshotsOf(request.ParentVolume);
+        var past = PastOf(request.ParentVolume, ArchiveOf(request.ParentVolume) is { } own
+            ? new ArchivedPoints(own, LogOf(request.ParentVolume), request.Owner == TemporaryBranch.Owner, requireArchived)
+            : null);
         switch (request.AtCase)
         {
             case CreateBranchRequest.AtOneofCase.Snapshot:
@@ -35,12 +43,11 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
                     ?? throw new SnapshotException(Refusal.NoSnapshot, $"there is no snapshot {BranchLimits.Quote(request.Snapshot)}");
                 return Exactly(await parent.PinsOfAsync(known, snapshot, new Pin(), cancellation).ConfigureAwait(false));
             case CreateBranchRequest.AtOneofCase.Lsn:
-                return await PastOf(request.ParentVolume).AtLsnAsync(request.Lsn, cancellation).ConfigureAwait(false);
+                return await past.AtLsnAsync(request.Lsn, cancellation).ConfigureAwait(false);
             case CreateBranchRequest.AtOneofCase.UnixUs:
                 var time = DateTimeOffset.UnixEpoch.AddTicks(request.UnixUs * TimeSpan.TicksPerMicrosecond);
                 BranchLimits.Require(request.UnixUs / 1000 <= Math.Max(nowUnixMs, ledger.Pins.NowUnixMs()), $"{time:u} is in the future");
-                return await PastOf(request.ParentVolume).AtTimeAsync(time, view.PinOf(request.ParentVolume), cancellation)
-                    .ConfigureAwait(false);
+                return await past.AtTimeAsync(time, view.PinOf(request.ParentVolume), cancellation).ConfigureAwait(false);
             default:
                 return Exactly(await parent.PinsOfNowAsync(context.Time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false));
         }
@@ -50,9 +57,14 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
     /// <exception cref="SnapshotException">Too few copies answer.</exception>
     public async Task<BranchPoint?> RefindAsync(BranchData branch, CancellationToken cancellation)
     {
+        if (branch.IsFromArchive)
+        {
+            return BranchPoint.InArchive(branch.At, branch.PinnedAt, branch.ArchivedBytes);
+        }
+
         try
         {
-            var point = await PastOf(branch.Parent).AtLsnAsync(branch.PinnedAt, cancellation).ConfigureAwait(false);
+            var point = await PastOf(branch.Parent, archived: null).AtLsnAsync(branch.PinnedAt, cancellation).ConfigureAwait(false);
             return point.Pins[0].At == branch.PinnedAt ? point with { At = branch.At } : null;
         }
         catch (SnapshotException e) when (e.Refusal == Refusal.Horizon)
@@ -92,6 +104,11 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
             if (states.IsQuorum)
             {
                 return;
+            }
+
+            if (WhyUnseedable(entry.Id) is { } why)
+            {
+                throw new SnapshotException(Refusal.Incomplete, $"the branch cannot be made from the archive: {why}");
             }
 
             if (context.Time.GetElapsedTime(begun) > SeedingTimeout)
@@ -155,8 +172,10 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
 
     private VolumeArchive? ArchiveOf(string volume) => volume == context.Options.Volume ? archive : null;
 
-    private PastPoints PastOf(string volume) => new(volume, context.Options.Shape, SnapshotsOf(volume), ArchiveOf(volume), context.Time)
+    private PastPoints PastOf(string volume, ArchivedPoints? archived) => new(
+        volume, context.Options.Shape, SnapshotsOf(volume), LogOf(volume), context.Time)
     {
+        Archived = archived,
         HasSummaries = volume == context.Options.Volume && context.Options.Tenant.HistoryWindow > TimeSpan.Zero,
     };
 }

@@ -183,6 +183,6 @@ internal sealed class BranchReaper(
 
     private TimeSpan TimeoutOf(BranchData branch) => branch.IsHidden ? TimeSpan.Zero
         : branch.Ballot != default ? BallotTimeout
-        : branch.Stage == BranchStage.Chosen && branch.At > branch.PinnedAt ? SeedingTimeout
+        : branch.Stage == BranchStage.Chosen && branch.IsSeededFirst ? SeedingTimeout
         : ProposalTimeout;
 }

@@ -72,7 +72,7 @@ internal sealed class CatalogQuorum
     public async Task<Reading> TryReadAsync(CancellationToken cancellation, bool hearsAll = false)
     {
         _poll.Learn(_ledger.Members.Configuration);
-        string? older = null, withoutBackups = null, withoutVersions = null;
+        string? older = null, withoutBackups = null, withoutVersions = null, withoutArchived = null;
         var answers = await _poll.AskAsync(
             async (peer, id, _) =>
             {
@@ -80,6 +80,7 @@ internal sealed class CatalogQuorum
                 older = reply.Digest.IsEmpty ? peer.Name : older;
                 withoutBackups = reply.BranchBackups ? withoutBackups : peer.Name;
                 withoutVersions = reply.BranchVersions ? withoutVersions : peer.Name;
+                withoutArchived = reply.ArchivedBranches ? withoutArchived : peer.Name;
                 return reply;
             },
             reply => reply.Vote,
@@ -98,6 +99,7 @@ internal sealed class CatalogQuorum
         {
             WithoutBackups = withoutBackups,
             WithoutVersions = withoutVersions,
+            WithoutArchived = withoutArchived,
         };
     }
 
@@ -111,9 +113,11 @@ internal sealed class CatalogQuorum
         _poll.Learn(_ledger.Members.Configuration);
         bool hasBackup = pins.Any(p => p.Branch is { IsHidden: false, Backup.Version: > 0 });
         bool hasVersion = pins.Any(p => p.Branch is { PgVersion: not null });
+        bool hasArchived = pins.Any(p => p.IsOverArchive());
         var answers = await _poll.WriteAsync(
             (peer, id, _) => SyncAsync(peer, id, pins, cancellation),
             reply => reply.Digest.IsEmpty || (hasBackup && !reply.BranchBackups) || (hasVersion && !reply.BranchVersions)
+                || (hasArchived && !reply.ArchivedBranches)
                 ? null
                 : reply.Vote,
             null,
@@ -201,5 +205,8 @@ internal sealed class CatalogQuorum
 
         /// <summary>A copy whose program has no branches of a newer major version; null: none has answered.</summary>
         public string? WithoutVersions { get; init; }
+
+        /// <summary>A copy whose program has no branches from the archive; null: none has answered.</summary>
+        public string? WithoutArchived { get; init; }
     }
 }

@@ -32,6 +32,7 @@ internal sealed class CatalogView
                     Parent = branch.Parent,
                     At = branch.At,
                     PinnedAt = branch.PinnedAt,
+                    ArchivedBytes = branch.ArchivedBytes,
                     PgVersion = branch.PgVersion,
                     ExpiresUnixMs = branch.ExpiresUnixMs,
                     MaxBytes = branch.MaxBytes,

@@ -16,9 +16,9 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <param name="volume">The parent.</param>
 /// <param name="shape">Its shape.</param>
 /// <param name="snapshots">Asks its copies.</param>
-/// <param name="archive">Its own; null: it has none.</param>
+/// <param name="log">Its past WAL.</param>
 /// <param name="time">What waiting goes by.</param>
-internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker snapshots, VolumeArchive? archive, TimeProvider time)
+internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker snapshots, ParentLog log, TimeProvider time)
 {
     private const ulong WalPage = 8192;
     private const ulong LongPageHeader = 40;
@@ -33,6 +33,9 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
     /// <summary>True when the copies keep summaries of the volume's WAL, in which a time is found without reading the WAL.</summary>
     public bool HasSummaries { get; init; }
+
+    /// <summary>Null: no base backup can serve as the start.</summary>
+    public ArchivedPoints? Archived { get; init; }
 
     /// <summary>The point that has all records which end at or below an LSN.</summary>
     /// <exception cref="SnapshotException">It is in the future or too far back, or too few copies answer.</exception>
@@ -78,7 +81,10 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
             point = moment >= created ? origin : throw new SnapshotException(
                 Refusal.Horizon,
                 $"branch '{CatalogView.NameOf(entry)}' was made at {created:u}, and the earliest point for a branch is "
-                + $"{new Lsn(Math.Max(origin, reach.Earliest))}; for {moment:u}, branch from its parent");
+                + $"{new Lsn(Math.Max(origin, reach.Earliest))}; for {moment:u}, branch from its parent")
+            {
+                Earliest = Math.Max(origin, reach.Earliest),
+            };
         }
         else if (point == 0 && search.Next is null && from < SegmentCore.FirstRecordLsn)
         {
@@ -101,30 +107,34 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     private static SnapshotException TooFew(string? problem) =>
         new(Refusal.NoQuorum, $"too few copies have the WAL there ({problem ?? "it is being removed"}); try again");
 
-    private static SnapshotException TooFarBack(Reach reach, string wanted, string why) => new(
+    /// <summary>The earliest point counts as proved only if no archive may have an earlier one.</summary>
+    private static SnapshotException TooFarBack(ulong earliest, string wanted, string why, bool isProved) => new(
         Refusal.Horizon,
-        $"storage does not reach back to {wanted} ({why}): "
-        + $"the earliest point for a branch is {new Lsn(reach.Earliest)}, or a snapshot; "
-        + "for an earlier one, `restore` a cluster from an archive");
+        $"storage does not reach back to {wanted} ({why}): {(isProved ? "" : "without the archive, ")}"
+        + $"the earliest point for a branch is {new Lsn(earliest)}, or a snapshot; "
+        + (isProved ? "for an earlier one, `restore` a cluster from an archive" : "`archive check` shows what the archive has"))
+    {
+        Earliest = isProved ? earliest : null,
+    };
+
+    private static SnapshotException TooFarBack(Reach reach, string wanted, Exception why) => why is BeforeArchiveException before
+        ? TooFarBack(Math.Min(reach.Earliest, before.Earliest), wanted, why.Message, isProved: true)
+        : TooFarBack(reach.Earliest, wanted, why.Message, isProved: false);
+
+    private static bool IsOfArchive(Exception e) => e is BeforeArchiveException or ArchiveException or ObjectStoreException;
 
     private async Task<ulong> ArchivedAsync(Reach reach, DateTimeOffset moment, CancellationToken cancellation)
     {
-        string why = "the WAL that it keeps has no commit from before";
         try
         {
-            if (archive is not null
-                && await new RestorePlanner(archive).AtTimeAsync(moment, cancellation).ConfigureAwait(false) is { IsEnd: false } point)
-            {
-                await new ParentLog(snapshots.Poll, archive, time).RequireOwnArchiveAsync(0, cancellation).ConfigureAwait(false);
-                return point.At;
-            }
+            return Archived is not null
+                ? await Archived.LsnOfAsync(moment, cancellation).ConfigureAwait(false)
+                : throw TooFarBack(reach.Earliest, $"{moment:u}", "the WAL that it keeps has no commit from before", isProved: true);
         }
-        catch (Exception e) when (e is ArchiveException or ObjectStoreException)
+        catch (Exception e) when (IsOfArchive(e))
         {
-            why = e.Message;
+            throw TooFarBack(reach, $"{moment:u}", e);
         }
-
-        throw TooFarBack(reach, $"{moment:u}", why);
     }
 
     private async Task<BranchPoint> AtAsync(Reach reach, ulong lsn, string wanted, CancellationToken cancellation)
@@ -142,34 +152,53 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         return await BeforeHorizonAsync(reach, lsn, wanted, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The newest pin at or below an LSN, if the WAL from there to the LSN is to be had.</summary>
+    /// <summary>The newest pin or base backup at or below an LSN, whichever is cheaper and has the WAL from there.</summary>
     private async Task<BranchPoint> BeforeHorizonAsync(Reach reach, ulong lsn, string wanted, CancellationToken cancellation)
     {
         var known = await snapshots.KnownAsync(cancellation, withBranches: true).ConfigureAwait(false);
-        var below = known.InForce(shape).Where(p => p.At <= lsn && IsUsable(known, p)).MaxBy(p => p.At)
-            ?? throw TooFarBack(reach, wanted, "no snapshot or branch is that old");
+        string why = "no snapshot or branch is that old";
+        if (known.InForce(shape).Where(p => p.At <= lsn && IsUsable(known, p)).MaxBy(p => p.At) is { } below)
+        {
+            try
+            {
+                return (Archived is null ? null : await Archived.CheaperThanPinAsync(below.At, lsn, cancellation).ConfigureAwait(false))
+                    ?? await AfterPinAsync(known, below, lsn, cancellation).ConfigureAwait(false);
+            }
+            catch (WalGoneException e)
+            {
+                why = e.Message;
+            }
+        }
+
+        try
+        {
+            return Archived is not null
+                ? await Archived.AtLsnAsync(lsn, cancellation).ConfigureAwait(false)
+                : throw TooFarBack(reach.Earliest, wanted, why, isProved: true);
+        }
+        catch (Exception e) when (IsOfArchive(e))
+        {
+            throw TooFarBack(reach, wanted, e);
+        }
+    }
+
+    private async Task<BranchPoint> AfterPinAsync(KnownPins known, Pin below, ulong lsn, CancellationToken cancellation)
+    {
         var (epoch, pins) = await snapshots.PinsOfAsync(known, below, new Pin(), cancellation).ConfigureAwait(false);
         if (below.At == lsn)
         {
             return new BranchPoint(lsn, epoch, pins);
         }
 
-        try
-        {
-            var log = new ParentLog(snapshots.Poll, archive, time);
-            ulong[] ends = await Task.WhenAll(pins.Select((pin, group) => log.LastRecordEndAsync(group, pin.GroupEnd, lsn, cancellation)))
-                .ConfigureAwait(false);
-            return new BranchPoint(Math.Max(below.At, ends.Max()), epoch, pins);
-        }
-        catch (WalGoneException e)
-        {
-            throw TooFarBack(reach, wanted, e.Message);
-        }
+        ulong[] ends = await Task.WhenAll(pins.Select((pin, group) => log.LastRecordEndAsync(group, pin.GroupEnd, lsn, cancellation)))
+            .ConfigureAwait(false);
+        return new BranchPoint(Math.Max(below.At, ends.Max()), epoch, pins);
     }
 
     /// <summary>The entry of a branch of a branch has no counters, and one that release 0.2.0 made may have stale ones.</summary>
     private bool IsUsable(KnownPins known, Pin pin) =>
-        known.Keepers(pin.Id) >= shape.WriteQuorum && known.Holders(pin.Id) > 0 && known.Of(0, pin.Id) is { } first
+        pin.At != SnapshotPin.Nowhere
+        && known.Keepers(pin.Id) >= shape.WriteQuorum && known.Holders(pin.Id) > 0 && known.Of(0, pin.Id) is { } first
         && (SnapshotPin.BranchOf(first)?.Parent is not [_, ..] parent || parent == volume)
         && !Counters.AreStale(first.Control.Span, first.GroupEnd);
 

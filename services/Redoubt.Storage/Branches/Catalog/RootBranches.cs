@@ -14,7 +14,6 @@ internal sealed class RootBranches
 {
     private readonly SegmentContext _context;
     private readonly SegmentLedger _ledger;
-    private readonly BranchPoints _points;
 
     /// <param name="context">Of the root's group 0.</param>
     /// <param name="ledger">Of the same.</param>
@@ -24,7 +23,7 @@ internal sealed class RootBranches
     {
         (_context, _ledger) = (context, ledger);
         var quorum = new CatalogQuorum(context, ledger, copies);
-        var points = _points = new BranchPoints(context, ledger, copies, archive);
+        var points = Points = new BranchPoints(context, ledger, copies, archive);
         Catalog = new BranchCatalog(context, ledger, quorum);
         var expiry = new BranchExpiry(context, Catalog, quorum, points);
         var settler = new BranchSettler(context, Catalog, quorum);
@@ -34,6 +33,8 @@ internal sealed class RootBranches
     }
 
     public BranchCatalog Catalog { get; }
+
+    public BranchPoints Points { get; }
 
     public BranchMaker Maker { get; }
 
@@ -56,7 +57,7 @@ internal sealed class RootBranches
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadParentLogAsync(
         BranchEntry entry, int group, ulong after, ulong upTo, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await using var frames = _points.LogOf(entry.Parent).ReadAsync(group, after, upTo, cancellation).GetAsyncEnumerator(cancellation);
+        await using var frames = Points.LogOf(entry.Parent).ReadAsync(group, after, upTo, cancellation).GetAsyncEnumerator(cancellation);
         while (await NextAsync().ConfigureAwait(false))
         {
             yield return frames.Current;

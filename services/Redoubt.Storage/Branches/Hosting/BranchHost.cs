@@ -16,16 +16,20 @@ internal sealed class BranchHost : IDisposable
     private readonly BranchKeeper _keeper;
     private readonly BranchVisits _visits;
     private readonly BranchBackups _backups;
+    private readonly BranchFilling _filling;
 
     public BranchHost(VolumeHost root, VolumeFactory volumes)
     {
         Service = root.Segments[0].NewBranches(volumes.Copies);
         Members = new BranchMembers([.. root.Segments.Select(s => s.Core)], Catalog, root.Peers);
         _folders = new BranchFolders(root.Options.DataDir, root.Options.Time);
-        _opener = new BranchOpener(volumes, Service, Members, _folders);
+        var archived = new ArchivedBranches(root, Service);
+        Service.Points.WhyUnseedable = archived.WhyUnseedable;
+        _opener = new BranchOpener(volumes, Service, Members, _folders, archived);
         Open = new OpenBranches(root, Catalog, _opener, _folders);
         _keeper = new BranchKeeper(root, Catalog, Members, Open, _folders);
         _visits = new BranchVisits(root, Catalog, Members, Open, _folders);
+        _filling = new BranchFilling(root, Catalog, Open);
         _backups = new BranchBackups(root, Catalog, Members, Open);
         _backups.Changed += Service.Reaper.Wake;
         (_opener.IsBackedUp, Service.Reaper.AwaitsBackup) = (_backups.KeepsWal, _backups.IsAwaited);
@@ -102,6 +106,7 @@ internal sealed class BranchHost : IDisposable
         Task.Run(() => _keeper.RunAsync(cancellation), CancellationToken.None),
         Task.Run(() => _visits.RunAsync(cancellation), CancellationToken.None),
         Task.Run(() => _backups.RunAsync(cancellation), CancellationToken.None),
+        Task.Run(() => _filling.RunAsync(cancellation), CancellationToken.None),
         Task.Run(() => Service.RunAsync(cancellation), CancellationToken.None),
         Task.Run(() => Members.RunAsync(cancellation), CancellationToken.None));
 

@@ -164,7 +164,7 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
             else if (branch.Volume is { } volume)
             {
                 var entry = catalog.Find(branch.Id) ?? branch.Entry;
-                ((BranchSpace)volume.Parts.Space).Limit = entry.MaxBytes;
+                ((BranchSpace)volume.Parts.Space).Limit = entry.SpaceLimit;
                 if (volume.Parts.Space.Room is var room && room.State != branch.SaidState)
                 {
                     branch.SaidState = room.State;

@@ -18,7 +18,9 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// <param name="catalog">Has the WAL between a branch's pin and its beginning.</param>
 /// <param name="members">This disk's membership in branches.</param>
 /// <param name="folders">The tenant's branch folders.</param>
-internal sealed class BranchOpener(VolumeFactory volumes, RootBranches catalog, BranchMembers members, BranchFolders folders)
+/// <param name="archived">For the branches that start from a base backup.</param>
+internal sealed class BranchOpener(
+    VolumeFactory volumes, RootBranches catalog, BranchMembers members, BranchFolders folders, ArchivedBranches archived)
 {
     /// <summary>A log file takes at most one part of so many of the size limit.</summary>
     private const int LogFileParts = 64;
@@ -78,8 +80,11 @@ internal sealed class BranchOpener(VolumeFactory volumes, RootBranches catalog, 
     private VolumeParts PartsOf(OpenBranch branch, VolumeHost parent)
     {
         var options = parent.Options.ForBranch(branch.Id, folders.PathOf(branch.Id), branch.Entry.PgVersion);
-        return volumes.ForBranch(options, branch.Entry.MaxBytes, keepsHistory: !branch.Entry.IsTemporary, branch.Logger) with
+        var parts = volumes.ForBranch(options, branch.Entry.SpaceLimit, keepsHistory: !branch.Entry.IsTemporary, branch.Logger);
+        return parts with
         {
+            Source = branch.Entry.IsFromArchive ? archived.SourceOf(branch.Entry, parts.Peers) : null,
+            CopiesSource = !branch.Entry.IsTemporary,
             IsBackedUp = () => IsBackedUp(branch.Id),
             FindBackup = () => FindBackup(branch.Id),
             Seats = [.. parent.Segments.Select(s => members.SeatOf(branch.Entry, s.Group))],
@@ -114,8 +119,16 @@ internal sealed class BranchOpener(VolumeFactory volumes, RootBranches catalog, 
         foreach (int group in unseeded)
         {
             string folder = folders.PathOf(branch.Id, group);
-            BranchSeeding.SeedAsync(parts.Options, group, folder, parts.Parents![group], branch.Entry.At, parts.Cache, log, branch.Ending)
-                .GetAwaiter().GetResult();
+            var seeding = branch.Entry.IsFromArchive
+                ? archived.SeedAsync(branch.Entry, parts, group, folder, branch.Ending)
+                : BranchSeeding.SeedAsync(
+                    parts.Options, group, folder, parts.Parents![group], branch.Entry.At, parts.Cache, log, branch.Ending);
+            seeding.GetAwaiter().GetResult();
+            if (branch.Entry.IsTemporary && SegmentFile.Read(parts.Disk, folder) is { } file && file.Horizon > branch.Entry.PinnedAt)
+            {
+                // The store has every version since its start, and a history command reads old catalogs there.
+                (file with { Horizon = branch.Entry.PinnedAt }).Write(parts.Disk, folder);
+            }
         }
     }
 }

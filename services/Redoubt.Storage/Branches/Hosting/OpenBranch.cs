@@ -55,6 +55,7 @@ internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposabl
     /// <summary>What is wrong with this copy; empty: nothing.</summary>
     public string Message => Volume is not { } volume ? ""
         : volume.Segments.Select(s => s.State()).FirstOrDefault(s => s.State is SegmentStates.Failed or SegmentStates.Repairing)?.Message
+            ?? volume.Segments.Where(s => !s.Store.IsWhole).MaxBy(s => s.RestoreProblem is not null)?.State().Message
             ?? volume.Parts.Space.Room.Message;
 
     /// <summary>Ends the streams and calls of its computes.</summary>

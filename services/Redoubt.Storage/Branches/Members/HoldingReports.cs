@@ -25,14 +25,15 @@ internal static class HoldingReports
             }
             else if (pin.Branch?.Stage == BranchStage.Confirmed && catalog.Find(pin.Id) is { } entry)
             {
+                ulong at = pin.IsOverArchive() ? entry.PinnedAt : pin.At;
                 var parts = Array.ConvertAll(groups, group => Look(group, entry));
-                yield return new HoldingReport(HoldingKinds.Branch, pin.Id, entry.Name, new Lsn(pin.At).ToString())
+                yield return new HoldingReport(HoldingKinds.Branch, pin.Id, entry.Name, new Lsn(at).ToString())
                 {
                     LacksPin = !Array.TrueForAll(groups, group => group.HasPinOf(entry)),
                     Parent = catalog.Find(entry.Parent)?.Volume,
                     IsHidden = entry.IsHidden,
                     IsBackedUp = entry.Backup.IsOn,
-                    IsRepairing = !Array.TrueForAll(parts, part => part.IsSound),
+                    IsRepairing = !Array.TrueForAll(parts, part => part.IsSound && !(entry.IsFromArchive && part.State is null)),
                     Store = StoreOf(parts.Select(part => part.State), entry, Array.Exists(groups, group => group.HasWriter(entry.Volume))),
                 };
             }

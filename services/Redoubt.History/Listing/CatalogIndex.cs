@@ -1,0 +1,54 @@
+using Redoubt.Wal;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>
+/// Finds rows of a catalog through one of its indexes. The index only names heap blocks, whose rows are then compared: the versions of a
+/// HOT chain share a block and a key.
+/// </summary>
+/// <param name="files">At the state that is meant.</param>
+/// <param name="heap">The catalog's file.</param>
+/// <param name="index">The index's.</param>
+/// <param name="columns">The offsets in a row of the index's leading columns.</param>
+internal sealed class CatalogIndex(PastFiles files, RelFileLocator heap, RelFileLocator index, params int[] columns)
+{
+    /// <summary>The rows with one of some OIDs that are not known to be deleted; null stands for all.</summary>
+    public Task<HeapRow[]> AliveAsync(IEnumerable<uint>? oids, CancellationToken cancellation) => oids is null
+        ? files.AliveAsync(heap, blocks: null, cancellation)
+        : AliveAsync([.. oids.Distinct().Select(oid => new[] { oid })], cancellation);
+
+    /// <summary>The same for keys of several columns.</summary>
+    public async Task<HeapRow[]> AliveAsync(List<uint[]> keys, CancellationToken cancellation)
+    {
+        HashSet<uint> blocks = [];
+        foreach (uint[] key in keys)
+        {
+            await SearchAsync(key, blocks, cancellation);
+        }
+
+        return Array.FindAll(
+            await files.AliveAsync(heap, blocks, cancellation), row => keys.Exists(key => columns.Select(row.UInt32).SequenceEqual(key)));
+    }
+
+    /// <summary>Between two records a split may be unfinished. The search then lands too far left, and follows the right links.</summary>
+    private async Task SearchAsync(uint[] key, HashSet<uint> blocks, CancellationToken cancellation)
+    {
+        for (uint block = new IndexPage(await files.PageAsync(index, 0, cancellation)).Root; block != 0;)
+        {
+            var page = new IndexPage(await files.PageAsync(index, block, cancellation));
+            if (page.IsRemoved)
+            {
+                block = page.Next;
+            }
+            else if (page.IsLeaf)
+            {
+                page.AddBlocks(key, blocks);
+                block = page.Continues(key) ? page.Next : 0;
+            }
+            else
+            {
+                block = page.ChildFor(key);
+            }
+        }
+    }
+}

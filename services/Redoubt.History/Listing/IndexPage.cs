@@ -1,0 +1,77 @@
+using System.Buffers.Binary;
+
+namespace Redoubt.History.Listing;
+
+/// <summary>A page of a B-tree whose leading columns are OIDs without NULLs (access/nbtree.h, access/itup.h).</summary>
+internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
+{
+    private const int PageHeaderLength = 24, TupleHeaderLength = 8, Opaque = 8192 - 16;
+    private const int Leaf = 1, Deleted = 4, HalfDead = 16, AltTid = 0x2000, CountMask = 0x0FFF, TidLength = 6;
+
+    /// <summary>Of the metapage: <c>btm_fastroot</c>, which is 0 in an empty index.</summary>
+    public uint Root => UInt32(PageHeaderLength + 16);
+
+    /// <summary>Its right sibling; 0: there is none.</summary>
+    public uint Next => UInt32(Opaque + 4);
+
+    public bool IsLeaf => (UInt16(Opaque + 12) & Leaf) != 0;
+
+    /// <summary><c>P_IGNORE</c>: its keys have gone to the right.</summary>
+    public bool IsRemoved => (UInt16(Opaque + 12) & (Deleted | HalfDead)) != 0;
+
+    /// <summary>The high key comes before it.</summary>
+    private int First => Next == 0 ? 0 : 1;
+
+    private int Count => (UInt16(12) - PageHeaderLength) / 4;
+
+    /// <summary>Whether its right sibling may have a key too.</summary>
+    public bool Continues(uint[] key) => Next != 0 && Compare(0, key, isPivot: true) <= 0;
+
+    /// <summary>Of an inner page: the leftmost child that may have a key. The first tuple stands for minus infinity.</summary>
+    public uint ChildFor(uint[] key)
+    {
+        int item = First;
+        while (item + 1 < Count && Compare(item + 1, key, isPivot: true) < 0)
+        {
+            item++;
+        }
+
+        return BlockAt(Offset(item));
+    }
+
+    /// <summary>Of a leaf: adds the heap blocks of the tuples with a key, those in posting lists too.</summary>
+    public void AddBlocks(uint[] key, HashSet<uint> blocks)
+    {
+        for (int item = First; item < Count; item++)
+        {
+            int at = Offset(item);
+            var (tids, count) = HasAltTid(at) ? (at + (int)BlockAt(at), UInt16(at + 4) & CountMask) : (at, 1);
+            for (int i = 0; i < count && Compare(item, key, isPivot: false) == 0; i++)
+            {
+                blocks.Add(BlockAt(tids + (i * TidLength)));
+            }
+        }
+    }
+
+    /// <summary>A column that a pivot tuple lacks is minus infinity.</summary>
+    private int Compare(int item, uint[] key, bool isPivot)
+    {
+        int at = Offset(item), columns = isPivot && HasAltTid(at) ? UInt16(at + 4) & CountMask : key.Length, order = 0;
+        for (int i = 0; i < key.Length && order == 0; i++)
+        {
+            order = i < columns ? UInt32(at + TupleHeaderLength + (4 * i)).CompareTo(key[i]) : -1;
+        }
+
+        return order;
+    }
+
+    private bool HasAltTid(int tuple) => (UInt16(tuple + TidLength) & AltTid) != 0;
+
+    private int Offset(int item) => (int)(UInt32(PageHeaderLength + (4 * item)) & 0x7FFF);
+
+    private uint BlockAt(int tid) => ((uint)UInt16(tid) << 16) | UInt16(tid + 2);
+
+    private ushort UInt16(int at) => BinaryPrimitives.ReadUInt16LittleEndian(page.Span[at..]);
+
+    private uint UInt32(int at) => BinaryPrimitives.ReadUInt32LittleEndian(page.Span[at..]);
+}

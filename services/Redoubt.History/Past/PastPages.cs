@@ -1,0 +1,92 @@
+using Grpc.Core;
+using Redoubt.History.Changes;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.History.Past;
+
+/// <summary>
+/// Reads pages that the volume no longer has, from temporary branches without a server. Such a branch has every version between its
+/// base backup or pin and its own LSN. Thread-safe.
+/// </summary>
+/// <param name="storage">The cluster's.</param>
+/// <param name="root">Its volume.</param>
+/// <param name="volume">Whose past is meant.</param>
+internal sealed class PastPages(StorageClient storage, string root, string volume) : IAsyncDisposable
+{
+    /// <summary>Each takes the space of the WAL since its start.</summary>
+    private const int MostKept = 3;
+
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly List<State> _states = [];
+
+    /// <exception cref="PastGoneException">No branch can be made there.</exception>
+    public async Task<ReadPastReply> ReadAsync(ReadPastRequest request, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        try
+        {
+            try
+            {
+                if (_states.Where(state => state.Lsn >= request.Lsn).MinBy(state => state.Lsn) is { } next)
+                {
+                    return await next.ReadAsync(request, cancellation);
+                }
+            }
+            catch (PastGoneException)
+            {
+                // It starts later.
+            }
+
+            return await (await AddAsync(request.Lsn, cancellation)).ReadAsync(request, cancellation);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Hands over the branch that was made for an LSN, which saves applying its WAL again; null: there is none.</summary>
+    public async Task<BranchLease?> TakeAsync(ulong lsn, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        var found = _states.Find(state => state.Lsn == lsn);
+        _states.RemoveAll(state => state == found);
+        _turn.Release();
+        return found?.Lease;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_states.Select(state => state.Lease.DisposeAsync().AsTask()));
+        _turn.Dispose();
+    }
+
+    private async Task<State> AddAsync(ulong lsn, CancellationToken cancellation)
+    {
+        if (_states is [var oldest, ..] && _states.Count == MostKept)
+        {
+            _states.RemoveAt(0);
+            await oldest.Lease.DisposeAsync();
+        }
+
+        try
+        {
+            var lease = await BranchLease.TakeAsync(storage, new() { Root = root, ParentVolume = volume, Lsn = lsn }, cancellation);
+            _states.Add(new State(lsn, lease, new HistoryCopies(storage, lease.Branch.Volume)));
+            return _states[^1];
+        }
+        catch (RpcException e) when (StorageClient.IsRefusal(e))
+        {
+            throw new PastGoneException(e.Reason());
+        }
+    }
+
+    private sealed record State(ulong Lsn, BranchLease Lease, HistoryCopies Copies)
+    {
+        /// <summary>The branch begins at the last record's end, which may lie below the LSN that it was made for.</summary>
+        public Task<ReadPastReply> ReadAsync(ReadPastRequest request, CancellationToken cancellation) =>
+            Copies.ReadPastAsync(new(request) { Root = Copies.Root, Lsn = Math.Min(request.Lsn, Lease.Branch.Lsn) }, cancellation);
+    }
+}

@@ -1,0 +1,63 @@
+using Grpc.Core;
+using Redoubt.Archive;
+using Redoubt.Archive.Stores;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Restore;
+using Redoubt.Storage.Volumes;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>The remote base of a branch from the archive. It reads only while the root has proved that the archive is its own.</summary>
+/// <param name="root">The process's.</param>
+/// <param name="log">The root's.</param>
+/// <param name="at">The LSN of the base backup.</param>
+/// <param name="shared">Null: the cluster has no archive.</param>
+/// <param name="peers">The branch's other copies.</param>
+internal sealed class BaseBackupSource(VolumeHost root, ParentLog log, ulong at, SharedBase? shared, PeerSet peers) : RestoreSource
+{
+    public override string Name => $"the base backup at {new Lsn(at)}";
+
+    public override long Rate(VolumeOptions options) => options.Node.RestoreBytesPerSecond;
+
+    /// <remarks><see cref="Refusal.NoSnapshot"/> says that the archive lacks something, and that this copy can be rebuilt.</remarks>
+    public override async Task<T> AskAsync<T>(int group, Func<IVolumePages, Task<T>> ask, CancellationToken cancellation)
+    {
+        try
+        {
+            var backup = shared ?? throw new ArchiveException("the cluster has no archive any more; give it the same one again");
+            if (root.Segments[0].Core.Ledger.Archive.Archived == 0)
+            {
+                await log.RequireOwnArchiveAsync(0, cancellation).ConfigureAwait(false);
+            }
+
+            using var held = backup.Lease.Hold(at);
+            return await ask(backup.Pages[group]).ConfigureAwait(false);
+        }
+        catch (ObjectStoreException e)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, e.Message));
+        }
+        catch (Exception e) when (e is ArchiveException or LogFrameException or WalGoneException)
+        {
+            bool hasPeer = await HasWholePeerAsync(group, cancellation).ConfigureAwait(false);
+            throw (hasPeer ? Refusal.NoSnapshot : Refusal.Corrupt).ToException(e.Message);
+        }
+    }
+
+    /// <summary>Whether another copy of the branch has all pages that this one should have.</summary>
+    public async Task<bool> HasWholePeerAsync(int group, CancellationToken cancellation)
+    {
+        var assigned = root.Segments[group].Core.Ledger.Shards.Assigned;
+        var states = await peers.StatesAsync(group, cancellation).ConfigureAwait(false);
+        return states.Exists(peer => peer.State is { Joined: true, Hydrating: false, Applied: > 0 } && peer.State.Pages().Covers(assigned));
+    }
+
+    public override void Dispose()
+    {
+        // The object store is the root's.
+    }
+}

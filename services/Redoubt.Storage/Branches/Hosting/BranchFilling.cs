@@ -1,0 +1,81 @@
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>
+/// Holds each lasting branch from the archive open until this copy has all of its pages. Nothing of it is stored: a new process opens
+/// each such branch once.
+/// </summary>
+internal sealed class BranchFilling(VolumeHost root, IBranchCatalog catalog, OpenBranches open)
+{
+    private const int AtOnce = 4;
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200), RetryAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>After so long a branch makes way for those that wait, since its copying may be stalled.</summary>
+    private static readonly TimeSpan Turn = TimeSpan.FromMinutes(1);
+
+    private readonly TimeProvider _time = root.Options.Time;
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        var wanted = new WakeUp(_time);
+        catalog.Changed += wanted.Set;
+        open.Changed += wanted.Set;
+        using var slots = new SemaphoreSlim(AtOnce);
+        var jobs = new Dictionary<string, Task>();
+        while (!cancellation.IsCancellationRequested)
+        {
+            // A branch whose folder was lost is seeded again.
+            foreach (string volume in jobs.Keys.Where(v => jobs[v].IsCompleted && (catalog.Find(v) is null || LacksPages(v))).ToList())
+            {
+                jobs.Remove(volume);
+            }
+
+            foreach (var entry in catalog.Entries.Where(e => e.IsFromArchive && !e.IsTemporary && !jobs.ContainsKey(e.Volume)))
+            {
+                jobs[entry.Volume] = FillAsync(entry, slots, cancellation);
+            }
+
+            await wanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await Task.WhenAll(jobs.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private bool LacksPages(string volume) => open.Find(volume)?.Volume?.Segments.Exists(static s => !s.Store.IsWhole) == true;
+
+    private async Task FillAsync(BranchEntry entry, SemaphoreSlim slots, CancellationToken cancellation)
+    {
+        while (catalog.Find(entry.Volume) is not null)
+        {
+            await slots.WaitAsync(cancellation).ConfigureAwait(false);
+            try
+            {
+                using var lease = await open.UseAsync(entry, VolumeUse.Background, cancellation).ConfigureAwait(false);
+                for (long begun = _time.GetTimestamp(); _time.GetElapsedTime(begun) < Turn && !lease.Ending.IsCancellationRequested;)
+                {
+                    if (!LacksPages(entry.Volume))
+                    {
+                        return;
+                    }
+
+                    await Pause.ForAsync(LookEvery, _time, cancellation).ConfigureAwait(false);
+                }
+            }
+            catch (Exception e) when (e is ObjectDisposedException or SegmentNotReadyException or BranchGoneException)
+            {
+                // It closes, or its opening has logged why it failed.
+            }
+            finally
+            {
+                slots.Release();
+            }
+
+            await Pause.ForAsync(RetryAfter, _time, cancellation).ConfigureAwait(false);
+        }
+    }
+}

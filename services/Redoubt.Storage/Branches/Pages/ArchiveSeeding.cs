@@ -1,0 +1,96 @@
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pages.Bases;
+using Redoubt.Storage.Restore;
+using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Pages;
+
+/// <summary>
+/// Makes a segment of a branch from a base backup and the WAL after it. The pages of relations stay in its <see cref="RemoteBase"/>.
+/// The segment file comes last, and after a crash the next attempt goes on with what the store has.
+/// </summary>
+/// <param name="options">The branch's.</param>
+/// <param name="group">The protection group.</param>
+/// <param name="folder">The segment's.</param>
+/// <param name="cache">For the store's blocks.</param>
+/// <param name="limit">Narrows a store to this copy's shards.</param>
+internal sealed class ArchiveSeeding(VolumeOptions options, int group, string folder, RocksCache cache, Action<PageStore> limit)
+{
+    private readonly string _path = StoreFolders.Of(folder, Seeding.FirstGeneration);
+
+    /// <exception cref="Grpc.Core.RpcException">The source fails.</exception>
+    public async Task RunAsync(RestoreSource source, BranchLog log, ulong at, CancellationToken cancellation)
+    {
+        SnapshotPin end;
+        try
+        {
+            using var store = PageStore.Open(_path, cache, NodeOptions.WriteBufferBytes, isSeed: true);
+            limit(store);
+            store.Held.Record();
+            end = await source.AskAsync(group, async pages =>
+            {
+                var begin = await LoadAsync(store, pages, cancellation).ConfigureAwait(false);
+                store.ReadThrough(parent: null, source.Of(group));
+                var wal = new SeedingLog.Source(at, (from, token) => log(group, Math.Max(from, begin.GroupEnd), at, token));
+                return await ApplyAsync(store, wal, begin, cancellation).ConfigureAwait(false);
+            }, cancellation).ConfigureAwait(false);
+            BranchSeeding.Finish(store, end);
+        }
+        catch (Exception e) when (e is StoreCorruptException or RocksDbException { IsCorruption: true })
+        {
+            // Nothing was promised by it yet.
+            StoreFolders.Remove(_path);
+            throw;
+        }
+
+        // Copies catch up only within an epoch, and an empty one must do so before any writer comes.
+        var epochs = new EpochState(1, new TruncationHistory([new(1, end.At, end.GroupEnd)]));
+        (Seeding.FileAt(end, options, group).With(epochs) with { IsBranched = true }).Write(RealDisk.Instance, folder);
+    }
+
+    /// <summary>Makes a segment without WAL and pages, which is then rebuilt from a peer.</summary>
+    public void LeaveEmpty()
+    {
+        StoreFolders.Remove(_path);
+        new SegmentFile { Volume = options.Volume, Group = group, IsBranched = true }.Write(RealDisk.Instance, folder);
+    }
+
+    private static async Task<SnapshotPin> LoadAsync(PageStore store, IVolumePages pages, CancellationToken cancellation)
+    {
+        await using var chunks = pages.BaseAsync(cancellation).GetAsyncEnumerator(cancellation);
+        if (!await chunks.MoveNextAsync().ConfigureAwait(false) || chunks.Current.Pin is not { } pin)
+        {
+            throw new StoreCorruptException("the base backup has no rows");
+        }
+
+        // That row is written last.
+        if (store.Get(StoreKeys.Applied) is null)
+        {
+            using var batch = new WriteBatch();
+            await Seeding.WriteBaseAsync(store, batch, chunks).ConfigureAwait(false);
+        }
+
+        return SnapshotPin.Of(pin);
+    }
+
+    private async Task<SnapshotPin> ApplyAsync(PageStore store, SeedingLog.Source wal, SnapshotPin begin, CancellationToken cancellation)
+    {
+        var progress = new SeedingProgress(options.Shape.Groups);
+        while (true)
+        {
+            try
+            {
+                return await SeedingLog.ApplyAsync(options, group, store, wal, begin, progress, cancellation).ConfigureAwait(false);
+            }
+            catch (NeedsBaseException e) when (!store.Base.IsLocal(KeyRange.Of(e.Range.First.Rel.Database)))
+            {
+                // The next record copies a database by its files.
+                await store.Base.Remote!.FetchAsync(e.Range.First.Rel.Database, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+}

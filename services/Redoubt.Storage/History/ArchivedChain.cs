@@ -1,0 +1,45 @@
+namespace Redoubt.Storage.History;
+
+/// <summary>The summaries from a base backup on, without a gap, for one query.</summary>
+/// <param name="objects">Has the archived ones.</param>
+/// <param name="start">The base backup.</param>
+/// <param name="wal">The WAL from there on.</param>
+/// <param name="cancellation">The query's.</param>
+internal sealed class ArchivedChain(SummaryObjects objects, ChainStart start, DurableWal wal, CancellationToken cancellation) : ISummaries
+{
+    private Dictionary<ulong, SummaryName>? _byEnd;
+
+    public ChainStart Start => start;
+
+    public DurableWal Wal => wal;
+
+    /// <summary>Those that the archive has, oldest first.</summary>
+    public List<SummaryName> Stored { get; } = [];
+
+    /// <summary>Those after them, which are in memory.</summary>
+    public List<Summary> Recent { get; } = [];
+
+    public ulong End => Recent is [.., var last] ? last.To : Math.Max(start.At, Stored.LastOrDefault().To);
+
+    /// <summary>The heads of all, which are fetched at the first use.</summary>
+    public List<Summary> Heads => field ??= [.. objects.Heads(Stored, cancellation), .. Recent];
+
+    public TransactionQueries Queries => new(this, Heads, cancellation);
+
+    public byte[] Read(Summary summary, SummarySection section) => summary.Sections?[(int)section]
+        ?? objects.Read((_byEnd ??= Stored.ToDictionary(name => name.To))[summary.To], section, cancellation);
+
+    /// <summary>Makes the summary from <see cref="End"/> up to an LSN.</summary>
+    public Summary Summarize(ulong to)
+    {
+        var open = (Recent, Stored) switch
+        {
+            ([.., var last], _) => OpenTransactions.Read(Read(last, SummarySection.Open)),
+            (_, [.., var last]) => OpenTransactions.Read(objects.Read(last, SummarySection.Open, cancellation)),
+            _ => start.Open(cancellation),
+        };
+        var builder = new SummaryBuilder(wal.Version, End, to, open);
+        wal.Read(End, to, builder, cancellation);
+        return builder.Finish();
+    }
+}
