@@ -55,6 +55,18 @@ internal sealed class RowReader : IAsyncDisposable
         return TablePair.Of(both[0], both[1]);
     }
 
+    /// <summary>Those that have one of some files in the later state.</summary>
+    public async Task<List<TablePair>> TablesAsync(IReadOnlyCollection<FileId> files, CancellationToken cancellation)
+    {
+        var oids = await After.RowsAsync(
+            "SELECT r::oid FROM unnest($1::text::oid[], $2::text::oid[]) f (s, n), pg_filenode_relation(s, n) r WHERE r::oid >= 16384",
+            row => row.GetFieldValue<uint>(0), cancellation,
+            $"{{{string.Join(',', files.Select(file => file.Tablespace))}}}", $"{{{string.Join(',', files.Select(file => file.Number))}}}");
+        var both = await Task.WhenAll(
+            TableCatalog.ReadAsync(Before, oids, cancellation), TableCatalog.ReadAsync(After, oids, cancellation));
+        return TablePair.Of(both[0], both[1]);
+    }
+
     /// <summary>The rows of the table itself, without partitions or children, in the order of their keys' texts.</summary>
     /// <exception cref="HistoryException">A value cannot be expressed in UTF-8.</exception>
     public IAsyncEnumerable<RowChange> ReadAsync(TablePair pair, ChangedBlocks changed, CancellationToken cancellation) =>

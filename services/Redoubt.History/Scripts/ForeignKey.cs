@@ -11,6 +11,7 @@ namespace Redoubt.History.Scripts;
 internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Parent, IReadOnlyList<ForeignKeyPart> Parts)
 {
     /// <summary>Equality in one deterministic collation is equality in any, so the child's own serves, as its index needs.</summary>
+    /// <remarks>No index has <c>confrelid</c>, but a key depends on the columns of both of its tables.</remarks>
     private const string Query = $"""
         WITH given AS (
           SELECT t, t AS above FROM unnest($1::text::oid[]) t
@@ -35,7 +36,10 @@ internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Pa
           JOIN pg_operator o ON o.oid = conpfeqop[i],
           LATERAL (SELECT NOT EXISTS (SELECT FROM pg_collation WHERE oid IN (c.attcollation, p.attcollation) AND NOT collisdeterministic))
             e (alike)
-        WHERE contype = 'f' AND conparentid = 0 AND NOT j.doc @> jsonb_build_object('conenforced', false)
+        WHERE k.oid = ANY (ARRAY(
+            SELECT objid FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid = ANY (ARRAY(SELECT above FROM given))
+              AND classid = 'pg_constraint'::regclass))
+          AND contype = 'f' AND conparentid = 0 AND NOT j.doc @> jsonb_build_object('conenforced', false)
           AND (conrelid IN (SELECT above FROM given) OR confrelid IN (SELECT above FROM given))
           AND NOT EXISTS (SELECT FROM pg_class WHERE oid = conrelid AND relpersistence = 't')
         ORDER BY k.oid, i

@@ -39,8 +39,8 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
         SELECT id, mode <> 'O', format('%s %I on %s', kind, name, t::regclass)
         FROM (SELECT oid, tgrelid, 'trigger', tgname, tgenabled FROM pg_trigger WHERE NOT tgisinternal
           UNION ALL SELECT oid, ev_class, 'rule', rulename, ev_enabled FROM pg_rewrite) f (id, t, kind, name, mode)
-        WHERE mode <> 'D' AND t IN (
-          SELECT unnest($1::text::oid[]) UNION SELECT relid FROM unnest($1::text::oid[]) p, pg_partition_ancestors(p))
+        WHERE mode <> 'D' AND t = ANY (ARRAY(
+          SELECT unnest($1::text::oid[]) UNION SELECT relid::oid FROM unnest($1::text::oid[]) p, pg_partition_ancestors(p)))
         ORDER BY 3
         """;
 

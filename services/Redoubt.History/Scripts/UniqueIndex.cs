@@ -23,7 +23,7 @@ internal sealed record UniqueIndex(
           CASE WHEN indcollation[i] NOT IN (0, coalesce(attcollation, 0)) THEN indcollation[i]::regcollation::text END,
           {Comparison.Columns}
         FROM pg_index JOIN pg_class c ON c.oid = indexrelid CROSS JOIN generate_series(0, indnkeyatts - 1) i
-          LEFT JOIN pg_attribute ON attrelid = indrelid AND attnum = indkey[i]
+          LEFT JOIN LATERAL (SELECT attcollation FROM pg_attribute WHERE attrelid = indrelid AND attnum = indkey[i] LIMIT 1) a ON true
           JOIN pg_operator o ON o.oid = coalesce(
             (SELECT conexclop[i + 1] FROM pg_constraint WHERE conrelid = indrelid AND conindid = indexrelid AND contype <> 'f' LIMIT 1),
             (SELECT amopopr FROM pg_opclass k JOIN pg_amop ON amopfamily = opcfamily

@@ -12,7 +12,9 @@ internal sealed class Definitions
     private const string Facts = """
         LATERAL (
               SELECT concat(t, ' ', attnum, ' ', xmin) FROM pg_attribute WHERE attrelid = t
-              UNION ALL SELECT oid::text FROM pg_constraint WHERE t IN (conrelid, confrelid)
+              UNION ALL SELECT oid::text FROM pg_constraint WHERE conrelid = t
+              UNION ALL SELECT objid::text FROM pg_depend
+                WHERE refclassid = 'pg_class'::regclass AND refobjid = t AND classid = 'pg_constraint'::regclass
               UNION ALL SELECT concat(oid, tgenabled) FROM pg_trigger WHERE tgrelid = t
               UNION ALL SELECT concat(oid, ev_enabled) FROM pg_rewrite WHERE ev_class = t
               UNION ALL SELECT concat(oid, enumlabel) FROM pg_enum) f (fact)

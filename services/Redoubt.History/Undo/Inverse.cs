@@ -77,22 +77,20 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
     /// <summary>The tables whose rows may have to be undone.</summary>
     private async Task<List<TablePair>> TablesAsync(Interval interval, RowReader reader, CancellationToken cancellation)
     {
-        var tables = await reader.TablesAsync(cancellation);
+        List<TablePair>? tables = null;
         if (await SchemaChanges.FindAsync(order, interval, reader, cancellation) is var (change, advice, lostLargeObject))
         {
             Keep(change, advice);
+            tables = await reader.TablesAsync(cancellation);
             await (_ddl ??= new KeptDdl(order)).ReadAsync(reader, tables, cancellation);
             _ddl.Loss ??= lostLargeObject ? "deleted or overwrote a large object" : null;
         }
 
-        string[] unlogged = [.. tables.Where(pair => pair.Table is { Kind: 'r', IsUnlogged: true }).Select(pair => pair.Table.Display)];
-        if (unlogged.Length > 0)
-        {
-            Notes.Add($"Unlogged tables have no history, so changes to them are not undone: {string.Join(", ", unlogged.Take(10))}"
-                + (unlogged.Length > 10 ? $" and {unlogged.Length - 10} more." : ".")
-                + " A row that was moved out of one does not return there.");
-        }
-
+        // Without DDL, a table can differ only in the blocks that were written.
+        tables ??= await (interval.Changed.Files is { } files
+            ? reader.TablesAsync([.. files], cancellation)
+            : reader.TablesAsync(cancellation));
+        Notes.AddRange(await UnloggedTables.NoteAsync(reader.After, cancellation) is { } note ? [note] : []);
         List<TablePair> written = tables.FindAll(pair => pair.MayDiffer(interval.Changed)), kept = [];
         await (written.Count > 0 ? workspace.AddAsync(written.Select(pair => pair.Table.Oid), cancellation) : Task.CompletedTask);
         foreach (var pair in written)

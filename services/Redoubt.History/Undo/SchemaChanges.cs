@@ -17,7 +17,7 @@ internal static class SchemaChanges
     private const string Catalogs = """
         SELECT oid, coalesce(nullif(reltablespace, 0), (SELECT dattablespace FROM pg_database WHERE datname = current_database())),
           pg_relation_filenode(oid)
-        FROM pg_class WHERE relnamespace = 11 AND relkind = 'r' AND NOT relisshared
+        FROM pg_class WHERE oid BETWEEN 1 AND 16383 AND relnamespace = 11 AND relkind = 'r' AND NOT relisshared
           AND relname NOT IN ('pg_statistic', 'pg_statistic_ext_data', 'pg_subscription_rel', 'pg_aggregate', 'pg_range')
         """;
 
