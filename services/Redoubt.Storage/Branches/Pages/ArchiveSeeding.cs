@@ -34,9 +34,11 @@ internal sealed class ArchiveSeeding(VolumeOptions options, int group, string fo
             end = await source.AskAsync(group, async pages =>
             {
                 var begin = await LoadAsync(store, pages, cancellation).ConfigureAwait(false);
-                store.ReadThrough(parent: null, source.Of(group));
-                var wal = new SeedingLog.Source(at, (from, token) => log(group, Math.Max(from, begin.GroupEnd), at, token));
-                return await ApplyAsync(store, wal, begin, cancellation).ConfigureAwait(false);
+                var wal = new SeedingLog.Source(
+                    at, (from, token) => log(group, Math.Max(from, begin.GroupEnd), at, token),
+                    template => store.Base.Remote?.CopyAsync(pages, template, copied: null, cancellation).GetAwaiter().GetResult());
+                var progress = new SeedingProgress(options.Shape.Groups);
+                return await SeedingLog.ApplyAsync(options, group, store, wal, begin, progress, cancellation).ConfigureAwait(false);
             }, cancellation).ConfigureAwait(false);
             BranchSeeding.Finish(store, end);
         }
@@ -75,22 +77,5 @@ internal sealed class ArchiveSeeding(VolumeOptions options, int group, string fo
         }
 
         return SnapshotPin.Of(pin);
-    }
-
-    private async Task<SnapshotPin> ApplyAsync(PageStore store, SeedingLog.Source wal, SnapshotPin begin, CancellationToken cancellation)
-    {
-        var progress = new SeedingProgress(options.Shape.Groups);
-        while (true)
-        {
-            try
-            {
-                return await SeedingLog.ApplyAsync(options, group, store, wal, begin, progress, cancellation).ConfigureAwait(false);
-            }
-            catch (NeedsBaseException e) when (!store.Base.IsLocal(KeyRange.Of(e.Range.First.Rel.Database)))
-            {
-                // The next record copies a database by its files.
-                await store.Base.Remote!.FetchAsync(e.Range.First.Rel.Database, cancellation).ConfigureAwait(false);
-            }
-        }
     }
 }
