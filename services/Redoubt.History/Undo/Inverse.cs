@@ -88,7 +88,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
 
         // Without DDL, a table can differ only in the blocks that were written.
         tables ??= await (interval.Changed.Files is { } files
-            ? reader.TablesAsync([.. files], cancellation)
+            ? reader.TablesAsync([.. files.Where(file => interval.Changed.Of(file) is not [])], cancellation)
             : reader.TablesAsync(cancellation));
         Notes.AddRange(await UnloggedTables.NoteAsync(reader.After, cancellation) is { } note ? [note] : []);
         List<TablePair> written = tables.FindAll(pair => pair.MayDiffer(interval.Changed)), kept = [];

@@ -99,7 +99,8 @@ internal sealed class Reversal : IAsyncDisposable
 
         var versions = Order.Request.SkipConflicts ? new RowVersions(_workspace) : null;
         var carried = await PrepareAsync(stages, versions, cancellation);
-        Plan = await ChangePlan.ReadAsync(Session, stages.Select(stage => stage.Changes), cancellation);
+        Plan = await _workspace.LookUpAsync(
+            stages.Count, () => ChangePlan.ReadAsync(Session, stages.Select(stage => stage.Changes), cancellation), cancellation);
         if (Plan.Tables.Count > 0 && !CouldDuplicate)
         {
             var conflicts = new Conflicts(Session);

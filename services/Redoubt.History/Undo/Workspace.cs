@@ -8,6 +8,8 @@ namespace Redoubt.History.Undo;
 /// <summary>The undo's session in the present, which holds its temporary tables.</summary>
 internal sealed class Workspace(Func<CancellationToken, Task<Database>> target) : IAsyncDisposable
 {
+    private const int FewTables = 100;
+
     private NpgsqlConnection? _session;
     private int _stages;
 
@@ -34,9 +36,19 @@ internal sealed class Workspace(Func<CancellationToken, Task<Database>> target) 
         {
             // The checksum comes first, so that a change in between fails its guard.
             await Definitions.AddAsync(_session, unknown, cancellation);
-            var found = await TargetTable.ReadAsync(_session, unknown, cancellation);
+            var found = await LookUpAsync(unknown.Count, () => TargetTable.ReadAsync(_session, unknown, cancellation), cancellation);
             unknown.ForEach(oid => Tables[oid] = found.GetValueOrDefault(oid));
         }
+    }
+
+    /// <summary>Reads the definitions of some tables. For a few, other joins than nested loops would read whole catalogs.</summary>
+    public async Task<T> LookUpAsync<T>(int tables, Func<Task<T>> read, CancellationToken cancellation)
+    {
+        bool areMany = tables > FewTables;
+        await Session.ExecuteAsync($"SET enable_mergejoin = {areMany}; SET enable_hashjoin = {areMany}", cancellation);
+        var found = await read();
+        await Session.ExecuteAsync("RESET enable_mergejoin; RESET enable_hashjoin", cancellation);
+        return found;
     }
 
     public TableChanges NewStage(TargetTable table) => new(table, ++_stages, isKeyed: true);

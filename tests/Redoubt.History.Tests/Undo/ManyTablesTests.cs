@@ -19,11 +19,12 @@ public sealed class ManyTablesTests(StockServers servers)
         // Hint bits that are set later would count as changed blocks.
         await mistake.Live.RunAsync("VACUUM (FREEZE, ANALYZE)");
         await mistake.CommitAsync("UPDATE t SET up = 1; DELETE FROM t WHERE id = 2");
-        long before = await RowsReadAsync(mistake.Live, "pg_constraint");
+        long keys = await RowsReadAsync(mistake.Live, "pg_constraint"), attributes = await RowsReadAsync(mistake.Live, "pg_attribute");
 
         Assert.Equal(0, (await mistake.UndoAsync()).Status);
 
-        Assert.InRange(await RowsReadAsync(mistake.Live, "pg_constraint") - before, 1, Tables);
+        Assert.InRange(await RowsReadAsync(mistake.Live, "pg_constraint") - keys, 1, Tables);
+        Assert.InRange(await RowsReadAsync(mistake.Live, "pg_attribute") - attributes, 1, Tables * Columns / 2);
         Assert.InRange(await RowsReadAsync(mistake.Timeline.At(mistake.Commit.End), "pg_attribute"), 1, Tables * Columns / 2);
     }
 
