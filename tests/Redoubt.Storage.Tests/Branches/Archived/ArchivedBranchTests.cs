@@ -41,7 +41,7 @@ public sealed class ArchivedBranchTests
         var later = await cluster.CreateAsync("later", r => r.Lsn = three + 100);
         var child = await cluster.CreateAsync(cluster.Request("child", later));
         await Task.WhenAll(volume.UntilCopiedAsync(atBase), volume.UntilCopiedAsync(later));
-        Array.ForEach([.. volume.Files("pages"), .. volume.Files("base")], File.Delete);
+        Array.ForEach([.. volume.Files("pages"), .. volume.Files("packs"), .. volume.Files("base")], File.Delete);
         await cluster.ReopenAsync(() => cluster.Volume.Wipe(2));
         await volume.UntilCopiedAsync(later);
 
@@ -123,7 +123,7 @@ public sealed class ArchivedBranchTests
         await CatalogVolume.Until(() => volume.HostOf(branch, 2) is not null, "the copy that was away opens the branch");
         await cluster.Volume.StopAsync(2);
 
-        Array.ForEach(volume.Files("pages"), File.Delete);
+        Array.ForEach([.. volume.Files("pages"), .. volume.Files("packs")], File.Delete);
         await cluster.StartAsync(2);
 
         await volume.UntilCopiedAsync(branch);
