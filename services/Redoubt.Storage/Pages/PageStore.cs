@@ -80,7 +80,7 @@ internal sealed class PageStore : IDisposable
     public ulong FlushedApplied { get; private set; }
 
     /// <summary>Bytes on disk.</summary>
-    public long Bytes => (Files.GetNumber("rocksdb.total-sst-files-size") ?? 0) + (Files.GetNumber("rocksdb.total-blob-file-size") ?? 0);
+    public long Bytes => Files.Sizes.All;
 
     /// <summary>True while it flushes or merges.</summary>
     public bool IsWritingFiles => Files.GetNumber("rocksdb.num-running-compactions") > 0 || Files.GetNumber("rocksdb.num-running-flushes") > 0;

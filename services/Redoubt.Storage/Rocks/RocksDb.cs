@@ -90,6 +90,8 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <summary>True while RocksDB empties all blob files in turn (<see cref="CollectBlobs"/>).</summary>
     public bool CollectsBlobs => _collectsBlobs;
 
+    public FileSizes Sizes => field = FileSizes.Of(this, field);
+
     public nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(RocksDb));
 
     /// <summary>A numeric property (rocksdb/db.h); null when there is none of this name.</summary>
@@ -225,7 +227,7 @@ internal sealed unsafe class RocksDb : IRowStore
             {
                 RocksNative.rocksdb_compact_range_opt(Handle, options, null, 0, null, 0);
                 cancellation.ThrowIfCancellationRequested();
-                if ((garbage = GetNumber("rocksdb.live-blob-file-garbage-size") ?? 0) == 0 || garbage >= before)
+                if ((garbage = Sizes.BlobGarbage) == 0 || garbage >= before)
                 {
                     return;
                 }
@@ -277,7 +279,7 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <exception cref="RocksDbException">The change is refused.</exception>
     public void CollectBlobs(long freeBytes)
     {
-        long all = GetNumber("rocksdb.live-blob-file-size") ?? 0, garbage = GetNumber("rocksdb.live-blob-file-garbage-size") ?? 0;
+        var (_, _, all, garbage) = Sizes;
         bool collects = garbage > all * (_collectsBlobs ? LittleGarbage : MuchGarbage);
         double share = 1;
         for (long files = GetNumber("rocksdb.num-blob-files") ?? 0; all * share > freeBytes / 2 && files * share >= 2;)

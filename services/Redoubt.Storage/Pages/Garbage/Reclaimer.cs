@@ -39,7 +39,7 @@ internal sealed class Reclaimer(PageStore store, RocksDb files)
 
     public bool IsWorking => _job is not null || (_deletedBytes >= LeastGain && _freeBytes >= LeastFreeBytes);
 
-    private long BlobGarbage => files.GetNumber("rocksdb.live-blob-file-garbage-size") ?? 0;
+    private long BlobGarbage => files.Sizes.BlobGarbage;
 
     /// <summary>Notes deletions that no later writes are expected to compact.</summary>
     public void Note(in Pruned pruned)
