@@ -9,12 +9,15 @@ namespace Redoubt.Storage.Pages;
 /// </summary>
 /// <remarks>
 /// The head row has u64 since, u64 applied LSN, u32 rows and u32 CRC-32C of those rows. Row n has the head's key and n, and holds marks:
-/// a key range and a u64 LSN each. Row 0 has all marks of its time, and each later row those of one batch.
+/// a key range and a u64 LSN each. The first rows have all marks of their time, and each batch appends its own.
 /// </remarks>
 internal sealed class MarkJournal
 {
     private const int HeadLength = 24;
     private const int MarkLength = KeyRange.EncodedLength + sizeof(ulong);
+
+    /// <summary>A longer row would go into a blob file, and keep all of that file on the disk.</summary>
+    private const int MarksPerRow = 4000 / MarkLength;
 
     /// <summary>Loading a row costs as much as loading so many marks.</summary>
     private const int RowCost = 8;
@@ -56,7 +59,7 @@ internal sealed class MarkJournal
             (_cost, _crc, IsKept) = (0, Crc32C.Initial, true);
         }
 
-        if (Marks.TakeUnsaved(all: beginsAnew) is { Length: > 0 } marks)
+        foreach (var marks in Marks.TakeUnsaved(all: beginsAnew).Chunk(MarksPerRow))
         {
             var row = new byte[marks.Length * MarkLength];
             for (int i = 0; i < marks.Length; i++)
