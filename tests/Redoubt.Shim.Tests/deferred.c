@@ -124,7 +124,7 @@ static void program(void)
     CHECK(unlink(file(1)) == 0 && system("cd base && test $(find 5 -type f -size +0 | wc -l) = 1999") == 0);
 }
 
-int main(int count, char **arguments)
+int main(__attribute__((unused)) int count, char **arguments)
 {
 #define RUN(part) if (!strcmp(arguments[1], #part)) part(), puts("ok");
     RUN(names) RUN(removal) RUN(listing) RUN(failure) RUN(race) RUN(program)

@@ -4,6 +4,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Archiving;
 
 /// <summary>Cuts rows into objects. The keys decide where one ends, so a changed row changes only the object that it is in.</summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "A MemoryStream holds only memory.")]
 internal sealed class RowsWriter(BaseObjects objects, ulong at)
 {
     public const int UsualBytes = 256 << 10;

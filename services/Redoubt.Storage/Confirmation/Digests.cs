@@ -10,7 +10,7 @@ internal static class Digests
 
     /// <summary>Of a fork's size or an SLRU page; 0 for other rows.</summary>
     public static uint OfRow(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        key[0] == StoreKeys.ForkSize || (key[0] == StoreKeys.Page && value[RowValue.HeaderLength..].ContainsAnyExcept((byte)0))
+        key[0] == StoreKeys.ForkSize || StoreRows.ImageOf(key, value).ContainsAnyExcept((byte)0)
             ? Crc32C.Append(Crc32C.Append(Crc32C.Initial, key), value)
             : 0;
 }

@@ -28,6 +28,10 @@ internal sealed class StoreRows
         Add(row, RowValue.OfImage(page));
     }
 
+    /// <summary>The page in a row of <see cref="AddImage"/>; empty for any other row.</summary>
+    public static ReadOnlySpan<byte> ImageOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        key[0] == StoreKeys.Page ? value[RowValue.HeaderLength..] : [];
+
     /// <summary>All rows, whole ones, in pieces of about so many bytes; one at least.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Bytes, bool IsLast)> Pieces(int bytes)
     {

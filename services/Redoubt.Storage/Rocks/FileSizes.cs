@@ -11,7 +11,7 @@ internal sealed record FileSizes((long?, long?) Stamp, long All, long Blobs, lon
     {
         long Read(string name) => db.GetNumber($"rocksdb.{name}-size") ?? 0;
         var stamp = (db.GetNumber("rocksdb.current-super-version-number"), db.GetNumber("rocksdb.num-live-versions"));
-        return last?.Stamp == stamp ? last : new FileSizes(
+        return last is not null && last.Stamp == stamp ? last : new FileSizes(
             stamp, Read("total-sst-files") + Read("total-blob-file"), Read("live-blob-file"), Read("live-blob-file-garbage"));
     }
 }

@@ -23,12 +23,13 @@ REPLACE(fstatat, (int dir, const char *path, void *st, int flags), dir, flags)
 REPLACE(fstatat64, (int dir, const char *path, void *st, int flags), dir, flags)
 
 /* What a program calls that was built with those headers. */
-REPLACE(__xstat, (int version, const char *path, void *st), AT_FDCWD, 0)
-REPLACE(__xstat64, (int version, const char *path, void *st), AT_FDCWD, 0)
-REPLACE(__lxstat, (int version, const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
-REPLACE(__lxstat64, (int version, const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
-REPLACE(__fxstatat, (int version, int dir, const char *path, void *st, int flags), dir, flags)
-REPLACE(__fxstatat64, (int version, int dir, const char *path, void *st, int flags), dir, flags)
+#define UNUSED __attribute__((unused))
+REPLACE(__xstat, (UNUSED int version, const char *path, void *st), AT_FDCWD, 0)
+REPLACE(__xstat64, (UNUSED int version, const char *path, void *st), AT_FDCWD, 0)
+REPLACE(__lxstat, (UNUSED int version, const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
+REPLACE(__lxstat64, (UNUSED int version, const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
+REPLACE(__fxstatat, (UNUSED int version, int dir, const char *path, void *st, int flags), dir, flags)
+REPLACE(__fxstatat64, (UNUSED int version, int dir, const char *path, void *st, int flags), dir, flags)
 
 /* GetNewRelFileNumber takes any failure to mean that the number is free. */
 EXPORT int access(const char *path, int mode)
