@@ -34,6 +34,13 @@ internal static class ListCommand
                 throw new HistoryException($"The list is incomplete ({why.TrimEnd('.')}).");
             }
 
+            // An empty list would read as proof that nothing has happened.
+            if (count == 0 && reach is { IsArchived: false, ArchiveProblem: [_, ..] problem })
+            {
+                throw new HistoryException(
+                    $"Storage's disks have no such transaction, and the archive was not searched ({problem.TrimEnd('.')}); try again.");
+            }
+
             if (count == 0)
             {
                 await terminal.Notes.WriteLineAsync(

@@ -29,7 +29,11 @@ public sealed class ArchivedPastTests : IAsyncDisposable
         await ForgetAsync();
         await Wait.ForAsync("archived summaries", () => Task.FromResult(Objects("summary")), found => found.Length > 0);
 
-        Assert.Matches($"{mistake} .*public.orders", await OnAsync("history", "--table", "sales"));
+        var listed = await Wait.ForAsync(
+            "the other summaries", () => RunAsync("history", "--table", "sales", "--dir", _clusters.Dir(Name)),
+            run => !run.Error.Contains("still being summarized", StringComparison.Ordinal));
+        Assert.True(listed is { ExitCode: 0, Output.Length: > 0 }, listed.Error);
+        Assert.Matches($"{mistake} .*public.orders", listed.Output);
         Assert.Matches($"{drop} .*public.lost", await OnAsync("history"));
         Assert.Contains("100 deleted", await OnAsync("diff", "--from", time, "--table", "sales"), StringComparison.Ordinal);
         await OnAsync("recover", "table", "lost", "--before", drop);
@@ -73,6 +77,20 @@ public sealed class ArchivedPastTests : IAsyncDisposable
         await RefusedAsync("lacks the WAL", "undo", other, "--apply");
         await OnAsync("recover", "table", "orders", "--at", lsn, "--as", "old");
         Assert.Equal("999 899", await SqlAsync("SELECT concat(count(*), ' ', (SELECT count(*) FROM old)) FROM orders"));
+    }
+
+    [Fact]
+    public async Task A_search_that_finds_nothing_fails_while_the_archive_is_away()
+    {
+        await UpAsync("--copies 1");
+        await ForgetAsync();
+        string folder = new Uri(_clusters.Archive).LocalPath.TrimEnd('/');
+        await RestartAsync(() =>
+        {
+            Directory.Delete(folder, recursive: true);
+            File.WriteAllText(folder, "no folder");
+        });
+        await RefusedAsync("the archive was not searched", "history", "--table", "orders");
     }
 
     private async Task UpAsync(string shape)
