@@ -15,7 +15,6 @@ namespace Redoubt.Storage.Pages;
 internal sealed class PageStore : IDisposable
 {
     private const long CheckCacheBytes = 4 << 20;
-    private const int VersionsWorthASeek = 32;
 
     /// <summary>Stands in the folder while the pages of a restored volume come as files.</summary>
     private const string FillingFile = "filling";
@@ -341,48 +340,8 @@ internal sealed class PageStore : IDisposable
     /// <param name="visit">Gets name, value.</param>
     public void ForEachNewest(byte kind, ReadOnlySpan<byte> prefix, ulong readPoint, Action<byte[], byte[]> visit)
     {
-        using var iterator = NewIterator(scan: true);
-        byte[] start = [kind, .. prefix];
-        byte[]? name = null, value = null;
-        int versions = 0;
-        for (iterator.Seek(start); iterator.Valid() && iterator.GetKeySpan().StartsWith(start); iterator.Next())
-        {
-            var key = iterator.GetKeySpan();
-            if (name is null || !key[1..^8].SequenceEqual(name))
-            {
-                Emit();
-                (name, versions) = (key[1..^8].ToArray(), 0);
-            }
-            else if (++versions % VersionsWorthASeek == 0)
-            {
-                // A table that was just loaded has had as many sizes as it has blocks.
-                iterator.SeekForPrev(StoreKeys.Versioned(kind, name, StoreKeys.LsnOf(key) <= readPoint ? readPoint : ulong.MaxValue));
-                if (!iterator.Valid())
-                {
-                    break;
-                }
-
-                key = iterator.GetKeySpan();
-            }
-
-            if (StoreKeys.LsnOf(key) <= readPoint)
-            {
-                value = iterator.GetValueSpan().ToArray();
-            }
-        }
-
-        Check(iterator);
-        Emit();
-
-        void Emit()
-        {
-            if (name is not null && value is not null)
-            {
-                visit(name, value);
-            }
-
-            value = null;
-        }
+        using var rows = NewIterator(scan: true);
+        NewestVersions.ForEach(rows, [kind, .. prefix], readPoint, (key, value) => visit(key[1..^8].ToArray(), value.ToArray()));
     }
 
     /// <summary>Changes what is known of cuts in memory.</summary>

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Text;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
@@ -13,11 +12,6 @@ internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request
     private const int DatabasePrefix = 9;
     private const int RelationPrefix = 13;
     private const int KeyLength = 22;
-    private const int MostValueBytes = 64;
-
-    /// <summary>A table that was just loaded has had as many sizes as it has blocks.</summary>
-    private const int VersionsWorthASeek = 16;
-
     private const string StatisticsList = KeptFile.Statistics + ".list";
 
     private static readonly byte[] Statistics = [StoreKeys.SmallFile, .. Encoding.UTF8.GetBytes(KeptFile.Statistics)];
@@ -25,9 +19,10 @@ internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request
     /// <summary>In ascending order.</summary>
     public void ForEachFork(Action<PackedFork> visit)
     {
+        using var rows = store.NewIterator();
         foreach (byte[] prefix in ForkPrefixes())
         {
-            ForEachNewest(prefix, (key, value) =>
+            NewestVersions.ForEach(rows, prefix, request.ReadPoint, (key, value) =>
             {
                 if (PageStore.DecodeSize(value) is { } blocks)
                 {
@@ -46,7 +41,8 @@ internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request
             return;
         }
 
-        ForEachNewest([StoreKeys.Undecided], (key, value) =>
+        using var rows = store.NewIterator();
+        NewestVersions.ForEach(rows, [StoreKeys.Undecided], request.ReadPoint, (key, value) =>
         {
             if (value[0] == 1)
             {
@@ -81,50 +77,6 @@ internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request
             }
 
             rows.Seek(StoreKeys.Versioned(StoreKeys.SmallFile, name, ulong.MaxValue));
-        }
-
-        PageStore.Check(rows);
-    }
-
-    /// <summary>Like <see cref="PageStore.ForEachNewest"/> for short rows, without an allocation for each.</summary>
-    private void ForEachNewest(ReadOnlySpan<byte> prefix, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> visit)
-    {
-        using var rows = store.NewIterator();
-        Span<byte> keyBuffer = stackalloc byte[KeyLength], valueBuffer = stackalloc byte[MostValueBytes];
-        ulong at = request.ReadPoint;
-        rows.Seek(prefix);
-        ReadOnlySpan<byte> key = rows.Valid() ? rows.GetKeySpan() : default;
-        while (key.StartsWith(prefix))
-        {
-            key.CopyTo(keyBuffer);
-            var current = keyBuffer[..key.Length];
-            var newest = valueBuffer[..0];
-            for (int versions = 1; key.StartsWith(current[..^sizeof(ulong)]); versions++)
-            {
-                if (versions == VersionsWorthASeek)
-                {
-                    newest = store.Newest(current[0], current[1..^sizeof(ulong)], at, out _);
-                    BinaryPrimitives.WriteUInt64BigEndian(current[^sizeof(ulong)..], ulong.MaxValue);
-                    rows.Seek(current);
-                }
-                else
-                {
-                    if (StoreKeys.LsnOf(key) <= at)
-                    {
-                        var value = rows.GetValueSpan();
-                        value.CopyTo(newest = valueBuffer[..value.Length]);
-                    }
-
-                    rows.Next();
-                }
-
-                key = rows.Valid() ? rows.GetKeySpan() : default;
-            }
-
-            if (!newest.IsEmpty)
-            {
-                visit(current, newest);
-            }
         }
 
         PageStore.Check(rows);
