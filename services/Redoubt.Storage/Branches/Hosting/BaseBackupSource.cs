@@ -6,6 +6,7 @@ using Redoubt.Protocol.Configurations;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
+using Redoubt.Storage.Segments;
 using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
@@ -53,7 +54,7 @@ internal sealed class BaseBackupSource(VolumeHost root, ParentLog log, ulong at,
     {
         var assigned = root.Segments[group].Core.Ledger.Shards.Assigned;
         var states = await peers.StatesAsync(group, cancellation).ConfigureAwait(false);
-        return states.Exists(peer => peer.State is { Joined: true, Hydrating: false, Applied: > 0 } && peer.State.Pages().Covers(assigned));
+        return states.Exists(peer => RebuildSource.Offers(peer.State) && peer.State.Pages().Covers(assigned));
     }
 
     public override void Dispose()
