@@ -57,6 +57,33 @@ public sealed class FreeSpaceTests
     }
 
     [Fact]
+    public async Task A_snapshot_sends_the_free_space_of_a_large_table_in_slices()
+    {
+        const uint Stripes = 7000;
+        await using var volume = await TestVolume.StartAsync(1, change: OnlyWhenAsked);
+        await using var writer = await OpenAsync(volume, [0]);
+        await new Heap(writer, [0], seed: 1).SendAsync(TestRecords.HeapInsert(new(Table, Fork.Main, Stripes * HeapStripe.Blocks), 1, 100));
+        var segment = volume.Server(0).Host.Segments[0];
+        using (var lease = segment.Store.Acquire())
+        {
+            var key = new byte[StoreKeys.StripeLength];
+            for (uint i = 0; i <= Stripes; i++)
+            {
+                StoreKeys.WriteStripe(key, StoreKeys.FreeSpace, new HeapStripe(Table, i));
+                lease.Store.Put(key, new byte[FreeSpaceRow.Length]);
+            }
+        }
+
+        await SlotsAsync(volume, 0, writer, level: 2, 0);
+        var snapshot = await volume.Snapshots(0).CreateAsync(new() { Volume = volume.Volume, Name = "large" });
+        var chunks = await segment.BaseAsync(new GetBaseRequest { Pin = snapshot.Id, Rows = BaseRows.FreeSpace }, default).ToListAsync();
+        Assert.Equal([(true, false), (false, false), (false, true)], chunks.Select(chunk => (chunk.Pin is not null, chunk.Last)));
+        uint next = 0;
+        chunks.ForEach(chunk => StoreRows.ForEach(chunk.Rows.Span, (key, _) => Assert.Equal(next++, StoreKeys.ReadStripe(key).Number)));
+        Assert.Equal(Stripes + 1, next);
+    }
+
+    [Fact]
     public async Task A_copy_rebuilt_from_a_peer_knows_what_the_peer_knew()
     {
         await using var volume = await TestVolume.StartAsync(3, change: o => OnlyWhenAsked(o) with { LogRetentionBytes = 1 << 18, LogFileBytes = 1 << 18 });

@@ -222,12 +222,31 @@ internal sealed class FreeSpaceTable(PageStore store)
     }
 
     /// <summary>The rows of heaps whose names begin with a prefix, in a branch with what it inherits. They may be stale.</summary>
-    public Dictionary<HeapStripe, FreeSpaceRow> Rows(byte[] prefix)
+    public Dictionary<HeapStripe, FreeSpaceRow> Rows(byte[] prefix) =>
+        Rows(prefix, [.. prefix, .. Enumerable.Repeat(byte.MaxValue, StoreKeys.StripeLength)]);
+
+    /// <summary>Where a slice ends in which neither this store nor an ancestor has more than so many rows; null: with the table.</summary>
+    public byte[]? SliceEnd(byte[] from, int rows)
     {
-        var rows = InheritedSpace.Rows(store, prefix);
-        byte[] start = [StoreKeys.FreeSpace, .. prefix];
+        byte[]? inherited = InheritedSpace.SliceEnd(store, from, rows);
         using var scan = store.NewIterator(scan: true);
-        for (scan.Seek(start); TryStripe(scan, StoreKeys.FreeSpace, out var stripe) && scan.GetKeySpan().StartsWith(start); scan.Next())
+        for (scan.Seek([StoreKeys.FreeSpace, .. from]); IsBefore(scan, inherited, out _); scan.Next())
+        {
+            if (rows-- == 0)
+            {
+                return scan.GetKeySpan()[1..].ToArray();
+            }
+        }
+
+        return inherited;
+    }
+
+    /// <summary>The rows from one name up to, and not including, another; null: to the end.</summary>
+    public Dictionary<HeapStripe, FreeSpaceRow> Rows(byte[] from, byte[]? end)
+    {
+        var rows = InheritedSpace.Rows(store, from, end);
+        using var scan = store.NewIterator(scan: true);
+        for (scan.Seek([StoreKeys.FreeSpace, .. from]); IsBefore(scan, end, out var stripe); scan.Next())
         {
             var row = new FreeSpaceRow(scan.GetValueSpan());
             if (rows.TryGetValue(stripe, out var inherited))
@@ -390,6 +409,9 @@ internal sealed class FreeSpaceTable(PageStore store)
         StoreKeys.WriteStripe(seek, kind, stripe);
         scan.Seek((ReadOnlySpan<byte>)seek);
     }
+
+    private static bool IsBefore(Iterator scan, byte[]? end, out HeapStripe stripe) =>
+        TryStripe(scan, StoreKeys.FreeSpace, out stripe) && (end is null || scan.GetKeySpan()[1..].SequenceCompareTo(end) < 0);
 
     private static bool TryStripe(Iterator scan, byte kind, out HeapStripe stripe)
     {

@@ -56,8 +56,27 @@ internal static class InheritedSpace
         }
     }
 
-    /// <summary>The rows of a store's ancestors whose keys begin with a prefix, as far as they apply to it.</summary>
-    public static Dictionary<HeapStripe, FreeSpaceRow> Rows(PageStore branch, byte[] prefix)
+    /// <summary>As <see cref="FreeSpaceTable.SliceEnd"/>, for the ancestors of a store.</summary>
+    public static byte[]? SliceEnd(PageStore branch, byte[] from, int rows)
+    {
+        if (branch.Parent is not { } parent)
+        {
+            return null;
+        }
+
+        using var lease = parent.Acquire();
+        try
+        {
+            return lease.Store.FreeSpace.SliceEnd(from, rows);
+        }
+        catch (StoreCorruptException e)
+        {
+            throw e.InParent(parent, null);
+        }
+    }
+
+    /// <summary>The rows of a store's ancestors between two names, as far as they apply to it.</summary>
+    public static Dictionary<HeapStripe, FreeSpaceRow> Rows(PageStore branch, byte[] from, byte[]? end)
     {
         var rows = new Dictionary<HeapStripe, FreeSpaceRow>();
         if (branch.Parent is not { } parent)
@@ -69,7 +88,7 @@ internal static class InheritedSpace
         try
         {
             (RelFileLocator Rel, uint Blocks) heap = default;
-            foreach (var (stripe, row) in lease.Store.FreeSpace.Rows(prefix))
+            foreach (var (stripe, row) in lease.Store.FreeSpace.Rows(from, end))
             {
                 heap = heap.Rel == stripe.Rel ? heap : (stripe.Rel, Blocks(branch, lease, stripe.Rel));
                 if (stripe.First < heap.Blocks)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Google.Protobuf;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
@@ -48,6 +49,16 @@ internal sealed class StoreRows
         }
         while (next < _rows.Count);
     }
+
+    /// <summary>As <see cref="Pieces"/>, with checksums.</summary>
+    /// <param name="bytes">The usual size of one.</param>
+    /// <param name="areLast">No rows follow these.</param>
+    public IEnumerable<BaseChunk> Chunks(int bytes, bool areLast) => Pieces(bytes).Select(piece => new BaseChunk
+    {
+        Rows = UnsafeByteOperations.UnsafeWrap(piece.Bytes),
+        Crc32C = Crc32C.Compute(piece.Bytes.Span),
+        Last = areLast && piece.IsLast,
+    });
 
     /// <exception cref="StoreCorruptException">The chunk is damaged.</exception>
     public static void RequireSound(BaseChunk chunk)

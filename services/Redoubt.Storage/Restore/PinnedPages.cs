@@ -15,6 +15,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
 {
     public const int ChunkBytes = 512 << 10;
     private const int PagesPerChunk = 64;
+    private const int StripesPerChunk = 3000;
 
     /// <summary>Keys that are looked at before the store is let go again: pages that are newer than the snapshot may be many.</summary>
     private const int MostLooked = 4096;
@@ -39,7 +40,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
         {
             await reads.AwaitAppliedAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
             var options = context.Options;
-            var chunk = new BaseChunk
+            var head = new BaseChunk
             {
                 Pin = pin.ToMessage(),
                 PgVersion = (uint)(pin.Control.Length > 0 ? ControlState.Decode(pin.Control).Version : options.PgVersion),
@@ -54,13 +55,9 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
             using (var lease = reads.Acquire(pin.GroupEnd))
             {
                 blocks = isOnlySpace ? 0 : PinnedRows.Read(lease.Store, pin, rows.Add);
-                if (request.Rows != BaseRows.WithoutFreeSpace)
-                {
-                    AddFreeSpace(lease.Store, pin, rows);
-                }
             }
 
-            chunk.Pages = blocks / (ulong)options.Shape.Groups;
+            head.Pages = blocks / (ulong)options.Shape.Groups;
             var page = new byte[PageRedo.PageSize];
             PageKey? after = null;
             do
@@ -78,15 +75,22 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
             }
             while (after is not null);
 
-            ledger.Horizon.RequireHeld(pin);
-            foreach (var piece in rows.Pieces(ChunkBytes))
+            // Free space grows with the volume, so only a slice of it is in memory.
+            byte[]? from = request.Rows == BaseRows.WithoutFreeSpace ? null : [];
+            do
             {
-                chunk.Rows = UnsafeByteOperations.UnsafeWrap(piece.Bytes);
-                chunk.Crc32C = Crc32C.Compute(piece.Bytes.Span);
-                chunk.Last = piece.IsLast;
-                yield return chunk;
-                chunk = new BaseChunk();
+                from = from is null ? null : AddFreeSpace(pin, from, rows);
+                ledger.Horizon.RequireHeld(pin);
+                foreach (var chunk in rows.Chunks(ChunkBytes, areLast: from is null))
+                {
+                    chunk.MergeFrom(head);
+                    head = new BaseChunk();
+                    yield return chunk;
+                }
+
+                rows = new StoreRows();
             }
+            while (from is not null);
         }
         finally
         {
@@ -114,11 +118,15 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
 
     /// <summary>Advice without versions: wrong where the heap has changed since, and then no worse than nothing.</summary>
     /// <remarks>Heaps that were made after the pin are left out: the new volume gives their numbers to other relations.</remarks>
-    private static void AddFreeSpace(PageStore store, SnapshotPin pin, StoreRows rows)
+    /// <returns>Where the next slice begins; null: there is none.</returns>
+    private byte[]? AddFreeSpace(SnapshotPin pin, byte[] from, StoreRows rows)
     {
+        using var lease = reads.Acquire(pin.GroupEnd);
+        var store = lease.Store;
+        byte[]? end = store.FreeSpace.SliceEnd(from, StripesPerChunk);
         var key = new byte[StoreKeys.StripeLength];
         (RelFileLocator Rel, uint Blocks) heap = default;
-        foreach (var (stripe, space) in store.FreeSpace.Rows([]))
+        foreach (var (stripe, space) in store.FreeSpace.Rows(from, end))
         {
             heap = heap.Rel == stripe.Rel ? heap : (stripe.Rel, store.ForkSize(stripe.Rel, (byte)Fork.Main, pin.At) ?? 0);
             if (stripe.First < heap.Blocks)
@@ -127,6 +135,8 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
                 rows.Add(key, space.Bytes);
             }
         }
+
+        return end;
     }
 
     /// <summary>Keys of some SLRU pages that the snapshot may have, from the one after a key on.</summary>

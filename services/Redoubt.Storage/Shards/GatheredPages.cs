@@ -34,16 +34,17 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
             yield return chunk;
         }
 
-        var rows = new StoreRows();
         foreach (var shard in foreign)
         {
-            await AddFreeSpaceAsync(rows, request.Pin, shard, cancellation).ConfigureAwait(false);
+            await foreach (var rows in FreeSpaceAsync(request.Pin, shard, cancellation).ConfigureAwait(false))
+            {
+                yield return rows.Chunks(int.MaxValue, areLast: false).Single();
+            }
         }
 
-        foreach (var (bytes, isLast) in foreign.Count == 0 ? [] : rows.Pieces(PinnedPages.ChunkBytes))
+        if (foreign.Count > 0)
         {
-            var wrapped = UnsafeByteOperations.UnsafeWrap(bytes);
-            yield return new BaseChunk { Rows = wrapped, Crc32C = Crc32C.Compute(bytes.Span), Last = isLast };
+            yield return new StoreRows().Chunks(int.MaxValue, areLast: true).Single();
         }
     }
 
@@ -177,27 +178,37 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         }
     }
 
-    private async Task AddFreeSpaceAsync(StoreRows rows, string pin, Partitions shard, CancellationToken cancellation)
+    /// <summary>As much as a holder sends before it fails.</summary>
+    private async IAsyncEnumerable<StoreRows> FreeSpaceAsync(
+        string pin, Partitions shard, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var request = new GetBaseRequest { Segment = peers.Id(context.Group), Pin = pin, OwnOnly = true, Rows = BaseRows.FreeSpace };
-        Task asking = AskAsync(shard, async peer =>
+        using var call = await OrNullAsync(
+            AskAsync(shard, peer => NextAsync(peer.Snapshots.GetBase(request, cancellationToken: cancellation), cancellation)))
+            .ConfigureAwait(false);
+        while (call?.ResponseStream.Current is { } chunk && Crc32C.Compute(chunk.Rows.Span) == chunk.Crc32C)
         {
-            using var call = peer.Snapshots.GetBase(request, deadline: DateTime.UtcNow + StreamTimeout, cancellationToken: cancellation);
-            await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation).ConfigureAwait(false))
+            var rows = new StoreRows();
+            StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
             {
-                StoreRows.RequireSound(chunk);
-                StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
+                if (PartitionRows.Of(key).Overlaps(shard))
                 {
-                    if (PartitionRows.Of(key).Overlaps(shard))
-                    {
-                        rows.Add(key, value);
-                    }
-                });
+                    rows.Add(key, value);
+                }
+            });
+            yield return rows;
+            if (chunk.Last || await OrNullAsync(NextAsync(call, cancellation)).ConfigureAwait(false) is null)
+            {
+                yield break;
             }
+        }
 
-            return true;
-        });
-        await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        static async Task<T?> OrNullAsync<T>(Task<T> task)
+            where T : class
+        {
+            await ((Task)task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return task.IsCompletedSuccessfully ? await task.ConfigureAwait(false) : null;
+        }
     }
 
     /// <exception cref="SegmentNotReadyException">No holder of the shard answers.</exception>

@@ -160,6 +160,32 @@ public sealed class ReadThroughTests : IDisposable
         Assert.Equal(now, Categories(branch, heap with { DbOid = 6 }));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Slices_of_free_space_are_bounded_and_have_each_own_and_inherited_row_once(int rows)
+    {
+        var heap = Table with { RelNumber = 1 };
+        Insert(Root, 1, 2, 3, 4, 5, 9);
+        var branch = _tree.Branch(Root);
+        Insert(branch, 0, 6, 7, 8, 10);
+        List<uint> found = [];
+        for (byte[]? from = [], end; from is not null; from = end)
+        {
+            var slice = branch.Store.FreeSpace.Rows(from, end = branch.Store.FreeSpace.SliceEnd(from, rows));
+            Assert.InRange(slice.Count, 1, 2 * rows);
+            found.AddRange(slice.Keys.Where(stripe => stripe.Rel == heap).Select(stripe => stripe.Number));
+        }
+
+        Assert.Equal([0U, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10], found.Order().ToArray());
+
+        void Insert(TestStore store, params uint[] stripes)
+        {
+            store.WriteRecords([.. stripes.Select(n => TestRecords.HeapInsert(new(heap, Fork.Main, n * HeapStripe.Blocks), 1, 1000))]);
+            store.Store.FreeSpace.RefreshSome(TestStore.Version, 10_000, []);
+        }
+    }
+
     private static PageKey Key(uint block) => new(Table, Fork.Main, block);
 
     private static byte[] Categories(TestStore store, RelFileLocator heap)
