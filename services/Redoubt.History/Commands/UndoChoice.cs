@@ -98,6 +98,12 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
             throw new HistoryException("--since is older than the history, so transactions may be missing.") { IsTooOld = true };
         }
 
+        if (entries.Find(entry => entry.MayNotMatch)?.Commit is { } partial)
+        {
+            throw new HistoryException($"Transaction {partial.Xid} began before the history, so it may have changed {request.Table} too; "
+                + $"give the IDs to undo, or a --since after {TransactionTime.ToMoment(partial.Time).UtcDateTime:O}.");
+        }
+
         if (entries.Count > MostTransactions)
         {
             throw new HistoryException($"More than {MostTransactions} transactions match; undo shorter periods, the newest first.");

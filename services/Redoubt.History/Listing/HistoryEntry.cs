@@ -11,6 +11,9 @@ internal sealed record HistoryEntry(CommittedTransaction Commit, string Database
     /// <summary>The transactions that it is an undo of.</summary>
     public List<ulong> Undone { get; } = [.. Commit.Undoes.Where(Mark.IsXid)];
 
+    /// <summary>It is listed for a table or a database only because some of its changes are not known.</summary>
+    public bool MayNotMatch { get; init; }
+
     public List<TableRows> Tables { get; } = [];
 
     public List<string> Dropped { get; } = [];

@@ -12,6 +12,7 @@ namespace Redoubt.History.Listing;
 internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, HistoryReach reach)
 {
     private const uint FirstPage = 128, LongestPage = 8192;
+    private const uint UnknownDatabase = 0;
     private readonly CommitNamer _namer = new(copies, (PgVersion)reach.PgVersion);
     private readonly long? _since = request.Since is { } since ? TransactionTime.Of(since) : null;
 
@@ -44,13 +45,38 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
             filter.Databases.AddRange(await DatabasesNamedAsync(name, cancellation));
         }
 
+        var doubtful = new Queue<HistoryEntry>(request is { Table: null, Database: null }
+            ? []
+            : await WhileKept(PartialAsync(filter, cancellation)).ToListAsync(cancellation));
         var entries = request.Table is { } table
             ? OfTableAsync(filter, table, cancellation)
             : WhileKept(ListAsync(filter, reach.Oldest, reach.End, cancellation));
         await foreach (var entry in entries)
         {
+            while (doubtful.TryPeek(out var newer) && newer.Commit.End >= entry.Commit.End)
+            {
+                if (doubtful.Dequeue().Commit.End > entry.Commit.End)
+                {
+                    yield return newer;
+                }
+            }
+
             yield return entry;
         }
+
+        foreach (var older in doubtful)
+        {
+            yield return older;
+        }
+    }
+
+    /// <summary>What these wrote before the history begins is not known, so they may have changed any table.</summary>
+    private IAsyncEnumerable<HistoryEntry> PartialAsync(ListTransactionsRequest filter, CancellationToken cancellation)
+    {
+        var partial = new ListTransactionsRequest(filter) { OnlyPartial = true, MinRows = long.MaxValue };
+        partial.Databases.AddRange(filter.Databases.Count > 0 ? [UnknownDatabase] : []);
+        return ListAsync(partial, reach.Oldest, reach.End, cancellation)
+            .Where(entry => entry.Commit.Partial).Select(entry => entry with { MayNotMatch = true });
     }
 
     /// <summary>The window may move on while it is read. What has left it is not listed.</summary>

@@ -18,7 +18,7 @@ internal sealed class TransactionFilter(ListTransactionsRequest request, ulong u
     public Predicate<EndingReader>? For(Summary summary)
     {
         if (!summary.Overlaps(request.After, upTo) || summary.MaxTime < _since || summary.MinTime > _until
-            || (request.Undoes != 0 && !summary.HasUndos)
+            || (request.Undoes != 0 && !summary.HasUndos) || (request.OnlyPartial && !summary.HasPartials)
             || (_databases.Count > 0 && !summary.HasDrops && !summary.LastCommits.Keys.Any(oid => _databases.Contains(oid))))
         {
             return null;
@@ -56,7 +56,7 @@ internal sealed class TransactionFilter(ListTransactionsRequest request, ulong u
         }
 
         return hasFile && IsEnough(rows, entry.Dropped.Count + entry.DroppedDatabases.Count > 0 || entry.IsPartial, entry.Undoes.Count > 0)
-            && (request.Undoes == 0 || entry.Undoes.Contains(request.Undoes))
+            && (request.Undoes == 0 || entry.Undoes.Contains(request.Undoes)) && (entry.IsPartial || !request.OnlyPartial)
             && (_databases.Count == 0 || _databases.Contains(entry.Database) || _databases.Overlaps(entry.DroppedDatabases));
     }
 }

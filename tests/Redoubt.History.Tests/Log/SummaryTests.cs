@@ -1,6 +1,7 @@
 using System.Globalization;
 using Redoubt.Control.History;
 using Redoubt.History.Changes;
+using Redoubt.History.Commands;
 using Redoubt.History.Servers;
 using Redoubt.Local.Toolchain;
 using Redoubt.Postgres.Queries;
@@ -145,11 +146,18 @@ public sealed class SummaryTests
                 return (await server.Volume.StateAsync(0)).LogStart > early && !File.Exists(file);
             },
             "the WAL and its summary are removed");
+        var since = DateTimeOffset.UtcNow;
         await first.ExecuteAsync("COMMIT", default);
         await second.ExecuteAsync("DELETE FROM t WHERE i = 50; COMMIT", default);
         ulong end = await server.ShipAsync();
 
         Assert.Equal([partial, silent], await XidsAsync(server, All with { MinRows = 40, Limit = 2 }));
+        Assert.Equal([partial, silent], await XidsAsync(server, All with { Table = "t" }));
+        Assert.Equal([partial, silent], await XidsAsync(server, All with { Table = "busy", Limit = 2 }));
+        Assert.Equal([partial, silent], await XidsAsync(server, All with { Database = first.Database, Limit = 2 }));
+        var period = new UndoChoice(server.Log, new HistoryRequest(HistoryVerb.Undo) { Table = "t", Since = since }, TextWriter.Null);
+        var doubt = await Assert.ThrowsAsync<HistoryException>(() => period.ReadAsync(default));
+        Assert.StartsWith($"Transaction {silent} began before the history", doubt.Message, StringComparison.Ordinal);
         Assert.Same(ChangedBlocks.Any, await server.Log.ChangedByAsync(await server.Log.FindAsync(partial, default), default));
         var refusal = await Assert.ThrowsAsync<HistoryException>(() => server.Log.FindAsync(silent, default));
         Assert.Contains("before the history begins", refusal.Message, StringComparison.Ordinal);
