@@ -9,29 +9,32 @@ namespace Redoubt.History.Listing;
 /// <param name="files">At the state that is meant.</param>
 /// <param name="heap">The catalog's file.</param>
 /// <param name="index">The index's.</param>
-/// <param name="columns">The offsets in a row of the index's leading columns.</param>
+/// <param name="columns">The offsets in a row of the index's leading columns of OIDs.</param>
 internal sealed class CatalogIndex(PastFiles files, RelFileLocator heap, RelFileLocator index, params int[] columns)
 {
     /// <summary>The rows with one of some OIDs that are not known to be deleted; null stands for all.</summary>
     public Task<HeapRow[]> AliveAsync(IEnumerable<uint>? oids, CancellationToken cancellation) => oids is null
         ? files.AliveAsync(heap, blocks: null, cancellation)
-        : AliveAsync([.. oids.Distinct().Select(oid => new[] { oid })], cancellation);
+        : AliveAsync([.. oids.Distinct().Select(oid => new IndexKey(null, oid))], cancellation);
 
     /// <summary>The same for keys of several columns.</summary>
-    public async Task<HeapRow[]> AliveAsync(List<uint[]> keys, CancellationToken cancellation)
+    public async Task<HeapRow[]> AliveAsync(List<IndexKey> keys, CancellationToken cancellation)
     {
         HashSet<uint> blocks = [];
-        foreach (uint[] key in keys)
+        foreach (IndexKey key in keys)
         {
             await SearchAsync(key, blocks, cancellation);
         }
 
+        var byLastOid = keys.ToLookup(key => key.Oids.LastOrDefault());
         return Array.FindAll(
-            await files.AliveAsync(heap, blocks, cancellation), row => keys.Exists(key => columns.Select(row.UInt32).SequenceEqual(key)));
+            await files.AliveAsync(heap, blocks, cancellation),
+            row => byLastOid[columns.Length > 0 ? row.UInt32(columns[^1]) : 0]
+                .Any(key => columns.Select(row.UInt32).SequenceEqual(key.Oids) && (key.Name is null || row.Name.SequenceEqual(key.Name))));
     }
 
     /// <summary>Between two records a split may be unfinished. The search then lands too far left, and follows the right links.</summary>
-    private async Task SearchAsync(uint[] key, HashSet<uint> blocks, CancellationToken cancellation)
+    private async Task SearchAsync(IndexKey key, HashSet<uint> blocks, CancellationToken cancellation)
     {
         for (uint block = new IndexPage(await files.PageAsync(index, 0, cancellation)).Root; block != 0;)
         {

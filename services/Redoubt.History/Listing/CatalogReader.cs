@@ -13,6 +13,7 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
     // OIDs, and offsets of columns (catalog/pg_class.h, pg_database.h, pg_inherits.h, pg_largeobject.h, pg_namespace.h).
     private const uint Class = 1259, Databases = 1262, Inherits = 2611, LargeObjects = 2613, Namespaces = 2615, FirstNormalOid = 16384;
     private const uint ClassByOid = 2662, ClassByFile = 3455, InheritsByChild = 2680, NamespacesByOid = 2685;
+    private const uint ClassByName = 2663, InheritsByParent = 2187, NamespacesByName = 2684;
     private const int DatTablespace = 92, InhParent = 4, RelNamespace = 68, RelFilenode = 88, RelTablespace = 92;
 
     private readonly PastFiles _files = new(copies);
@@ -20,6 +21,9 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
     /// <summary>Since 18, <c>relallfrozen</c> stands before these.</summary>
     private readonly (int Persistence, int Kind, int IsPartition) _class = version >= PgVersion.Pg18 ? (118, 119, 131) : (114, 115, 127);
     private uint _databaseXmin;
+
+    /// <summary>The size of <c>pg_class</c> at the last read.</summary>
+    public uint ClassBlocks { get; private set; }
 
     /// <summary>With all tables.</summary>
     public Task<PastCatalog> ReadAsync(ulong lsn, CancellationToken cancellation) => ReadAsync(lsn, wanted: null, cancellation);
@@ -52,10 +56,33 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
     {
         var byFile = new CatalogIndex(
             _files, new RelFileLocator(home, map[Class]), new RelFileLocator(home, map[ClassByFile]), RelTablespace, RelFilenode);
-        var rows = await byFile.AliveAsync(
-            [.. wanted.Files.Select(file => new[] { file.SpcOid == home.SpcOid ? 0 : file.SpcOid, file.RelNumber })], cancellation);
+        var keys = wanted.Files.Select(file => new IndexKey(null, file.SpcOid == home.SpcOid ? 0 : file.SpcOid, file.RelNumber));
+        var rows = await byFile.AliveAsync([.. keys], cancellation);
         var mapped = map.Keys.Where(oid => wanted.Files.Contains(new RelFileLocator(home, map[oid])));
         return [.. wanted.Oids, .. mapped, .. rows.Select(row => row.Oid)];
+    }
+
+    /// <summary>Adds the tables of a name, and then the descendants of all.</summary>
+    private async Task AddFamilyAsync(
+        HashSet<uint> oids, (string? Schema, string Name) name, Func<uint, RelFileLocator> fileOf, CancellationToken cancellation)
+    {
+        List<IndexKey> keys = [.. KeysOf(name.Name)];
+        if (name.Schema is not null)
+        {
+            var schemas = await new CatalogIndex(_files, fileOf(Namespaces), fileOf(NamespacesByName))
+                .AliveAsync([.. KeysOf(name.Schema)], cancellation);
+            keys = [.. schemas.SelectMany(schema => keys.Select(key => key with { Oids = [schema.Oid] }))];
+        }
+
+        var byName = new CatalogIndex(_files, fileOf(Class), fileOf(ClassByName), name.Schema is null ? [] : [RelNamespace]);
+        oids.UnionWith((await byName.AliveAsync(keys, cancellation)).Select(row => row.Oid));
+        var byParent = new CatalogIndex(_files, fileOf(Inherits), fileOf(InheritsByParent), InhParent);
+        for (uint[] generation = [.. oids]; generation.Length > 0;)
+        {
+            generation = [.. (await byParent.AliveAsync(generation, cancellation)).Select(link => link.Oid).Where(oids.Add)];
+        }
+
+        static IEnumerable<IndexKey> KeysOf(string text) => SqlNames.Encodings(text).Select(bytes => new IndexKey(bytes));
     }
 
     private async Task<List<PastTable>> TablesAsync(DatabaseId home, TableKeys? wanted, CancellationToken cancellation)
@@ -68,8 +95,9 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
         }
 
         var byOid = new CatalogIndex(_files, new RelFileLocator(home, own), new RelFileLocator(home, map[ClassByOid]), 0);
-        uint[] needed = [Namespaces, NamespacesByOid, Inherits, InheritsByChild];
+        uint[] needed = [Class, ClassByName, Namespaces, NamespacesByOid, NamespacesByName, Inherits, InheritsByChild, InheritsByParent];
         var system = PastFiles.Visible(await byOid.AliveAsync(needed, cancellation));
+        ClassBlocks = _files.BlocksOf(new RelFileLocator(home, own));
         if (system.Count < needed.Length)
         {
             return [];
@@ -77,6 +105,11 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
 
         var byChild = new CatalogIndex(_files, FileOf(system[Inherits]), FileOf(system[InheritsByChild]), 0);
         var oids = wanted is null ? null : await OidsAsync(wanted, home, map, cancellation);
+        if (wanted?.Family is { } name)
+        {
+            await AddFamilyAsync(oids!, name, oid => FileOf(system[oid]), cancellation);
+        }
+
         var links = await byChild.AliveAsync(oids, cancellation);
         while (oids is not null && !oids.IsSupersetOf(links.Select(link => link.UInt32(InhParent))))
         {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Redoubt.History.Listing;
 
-/// <summary>A page of a B-tree whose leading columns are OIDs without NULLs (access/nbtree.h, access/itup.h).</summary>
+/// <summary>A page of a B-tree of <see cref="IndexKey"/>s without NULLs (access/nbtree.h, access/itup.h).</summary>
 internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
 {
     private const int PageHeaderLength = 24, TupleHeaderLength = 8, Opaque = 8192 - 16;
@@ -25,10 +25,10 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
     private int Count => (UInt16(12) - PageHeaderLength) / 4;
 
     /// <summary>Whether its right sibling may have a key too.</summary>
-    public bool Continues(uint[] key) => Next != 0 && Compare(0, key, isPivot: true) <= 0;
+    public bool Continues(IndexKey key) => Next != 0 && Compare(0, key, isPivot: true) <= 0;
 
     /// <summary>Of an inner page: the leftmost child that may have a key. The first tuple stands for minus infinity.</summary>
-    public uint ChildFor(uint[] key)
+    public uint ChildFor(IndexKey key)
     {
         int item = First;
         while (item + 1 < Count && Compare(item + 1, key, isPivot: true) < 0)
@@ -40,7 +40,7 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
     }
 
     /// <summary>Of a leaf: adds the heap blocks of the tuples with a key, those in posting lists too.</summary>
-    public void AddBlocks(uint[] key, HashSet<uint> blocks)
+    public void AddBlocks(IndexKey key, HashSet<uint> blocks)
     {
         for (int item = First; item < Count; item++)
         {
@@ -54,12 +54,21 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
     }
 
     /// <summary>A column that a pivot tuple lacks is minus infinity.</summary>
-    private int Compare(int item, uint[] key, bool isPivot)
+    private int Compare(int item, IndexKey key, bool isPivot)
     {
-        int at = Offset(item), columns = isPivot && HasAltTid(at) ? UInt16(at + 4) & CountMask : key.Length, order = 0;
-        for (int i = 0; i < key.Length && order == 0; i++)
+        int tuple = Offset(item), at = tuple + TupleHeaderLength, order = 0;
+        int columns = isPivot && HasAltTid(tuple) ? UInt16(tuple + 4) & CountMask : int.MaxValue;
+        if (key.Name is not null)
         {
-            order = i < columns ? UInt32(at + TupleHeaderLength + (4 * i)).CompareTo(key[i]) : -1;
+            // An index stores a name as a C string, after which an OID is aligned.
+            int length = page.Span[at..].IndexOf((byte)0);
+            order = page.Span.Slice(at, length).SequenceCompareTo(key.Name);
+            (at, columns) = (at + ((length + 4) & ~3), columns - 1);
+        }
+
+        for (int i = 0; i < key.Oids.Length && order == 0; i++)
+        {
+            order = i < columns ? UInt32(at + (4 * i)).CompareTo(key.Oids[i]) : -1;
         }
 
         return order;

@@ -81,6 +81,9 @@ internal sealed class PastFiles(HistoryCopies copies)
         return visible;
     }
 
+    /// <summary>The size of a catalog from which rows were read.</summary>
+    public uint BlocksOf(RelFileLocator file) => _sizes[file];
+
     /// <summary>One page of a catalog or of its index.</summary>
     public async Task<ReadOnlyMemory<byte>> PageAsync(RelFileLocator file, uint block, CancellationToken cancellation)
     {

@@ -19,6 +19,10 @@ internal static partial class SqlNames
         : encoding == Latin1 ? Encoding.Latin1.GetString(name)
         : string.Concat(name.ToArray().Select(b => b < 0x80 ? $"{(char)b}" : $"\\x{b:x2}"));
 
+    /// <summary>The bytes that <see cref="Decode"/> may turn into a name that has no backslash.</summary>
+    public static byte[][] Encodings(string name) =>
+        Ascii.IsValid(name) ? [Encoding.UTF8.GetBytes(name)] : [Encoding.UTF8.GetBytes(name), Encoding.Latin1.GetBytes(name)];
+
     /// <summary>For a terminal, which must not take a name for a command.</summary>
     public static string Printable(string text) => string.Concat(text.Select(
         c => char.IsControl(c) || char.GetUnicodeCategory(c) == UnicodeCategory.Format ? $"\\u{(int)c:x4}" : $"{c}"));

@@ -11,7 +11,11 @@ namespace Redoubt.History.Listing;
 /// </summary>
 internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (string? Schema, string Name) name)
 {
+    /// <summary>A lookup in the indexes costs about as much as so many blocks of <c>pg_class</c>, and one more for each table.</summary>
+    private const int LookupBlocks = 16;
+
     private readonly HashSet<uint> _followed = [];
+    private readonly bool _isEscaped = $"{name.Schema}{name.Name}".Contains('\\', StringComparison.Ordinal);
 
     /// <summary>True once a table of the name was seen.</summary>
     public bool HasFound => _followed.Count > 0;
@@ -38,13 +42,23 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
             }
         }
 
+        // This read tells the size of pg_class.
+        await reader.ReadAsync(request.UpTo, new TableKeys([], []), cancellation);
         HashSet<RelFileLocator> later = [];
         while (pending.TryPop(out var periods))
         {
             var (first, last) = (periods.First, periods.Last);
-            var atLast = periods.AtLast ?? await ReadAsync(last);
+            bool looksUp = !_isEscaped && (last - first + 1L) * (LookupBlocks + later.Count) < reader.ClassBlocks;
+            if (looksUp && first < last)
+            {
+                // A lookup says nothing of other periods, in which any table may have had the name.
+                pending.Push((first, last - 1, periods.AtFirst, null));
+                first = last;
+            }
+
+            var atLast = periods.AtLast ?? await ReadAsync(last, looksUp ? new TableKeys([], _followed) { Family = name } : null);
             var atFirst = first == last ? atLast : periods.AtFirst ?? await ReadAsync(first);
-            if (atFirst.Fingerprint != atLast.Fingerprint)
+            if (first < last && atFirst.Fingerprint != atLast.Fingerprint)
             {
                 int middle = (first + last) / 2;
                 pending.Push((first, middle, atFirst, middle == first ? atFirst : null));
@@ -69,8 +83,8 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
             later = files;
         }
 
-        Task<PastCatalog> ReadAsync(int period) =>
-            reader.ReadAsync(period == count ? request.UpTo : changes.Ends[period] - 1, cancellation);
+        Task<PastCatalog> ReadAsync(int period, TableKeys? wanted = null) =>
+            reader.ReadAsync(period == count ? request.UpTo : changes.Ends[period] - 1, wanted, cancellation);
     }
 
     private HashSet<RelFileLocator> FilesOf(PastCatalog catalog)

@@ -37,6 +37,11 @@ public sealed class CatalogIndexTests
             var catalog = await reader.ReadAsync(lsn, new TableKeys([file], []), token);
             Assert.Equal(row[1..], catalog.Lineage(catalog.WithFile(file)!).Select(catalog.NameOf));
             Assert.Equal(row.Length - 1, catalog.Tables.Count);
+            var named = await reader.ReadAsync(lsn, new TableKeys([], []) { Family = SqlNames.Parse(row[1]) }, token);
+            Assert.Equal(row[1..], named.Tables.Select(named.NameOf).Order().ToArray());
         }
+
+        var family = await reader.ReadAsync(lsn, new TableKeys([], []) { Family = (null, "whole") }, token);
+        Assert.Equal(1 + tables.Count(table => table.EndsWith("whole", StringComparison.Ordinal)), family.Tables.Count);
     }
 }

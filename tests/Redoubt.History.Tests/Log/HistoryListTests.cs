@@ -23,9 +23,15 @@ public sealed class HistoryListTests
     [Full]
     public Task The_list_reads_the_wal_and_the_catalogs_of_19() => CheckNamesAsync(19);
 
-    private static async Task CheckNamesAsync(int major)
+    [Fact]
+    [Full]
+    public Task A_large_catalog_gives_the_same_lists_through_its_indexes() => CheckNamesAsync(17, otherTables: 3000);
+
+    private static async Task CheckNamesAsync(int major, int otherTables = 0)
     {
         await using var server = await ShippedServer.StartAsync(major);
+        await server.Database.RunAsync(
+            $"DO $$ BEGIN FOR i IN 1..{otherTables} LOOP EXECUTE format('CREATE TABLE t%s ()', i); END LOOP; END $$");
         var expected = new List<(ulong Xid, string Text)>();
         async Task<ulong> DoAsync(string sql, string? text, string database = "postgres")
         {
