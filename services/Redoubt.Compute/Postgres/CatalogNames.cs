@@ -22,7 +22,6 @@ public sealed class CatalogNames(string data, PageFetcher fetcher)
     private const uint Database = 1262; // DatabaseRelationId
     private const int NameLength = 64; // NAMEDATALEN
     private const int SuperOffset = 4 + NameLength; // rolsuper, after oid and rolname
-    private const int MapMagic = 0x592717; // RELMAPPER_FILEMAGIC, utils/cache/relmapper.c
 
     /// <summary>Superusers; first those that the role with OID 10 has or had.</summary>
     public IReadOnlyList<string> Superusers()
@@ -85,21 +84,8 @@ public sealed class CatalogNames(string data, PageFetcher fetcher)
         }
     }
 
-    /// <summary>From the map of shared relations (utils/cache/relmapper.c): magic, count, then pairs of OID and file number.</summary>
-    internal static uint FileNumber(ReadOnlySpan<byte> map, uint relation)
-    {
-        int count = BinaryPrimitives.ReadInt32LittleEndian(map[4..]);
-        if (BinaryPrimitives.ReadInt32LittleEndian(map) == MapMagic && count >= 0 && 8 + (8 * count) <= map.Length)
-        {
-            for (int i = 0; i < count; i++)
-            {
-                if (BinaryPrimitives.ReadUInt32LittleEndian(map[(8 + (8 * i))..]) == relation)
-                {
-                    return BinaryPrimitives.ReadUInt32LittleEndian(map[(12 + (8 * i))..]);
-                }
-            }
-        }
-
-        throw new PostgresException($"global/pg_filenode.map does not name relation {relation}");
-    }
+    /// <summary>From the map of shared relations.</summary>
+    internal static uint FileNumber(ReadOnlySpan<byte> map, uint relation) => RelationMap.Parse(map).TryGetValue(relation, out uint file)
+        ? file
+        : throw new PostgresException($"global/pg_filenode.map does not name relation {relation}");
 }

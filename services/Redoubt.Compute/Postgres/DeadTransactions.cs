@@ -18,7 +18,13 @@ internal static class DeadTransactions
     public static IReadOnlyList<(uint Xid, RelFileLocator[] Made)> Find(BootstrapData data, PageFetcher fetcher)
     {
         var pages = new Dictionary<uint, byte[]>();
-        return [.. data.Undecided.Where(u => u.Xid != 0 && !IsCommitted(u.Xid)).GroupBy(u => u.Xid, u => u.Rel).Select(g => (g.Key, g.ToArray()))];
+        var (version, files) = (ControlState.Decode(data.Control.Span).Version, data.Files.ToLookup(file => file.Path, file => file.Contents));
+        return [.. data.Undecided.Where(u => u.Xid != 0 && !IsCommitted(u.Xid)).GroupBy(u => u.Xid, u => u.Rel)
+            .Select(g => (g.Key, g.Where(rel => !IsMapped(rel)).ToArray()))];
+
+        // A rewrite of a mapped catalog takes effect with the map's record, before its commit: RelationPreserveStorage, catalog/storage.c.
+        bool IsMapped(RelFileLocator rel) =>
+            files[RelPath.RelationMap(version, rel.Database)].Any(map => RelationMap.Parse(map.Span).ContainsValue(rel.RelNumber));
 
         bool IsCommitted(uint xid)
         {
@@ -45,7 +51,8 @@ internal static class DeadTransactions
                 yield return Rollback.OfDatabase(control, database);
             }
 
-            foreach (var some in made.Where(r => !databases.Contains(r.Database)).Chunk(Rollback.MostRelations))
+            // Without an abort, storage would list the files that stay as undecided for ever.
+            foreach (var some in made.Length == 0 ? [[]] : made.Where(r => !databases.Contains(r.Database)).Chunk(Rollback.MostRelations))
             {
                 yield return Rollback.OfTransaction(control, xid, some, DateTimeOffset.UtcNow);
             }

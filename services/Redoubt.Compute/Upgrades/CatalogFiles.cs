@@ -26,14 +26,11 @@ internal sealed class CatalogFiles
         foreach (var database in PageFile.Databases(root, version))
         {
             string path = Path.Combine(root, RelPath.RelationMap(version, database));
-            byte[] map = File.Exists(path) ? File.ReadAllBytes(path) : [];
-
-            // RelMapFile, utils/cache/relmapper.c: magic, count, then pairs of OID and file number.
-            for (int i = 1; (8 * i) + 8 <= map.Length && i <= UInt32(map, 4); i++)
+            foreach (var (oid, number) in File.Exists(path) ? RelationMap.Parse(File.ReadAllBytes(path)) : [])
             {
-                var file = (database.DbOid, UInt32(map, (8 * i) + 4));
+                var file = (database.DbOid, number);
                 _named.Add(file);
-                if (UInt32(map, 8 * i) == Class)
+                if (oid == Class)
                 {
                     _classes.Add(file);
                 }
