@@ -1,4 +1,7 @@
 using Npgsql;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Requests;
+using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests;
 
@@ -36,6 +39,64 @@ public sealed class DeadTransactionTests
         if (groups > 1)
         {
             await cluster.VerifyAsync();
+        }
+    }
+
+    [Fact]
+    [Full]
+    public async Task A_catalog_keeps_its_new_file_when_the_wal_ends_between_the_relation_map_and_the_commit()
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
+        await cluster.ExecuteAsync("CREATE EXTENSION pg_walinspect; CREATE TABLE kept AS SELECT 42 AS i");
+        foreach (var (i, rewrite) in ((string[])["VACUUM FULL pg_class", "REINDEX TABLE pg_database"]).Index())
+        {
+            string from = await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text");
+            await cluster.ExecuteAsync(rewrite);
+            string at = await cluster.QueryAsync<string>(
+                $"SELECT end_lsn::text FROM pg_get_wal_records_info('{from}', 'FF/0') WHERE resource_manager = 'RelMap'");
+
+            var request = new BranchRequest(BranchVerb.Create, $"cut{i}") { At = new BranchPoint(Lsn.Parse(at).Value) };
+            var branch = (await cluster.Supervisor.Branches.HandleAsync(request)).Branches[0];
+            await using var session = new NpgsqlConnection(BranchUri.ConnectionString(branch.Uri));
+            await session.OpenAsync();
+            await using var query = new NpgsqlCommand("SELECT i FROM kept", session);
+            Assert.Equal(42, await query.ExecuteScalarAsync());
+        }
+    }
+
+    [Fact]
+    [Full]
+    public async Task A_repeated_move_of_a_database_keeps_nothing_of_the_one_that_failed()
+    {
+        const string Move = "ALTER DATABASE moved SET TABLESPACE other";
+        const string Fill = "INSERT INTO t SELECT i, repeat('.', 500) FROM generate_series(1, 2000) i";
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
+        await RunAsync("postgres", "SET allow_in_place_tablespaces = on", "CREATE TABLESPACE other LOCATION ''", "CREATE DATABASE moved");
+        await RunAsync("moved", "CREATE TABLE t (i int PRIMARY KEY, v text) WITH (autovacuum_enabled = off)", Fill, "VACUUM FREEZE t");
+        await using (var holder = await cluster.ConnectAsync())
+        {
+            await new NpgsqlCommand("BEGIN; GRANT CREATE ON DATABASE moved TO PUBLIC", holder).ExecuteNonQueryAsync();
+            var failed = await Assert.ThrowsAsync<PostgresException>(() => RunAsync("postgres", "SET lock_timeout = 500", Move));
+            Assert.Equal(PostgresErrorCodes.LockNotAvailable, failed.SqlState);
+        }
+
+        await RunAsync("moved", "DELETE FROM t", "VACUUM t");
+        await RunAsync("postgres", Move);
+        await RunAsync("moved", "INSERT INTO t VALUES (0)", "VACUUM t", Fill, "DELETE FROM t WHERE i > 100");
+        await RestartAsync(cluster);
+
+        Assert.Equal(100L, await RunAsync("moved", "SET enable_seqscan = off; SET enable_bitmapscan = off", "SELECT count(*) FROM t WHERE i > 0"));
+
+        async Task<object?> RunAsync(string database, params string[] statements)
+        {
+            await using var session = await cluster.ConnectAsync(database);
+            object? last = null;
+            foreach (string sql in statements)
+            {
+                last = await new NpgsqlCommand(sql, session).ExecuteScalarAsync();
+            }
+
+            return last;
         }
     }
 

@@ -159,8 +159,33 @@ internal sealed partial class ApplyBatch
         }
     }
 
+    /// <summary>PostgreSQL removes the files of a failed creation or move without WAL, so a retry may find them here.</summary>
+    private void DropLeftover(DatabaseId database)
+    {
+        ulong before = _lsn - 1;
+        bool hasFiles = false;
+        _store.ForEachNewest(StoreKeys.ForkSize, StoreKeys.Numbers(database.SpcOid, database.DbOid), before,
+            (_, value) => hasFiles |= PageStore.DecodeSize(value) is not null);
+        if (hasFiles)
+        {
+            // A cut hides the rows of its own LSN too.
+            _lsn = before;
+            DatabaseDropped(database);
+            _lsn = before + 1;
+        }
+    }
+
     private void DatabaseCreated(DatabaseId database)
     {
+        // This one record stands for the database's folders in all tablespaces.
+        Commit();
+        HashSet<uint> spaces = [RelPath.DefaultSpace, database.SpcOid];
+        _store.ForEachNewest(StoreKeys.Tablespace, [], _lsn, (name, _) => spaces.Add(BinaryPrimitives.ReadUInt32BigEndian(name.AsSpan(4))));
+        foreach (uint space in spaces)
+        {
+            DropLeftover(database with { SpcOid = space });
+        }
+
         Made(new RelFileLocator(database, 0), _xid);
         Small(StoreKeys.Database, StoreKeys.Numbers(database.DbOid, database.SpcOid), []);
         if (_group == 0)
@@ -187,6 +212,7 @@ internal sealed partial class ApplyBatch
             throw new NeedsBaseException(KeyRange.Of(template));
         }
 
+        DropLeftover(database);
         Made(new RelFileLocator(database, 0), _xid);
         Small(StoreKeys.Database, StoreKeys.Numbers(database.DbOid, database.SpcOid), []);
         ulong at = _lsn;

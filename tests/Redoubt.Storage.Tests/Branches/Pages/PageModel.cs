@@ -32,7 +32,7 @@ internal sealed record PageModel(byte[] Record, Func<ImmutableDictionary<PageKey
 
     public static PageModel CopyDatabase(uint database, uint source) => new(
         TestRecords.CopyDatabase(database, source),
-        pages => pages.SetItems(pages.Where(p => p.Key.Rel.DbOid == source)
+        pages => Without(pages, key => key.Rel.DbOid == database).SetItems(pages.Where(p => p.Key.Rel.DbOid == source)
             .Select(p => KeyValuePair.Create(p.Key with { Rel = p.Key.Rel with { DbOid = database } }, p.Value))));
 
     public static PageModel Commit(uint xid) => new(

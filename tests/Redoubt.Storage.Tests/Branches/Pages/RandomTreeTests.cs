@@ -149,7 +149,12 @@ public sealed class RandomTreeTests
                 store.Add(PageModel.Drop(rel, xid));
                 break;
             case < 28:
-                store.Add(PageModel.DropDatabase(6));
+                // A copy that has failed is repeated without a drop.
+                if (random.Next(3) > 0)
+                {
+                    store.Add(PageModel.DropDatabase(6));
+                }
+
                 if (random.Next(3) > 0 && (store.Store.Base.Remote is null || random.Next(6) == 0))
                 {
                     store.Store.Base.Remote?.FetchAsync(new DatabaseId(1663, 5), default).GetAwaiter().GetResult();
