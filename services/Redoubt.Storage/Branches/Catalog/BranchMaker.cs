@@ -25,6 +25,7 @@ internal sealed class BranchMaker(
     private const int WaitsForRival = 4;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
+    private readonly PointSearches _searches = new(context.Time);
 
     /// <summary>How many branches the root may have.</summary>
     public int MaxCount { get; set; } = BranchLimits.Count;
@@ -186,15 +187,19 @@ internal sealed class BranchMaker(
 
     private Task<BranchPoint> FindPointAsync(CreateBranchRequest request, CatalogView view, CancellationToken cancellation)
     {
-        return points.FindAsync(request, view, quorum.NowUnixMs, RequireArchivedAsync, cancellation);
+        bool mayReadArchive = context.Options.Tenant.Archive is not null && (request.Lsn, request.UnixUs) != (0, 0);
+        return mayReadArchive ? _searches.RunAsync(request, FindAsync, cancellation) : FindAsync(cancellation);
 
-        async Task RequireArchivedAsync()
+        Task<BranchPoint> FindAsync(CancellationToken ending) =>
+            points.FindAsync(request, view, quorum.NowUnixMs, () => RequireArchivedAsync(ending), ending);
+
+        async Task RequireArchivedAsync(CancellationToken ending)
         {
             // A store without a parent redoes all of its changes by one major version.
             BranchLimits.Require(
                 VersionOf(request, view) is null,
                 "a branch from the archive has the cluster's major version; create it, and then a branch of it with the newer version");
-            if ((await quorum.ReadAsync(cancellation, hearsAll: true).ConfigureAwait(false)).WithoutArchived is { } older)
+            if ((await quorum.ReadAsync(ending, hearsAll: true).ConfigureAwait(false)).WithoutArchived is { } older)
             {
                 throw new SnapshotException(
                     Refusal.OlderRelease, $"{older} runs a release that cannot branch from the archive; upgrade all storage first");
