@@ -97,7 +97,7 @@ public sealed class ArchivedPastTests : IAsyncDisposable
     {
         string manifest = _clusters.Dir("source.yaml");
         await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: source}, "
-            + "spec: {settings: {REDOUBT_LOG_FILE_MB: 1, REDOUBT_LOG_RETENTION_MB: 1, REDOUBT_HORIZON_AGE_MS: 1000, "
+            + "spec: {settings: {REDOUBT_LOG_FILE_MB: 1, REDOUBT_LOG_RETENTION_MB: 6, REDOUBT_HORIZON_AGE_MS: 1000, "
             + "REDOUBT_ARCHIVE_BASE_MB: 32}}}");
         string[] past = ["--history", "off", "--archive", _clusters.Archive];
         await OnAsync(["up", "-f", manifest, .. shape.Split(' '), .. past, "--port", FreePort(), "--detach"]);
@@ -116,7 +116,12 @@ public sealed class ArchivedPastTests : IAsyncDisposable
         Assert.NotEmpty(logs);
         await Wait.ForAsync(
             "the WAL to be removed",
-            () => SqlAsync("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 900000))::text, pg_switch_wal(), pg_sleep(0.5)"),
+            async () =>
+            {
+                // WAL beyond the small retention is removed even if it is not archived, which would leave a gap.
+                await _clusters.ArchivedAsync();
+                return await SqlAsync("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 2000000))::text, pg_switch_wal()");
+            },
             _ => !logs.Any(File.Exists) && Objects("base").Length > bases);
         await _clusters.ArchivedAsync();
     }
