@@ -31,7 +31,8 @@ internal static class InventoryPlan
         if (draft.Copies.Count(c => c.IsReady) >= draft.Shape.WriteQuorum)
         {
             string message = PlannedEvent.Capital(worst.Message!) + (listed.Count > 1 ? "; status.incomplete lists more" : "");
-            draft.Problems.Add(new Problem(worst.Lost ? Lost : Incomplete, message) { IsTransient = !worst.Lost });
+            bool isStalled = draft.Inventory.Incomplete.Any(holding => holding.Stall is not null);
+            draft.Problems.Add(new Problem(worst.Lost ? Lost : Incomplete, message) { IsTransient = !worst.Lost && !isStalled });
         }
 
         if (listed.Any(holding => !holding.Lost))

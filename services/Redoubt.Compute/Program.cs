@@ -9,6 +9,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Http;
 using Redoubt.Compute.Inspection;
 using Redoubt.Compute.Life;
+using Redoubt.Compute.Pages;
 using Redoubt.Compute.Primary;
 using Redoubt.Compute.Reader;
 using Redoubt.Control.Environments;
@@ -159,6 +160,12 @@ try
     {
         await unused.DisposeAsync();
     }
+}
+catch (Exception e) when (((e as AggregateException)?.InnerException ?? e) is PageUnavailableException unread)
+{
+    status.Set(ProcessStates.Failed, unread.Message);
+    logger.Failed(unread.Message);
+    exitStatus = 1;
 }
 catch (Exception e)
 {

@@ -33,6 +33,10 @@ public sealed record HoldingReport(string Kind, string Id, string Name, string L
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRepairing { get; init; }
 
+    /// <summary>Why this copy does not get the pages that the branch still has only in the archive; null: nothing is stalled.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Stall { get; init; }
+
     /// <summary>Null: this copy has never opened the branch, or not since a crash.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public BranchStoreReport? Store { get; init; }

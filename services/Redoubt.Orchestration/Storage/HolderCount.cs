@@ -130,6 +130,7 @@ internal sealed class HolderCount
         return _counted[id] = new Holding(any.Kind, id, any.Name, current, possible, lacking)
         {
             IsLost = isJudged && (parent.IsLost || isOnNoCopy),
+            Stall = reports.Select(report => report?.Stall).FirstOrDefault(stall => stall is not null) ?? parent.Stall,
             IsBackedUp = any.IsBackedUp || (parent != Root && parent is { IsLost: true, IsBackedUp: true }),
         };
     }

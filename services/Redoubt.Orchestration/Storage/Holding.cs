@@ -20,6 +20,9 @@ internal sealed record Holding(
     /// <summary>Storage tries to repair it from an archive when it is lost.</summary>
     public bool IsBackedUp { get; init; }
 
+    /// <summary>Why a branch, or its ancestor, does not get its pages from the archive. It blocks no restart, which may cure it.</summary>
+    public string? Stall { get; init; }
+
     /// <summary>The current holders of the shard that has fewest. It can be read when this is above 0.</summary>
     public int Holders => Current.Min(holders => holders.Length);
 
@@ -33,6 +36,8 @@ internal sealed record Holding(
     /// <summary>What it lacks, as a clause.</summary>
     public string Message => this switch
     {
+        { IsLost: false, Stall: not null } => $"{Title} has some pages only in the archive, and copying them is stalled ({Stall}); "
+            + "it needs free space, and the archive that it was made from",
         { IsLost: false } => $"{Title} has {Plural.Of(Holders, "current holder")}"
             + (Lacking.Count > 0 ? $" (incomplete on {string.Join(", ", Lacking)})" : ""),
         { IsBackedUp: true } => $"{Title} is lost unless its backup has it: no storage copy has all its pages; wait for the repair from "

@@ -25,7 +25,7 @@ internal sealed class Inventory
         Others = [.. count.Pinned(writeQuorum), .. count.UnnamedBranches(), .. count.UnarchivedWal()];
         Incomplete =
         [
-            .. Others.Where(h => h.IsLost || h.Lacking.Count > 0)
+            .. Others.Where(h => h.IsLost || h.Lacking.Count > 0 || h.Stall is not null)
                 .OrderByDescending(h => h.IsLost).ThenBy(h => h.Holders).ThenBy(h => h.Name, StringComparer.Ordinal),
         ];
         Pages = PagePlacement.Of(
@@ -43,7 +43,7 @@ internal sealed class Inventory
     /// <summary>Its snapshots, its branches, and its WAL that is not archived yet.</summary>
     public IReadOnlyList<Holding> Others { get; }
 
-    /// <summary>Those of <see cref="Others"/> that are lost, or that a copy which serves the volume lacks. The worst is first.</summary>
+    /// <summary>Those of <see cref="Others"/> that are lost or stalled, or that a serving copy lacks. The worst is first.</summary>
     public IReadOnlyList<Holding> Incomplete { get; }
 
     /// <summary>The layout of its pages. Null: the volume cannot be divided, or no copy says what it holds.</summary>

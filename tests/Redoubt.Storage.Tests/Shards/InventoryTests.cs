@@ -170,7 +170,7 @@ public sealed class InventoryTests
         return ledger;
     }
 
-    private static Task<Inventory> UntilAsync(TestVolume volume, Func<Inventory, bool> condition) =>
+    internal static Task<Inventory> UntilAsync(TestVolume volume, Func<Inventory, bool> condition) =>
         Wait.ForAsync("the inventory", () => InventoryAsync(volume), condition, inventory => (inventory.IsWhole, inventory.Shortage));
 
     private static async Task<Inventory> InventoryAsync(TestVolume volume)

@@ -69,7 +69,13 @@ internal sealed class BranchHost : IDisposable
 
     /// <inheritdoc cref="HoldingReports"/>
     public IReadOnlyList<HoldingReport> Holdings =>
-        [.. Members.Holdings.Select(h => h.IsBackedUp ? h with { AwaitsBackup = _backups.IsUnfinished(h.Id) } : h)];
+    [
+        .. Members.Holdings.Select(h => h with
+        {
+            AwaitsBackup = h.IsBackedUp && _backups.IsUnfinished(h.Id),
+            Stall = Open.Find(h.Id)?.Stall,
+        }),
+    ];
 
     /// <summary>What a branch takes on this disk.</summary>
     public long BytesOf(string volume) =>
@@ -113,13 +119,16 @@ internal sealed class BranchHost : IDisposable
     /// <summary>Closes all branches. The root is still open.</summary>
     public void Dispose() => Open.StopAsync().GetAwaiter().GetResult();
 
+    private string? CopyingOf(string volume) =>
+        Catalog.Find(volume) is { } entry ? Open.Find(volume)?.Copying ?? CopyingOf(entry.Parent) : null;
+
     private BranchCopy CopyOf(BranchEntry entry) => new()
     {
         Volume = entry.Volume,
         Bytes = (ulong)BytesOf(entry.Volume),
         Counts = Members.Counts(entry),
         HasFolder = _folders.Has(entry.Volume),
-        Message = Open.FailureOf(entry.Volume) ?? Open.Find(entry.Volume)?.Message ?? "",
+        Message = Open.FailureOf(entry.Volume) ?? Open.Find(entry.Volume)?.Message ?? CopyingOf(entry.Parent) ?? "",
         Backups = { _backups.ReportOf(entry) },
     };
 }

@@ -55,8 +55,17 @@ internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposabl
     /// <summary>What is wrong with this copy; empty: nothing.</summary>
     public string Message => Volume is not { } volume ? ""
         : volume.Segments.Select(s => s.State()).FirstOrDefault(s => s.State is SegmentStates.Failed or SegmentStates.Repairing)?.Message
-            ?? volume.Segments.Where(s => !s.Store.IsWhole).MaxBy(s => s.RestoreProblem is not null)?.State().Message
+            ?? Copying
             ?? volume.Parts.Space.Room.Message;
+
+    /// <summary>How far its pages, or an ancestor's, are copied from the archive; null: they are all here.</summary>
+    public string? Copying => Filling?.State().Message;
+
+    /// <inheritdoc cref="HoldingReport.Stall"/>
+    public string? Stall => Filling is { Store.IsWhole: false } own ? own.RestoreProblem : null;
+
+    /// <summary>A segment that lacks pages of its own remote base, or of an ancestor's. A stalled one comes first.</summary>
+    private Segment? Filling => Volume?.Segments.Where(s => s.Store.Base.Remote is not null).MaxBy(s => s.RestoreProblem is not null);
 
     /// <summary>Ends the streams and calls of its computes.</summary>
     public async Task HideAsync()

@@ -13,6 +13,7 @@ using Redoubt.Storage.Pages;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Tests.Branches.Catalog;
+using Redoubt.Storage.Tests.Shards;
 using Redoubt.Storage.Upgrades;
 using Redoubt.Wal;
 
@@ -107,6 +108,29 @@ public sealed class ArchivedBranchTests
     }
 
     [Fact]
+    public async Task Stalled_copying_is_in_the_inventory_of_a_branch_and_its_child_until_the_archive_is_back()
+    {
+        await using var volume = await ArchivedVolume.StartAsync(1, bytesPerSecond: Held);
+        var cluster = volume.Cluster;
+        await cluster.WriteAsync(2);
+        ulong start = await volume.BaseAsync();
+        await volume.ForgetAsync();
+        var branch = await cluster.CreateAsync("dev", r => r.Lsn = start);
+        await cluster.CreateAsync(cluster.Request("child", branch));
+        var packs = volume.Files("packs").ToDictionary(path => path, File.ReadAllBytes);
+
+        volume.BytesPerSecond = 0;
+        await cluster.RestartAsync(() => packs.Keys.ToList().ForEach(File.Delete));
+
+        var stalled = await InventoryTests.UntilAsync(cluster.Volume, i => i.Incomplete.Count(h => h.Stall is not null) == 2);
+        Assert.Contains("branch child has some pages only in the archive", stalled.Shortage, StringComparison.Ordinal);
+        Assert.All(await cluster.ListAsync(), listed => Assert.Contains("copying pages", listed.Message, StringComparison.Ordinal));
+        packs.ToList().ForEach(pack => File.WriteAllBytes(pack.Key, pack.Value));
+        await InventoryTests.UntilAsync(cluster.Volume, i => i.Shortage is null);
+        Assert.Equal(2, await cluster.ReadAsync(branch));
+    }
+
+    [Fact]
     [Slow]
     public async Task A_copy_that_finds_the_base_backup_gone_halfway_is_rebuilt_from_a_peer()
     {
@@ -178,6 +202,31 @@ public sealed class ArchivedBranchTests
 
         Task<RpcException> RefusedAsync(Refusal refusal, string words, Action<CreateBranchRequest> change) =>
             CatalogVolume.RefusedAsync(refusal, words, () => cluster.CreateAsync("dev", change));
+    }
+
+    [Fact]
+    [Slow]
+    public async Task A_repeated_request_continues_a_search_of_the_archive_that_takes_longer_than_a_call()
+    {
+        await using var volume = await ArchivedVolume.StartAsync(1);
+        var cluster = volume.Cluster;
+        var request = cluster.Request("dev");
+        await cluster.WriteAsync(2);
+        request.Lsn = await volume.BaseAsync();
+        await volume.ForgetAsync();
+        cluster.Volume.Server(0).Host.Drills.Archive = ArchiveFault.Slow;
+
+        await TestVolume.Until(
+            async () =>
+            {
+                Task call = cluster.Client(0).CreateAsync(request, deadline: DateTime.UtcNow.AddSeconds(1)).ResponseAsync;
+                await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                return cluster.Branches(0).Catalog.View.PinOf(request.Volume) is not null;
+            },
+            "the point is found");
+
+        cluster.Volume.Server(0).Host.Drills.Archive = ArchiveFault.None;
+        Assert.Equal(2, await cluster.ReadAsync(await cluster.CreateAsync(request)));
     }
 
     [Fact]
