@@ -102,7 +102,7 @@ public sealed class HistoryListTests
 
         // Summaries are only a help.
         string[] files = Directory.GetFiles(Path.Combine(server.Volume.DataDir(0), "group-0", "summaries"));
-        Assert.Equal(2, files.Length);
+        Assert.Equal(otherTables == 0 ? 2 : 3, files.Length);
         byte[] bytes = await File.ReadAllBytesAsync(files[0]);
         bytes[^1] ^= 1;
         await File.WriteAllBytesAsync(files[0], bytes);

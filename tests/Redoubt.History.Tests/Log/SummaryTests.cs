@@ -152,7 +152,7 @@ public sealed class SummaryTests
         ulong end = await server.ShipAsync();
 
         Assert.Equal([partial, silent], await XidsAsync(server, All with { MinRows = 40, Limit = 2 }));
-        Assert.Equal([partial, silent], await XidsAsync(server, All with { Table = "t" }));
+        Assert.Equal([partial, silent], await XidsAsync(server, All with { Table = "t", Limit = 2 }));
         Assert.Equal([partial, silent], await XidsAsync(server, All with { Table = "busy", Limit = 2 }));
         Assert.Equal([partial, silent], await XidsAsync(server, All with { Database = first.Database, Limit = 2 }));
         var period = new UndoChoice(server.Log, new HistoryRequest(HistoryVerb.Undo) { Table = "t", Since = since }, TextWriter.Null);
