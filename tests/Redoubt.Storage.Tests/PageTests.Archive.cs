@@ -73,7 +73,7 @@ public sealed partial class PageTests
             var moments = new List<(ulong At, List<(PageKey, uint)> Sums, uint Blocks)>();
             string key = Path.Combine(folder, "key");
             await File.WriteAllTextAsync(key, Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32)));
-            string volume = await WorkWithFaultsAsync(folder, moments, key);
+            string volume = await WorkWithFaultsAsync(folder, moments, key, laterBases: 2);
             var archive = new VolumeArchive(ObjectStores.Open($"file://{folder}"), ObjectSeal.FromFile(key), volume);
             foreach (var stranger in new[] { new ObjectSeal(), new ObjectSeal(new byte[32]) })
             {
@@ -190,7 +190,7 @@ public sealed partial class PageTests
         }
     }
 
-    private static async Task<string> WorkWithFaultsAsync(string folder, List<(ulong At, List<(PageKey, uint)> Sums, uint Blocks)> moments, string? key = null)
+    private static async Task<string> WorkWithFaultsAsync(string folder, List<(ulong At, List<(PageKey, uint)> Sums, uint Blocks)> moments, string? key = null, int laterBases = 0)
     {
         var options = new ArchiveOptions($"file://{folder}", key) { Every = TimeSpan.FromMilliseconds(50), BaseBytes = 200 << 10 };
         await using var volume = await TestVolume.StartAsync(3, change: o => o with { Archive = options });
@@ -227,6 +227,17 @@ public sealed partial class PageTests
         }
 
         await ArchivedAsync();
+
+        // How many base backups succeed among the faults is a matter of timing.
+        for (int made = 0; made < laterBases; made++)
+        {
+            ulong before = writer.End;
+            await ManyChangesAsync(writer, All, new Random(++seed));
+            moments.Add((writer.End, await ChecksumsAsync(volume, 1, writer), await BlocksAsync(volume, writer, writer.End, 1)));
+            await TestVolume.Until(() => Task.FromResult(All.Any(i => volume.Server(i).Host.Segments[0].Archive!.State.Base > before)), "a base backup is written");
+            await ArchivedAsync();
+        }
+
         return volume.Volume;
 
         async Task ArchivedAsync()
