@@ -245,6 +245,9 @@ internal sealed class VolumeHistory
             throw new SegmentNotReadyException(NotReadyReason.Joining, $"{_context.Options.Name} may have the WAL of another history");
         }
 
+        // The counters are made from the applied WAL. On a busy machine the apply gets little time unless a read waits for it.
+        await _groups[0].Reads.AwaitAppliedAsync(_groups[0].Ledger.Chain.Durable().GroupEnd, cancellation).ConfigureAwait(false);
+
         var time = _context.Time;
         var (epoch, pins) = await _snapshots.PinsOfNowAsync(time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false);
         foreach (var (context, ledger, _) in _groups.Where(g => g.Ledger.Positions().Vdl < pins[0].At))

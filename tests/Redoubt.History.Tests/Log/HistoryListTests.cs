@@ -133,6 +133,11 @@ public sealed class HistoryListTests
 
         Assert.Equal(100, (await TimedAsync(All with { Limit = null })).Length);
 
+        // The background thread may still be making a summary that the list has made, and would report the damage below.
+        await server.Volume.StopAsync(0);
+        await server.Volume.StartAsync(0);
+        Assert.Single(await TimedAsync(All with { Limit = 1 }));
+
         // With the WAL of the first summary unreadable, only that summary can tell.
         string group = Path.Combine(server.Volume.DataDir(0), "group-0");
         string first = Directory.GetFiles(Path.Combine(group, "log"), "*.log").Order(StringComparer.Ordinal).ElementAt(12);
