@@ -84,6 +84,11 @@ internal static class RestorePlan
             draft.Event("Restored", draft.IsFollowing ? $"All pages are copied; the cluster keeps following {SourceOf(draft)}" : $"All pages are copied; the cluster no longer needs {SourceOf(draft)}");
         }
 
+        if (Copying(draft).FirstOrDefault(copy => copy.Problem is not null) is { Problem: var stall })
+        {
+            draft.Problems.Add(new Problem(Failed, $"Copying pages is stalled, and reads of those that are missing can fail: {stall}") { IsTransient = true });
+        }
+
         if (FileOf(draft) is { } file)
         {
             draft.Apply(ObjectStoreParts.RestoreMap(draft.Cluster, file with { Fork = ForkOf(draft) }));
@@ -103,11 +108,7 @@ internal static class RestorePlan
             : null;
 
     /// <summary>How far the copying of pages is, in words; null: there is none.</summary>
-    public static string? Progress(PlanDraft draft)
-    {
-        var copying = draft.Copies.SelectMany(c => Enumerable.Range(0, draft.Groups).Select(g => c.Segment(g)?.Hydrating)).OfType<HydrationReport>().ToList();
-        return copying.Count == 0 ? null : $"pages are being copied from {SourceOf(draft)}";
-    }
+    public static string? Progress(PlanDraft draft) => Copying(draft).Any() ? $"pages are being copied from {SourceOf(draft)}" : null;
 
     public static string? SourceOf(PlanDraft draft) => draft.Origin switch
     {
@@ -115,6 +116,9 @@ internal static class RestorePlan
         VolumeOrigin.Snapshot => draft.Restore?.Cluster,
         var origin => origin.Store?.Url,
     };
+
+    private static IEnumerable<HydrationReport> Copying(PlanDraft draft) =>
+        draft.Copies.SelectMany(c => Enumerable.Range(0, draft.Groups).Select(g => c.Segment(g)?.Hydrating)).OfType<HydrationReport>();
 
     /// <summary>
     /// Volumes that a cluster left which followed an archive. Whether it was promoted, they do not tell: going on with the archive would spoil them if it was, and becoming the primary would be a promotion

@@ -324,6 +324,7 @@ internal sealed class StatusReader : IDisposable
                 : storage.SelectMany(m => (m.Segments ?? []).Select(s => (m.Name, Segment: s))).FirstOrDefault(s => s.Segment.State != SegmentStates.Complete) is { Name: { } name } found
                     ? (ClusterPhases.Degraded, $"{name} is {found.Segment.State} in group {found.Segment.Group}{(found.Segment.Message is { } why ? $": {why}" : "")}")
                 : storage.FirstOrDefault(s => s.Disk?.Message is not null) is { } crowded ? (ClusterPhases.Degraded, $"{crowded.Name}: {crowded.Disk!.Message}")
+                : storage.Exists(m => m.Segments?.Any(s => s.Hydrating?.Problem is not null) == true) ? (ClusterPhases.Degraded, Copying(storage))
                 : (sleeps ? ClusterPhases.Sleeping : ClusterPhases.Ready, string.Join("; ", new[] { Following(spec, compute), compute.Message, Copying(storage), NotArchiving(storage) }.OfType<string>()) is { Length: > 0 } said ? said : null);
         }
 

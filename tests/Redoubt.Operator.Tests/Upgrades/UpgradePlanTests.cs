@@ -5,6 +5,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
+using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Tests.Branches;
@@ -280,6 +281,23 @@ public sealed class UpgradePlanTests
         world.Settle(10);
         AssertUntouched(world);
         Assert.Equal(volume, world.Status.VolumeId);
+    }
+
+    [Fact]
+    public void A_cluster_whose_pages_cannot_be_copied_is_degraded()
+    {
+        var world = Raised();
+        world.Settle();
+        var stalled = new HydrationReport(1, 2, "a pack is corrupt");
+        world.Vary = seen => seen with
+        {
+            Reports = seen.Reports.ToDictionary(each => each.Key, each => each.Value.Storage is { } copy
+                ? each.Value with { Storage = copy with { Segments = [.. copy.Segments.Select(s => s with { Hydrating = stalled })] } }
+                : each.Value),
+        };
+        world.Round();
+        Assert.Equal("Degraded: restore", world.Status.Phase);
+        Assert.EndsWith(stalled.Problem, world.Condition("Degraded")!.Message);
     }
 
     [Fact]
