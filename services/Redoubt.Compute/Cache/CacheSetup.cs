@@ -8,4 +8,8 @@ namespace Redoubt.Compute.Cache;
 /// <param name="Budget">What the data directory may take of the disk.</param>
 /// <param name="IsDecoded">Logical decoders get their WAL from the agent.</param>
 /// <param name="Owner">Owns PostgreSQL's files.</param>
-internal sealed record CacheSetup(string CachePage, string Locks, DiskBudget Budget, bool IsDecoded, OsAccount Owner);
+internal sealed record CacheSetup(string CachePage, string Locks, DiskBudget Budget, bool IsDecoded, OsAccount Owner)
+{
+    /// <summary>The files are as a sleep has left them.</summary>
+    public bool IsWake { get; init; }
+}

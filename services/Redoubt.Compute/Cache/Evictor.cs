@@ -91,6 +91,9 @@ internal sealed class Evictor : IDisposable
     /// </summary>
     public required Func<Task> Write { get; init; }
 
+    /// <summary>The first look waits so long unless room runs short.</summary>
+    public TimeSpan FirstLookAfter { get; init; }
+
     /// <summary>Pages evicted so far.</summary>
     public long Evicted { get; private set; }
 
@@ -119,6 +122,13 @@ internal sealed class Evictor : IDisposable
 
     private void Run()
     {
+        _page.SetLow(_budget.Low);
+        long started = Stopwatch.GetTimestamp();
+        while (!_stopping && _page.Room >= _budget.Low && Stopwatch.GetElapsedTime(started) < FirstLookAfter)
+        {
+            _page.WaitForWish(IdleMs);
+        }
+
         long room = _page.Room, fullSince = Environment.TickCount64;
         long begun = Never, wrote = Never; // when the last checkpoint began, and the last that has ended
         Task? writing = null;

@@ -9,6 +9,9 @@ internal sealed class LocalCache : IDisposable
     /// <summary>Scans are read ahead by this share of the cache at most: what comes too early is evicted before it is read.</summary>
     private const int AheadShare = 32;
 
+    /// <summary>A wake has nothing to warm, and measuring many files would take a core from its first client.</summary>
+    private static readonly TimeSpan WakeTime = TimeSpan.FromSeconds(1);
+
     private readonly LocalLog _log;
     private readonly Evictor _evictor;
     private readonly DiskBudget _budget;
@@ -32,6 +35,7 @@ internal sealed class LocalCache : IDisposable
         _evictor = new Evictor(Page, Locks, local, _budget, facts, evicted, options.Shape.Groups, readPoint, logger)
         {
             Deferred = Deferred,
+            FirstLookAfter = files.IsWake ? WakeTime : TimeSpan.Zero,
             Left = left,
             Log = _log,
             Spilled = spilled,

@@ -44,7 +44,7 @@ internal sealed class PagePath
         var spilled = new SpilledFiles(_volume.Processes, options.Volume, "", _volume.Opened.Epoch);
         spilled.Clear();
         var cache = new LocalCache(
-            files.ForCache, options, facts, _evicted, left, spilled,
+            files.ForCache with { IsWake = _run.IsWake && formerDirectory is null }, options, facts, _evicted, left, spilled,
             group => writer.PageReadPoint(group).At, () => new Lsn(writer.Vdl), () => _run.Checkpoints.RunAsync(stop), logger);
         _run.Status.Cache = _run.Teardown.Own(TeardownStep.Cache, cache);
 

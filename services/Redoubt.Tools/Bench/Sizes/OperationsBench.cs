@@ -108,7 +108,9 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
         var (period, processes) = (TimeSpan.FromSeconds(options.Seconds), await cluster.ProcessesAsync());
         int? gateway = (await cluster.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Gateway).Pid;
         UsageSnapshot Take() => UsageSnapshot.Take([.. processes.Where(p => p.Pid != gateway)], new HashSet<int>());
-        await Task.Delay(period / 2, cancellation);
+
+        // Storage collects the load's garbage a minute or two after it.
+        await Task.Delay(period, cancellation);
         var before = Take();
         await Task.Delay(period, cancellation);
         var used = UsageSnapshot.Between(before, Take());
