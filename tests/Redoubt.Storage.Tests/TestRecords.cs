@@ -146,6 +146,10 @@ internal static class TestRecords
         return Seal(record, xid: 0, rmgr: 4, info: 0x10);
     }
 
+    /// <summary><c>XLOG_SMGR_CREATE</c> of a main fork.</summary>
+    public static byte[] CreateRelation(uint xid, in RelFileLocator rel) =>
+        OfMain([.. new uint[] { rel.SpcOid, rel.DbOid, rel.RelNumber, 0 }.SelectMany(BitConverter.GetBytes)], xid, rmgr: 2, info: 0x10);
+
     /// <summary><c>XLOG_DBASE_DROP</c> in the default tablespace.</summary>
     public static byte[] DropDatabase(uint database) =>
         OfMain([.. new uint[] { database, 1, 1663 }.SelectMany(BitConverter.GetBytes)], xid: 0, rmgr: 4, info: 0x20);

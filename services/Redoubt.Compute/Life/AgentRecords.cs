@@ -25,7 +25,7 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
             return;
         }
 
-        var dead = await Task.Run(() => DeadTransactions.Find(data, fetcher), stop).ConfigureAwait(false);
+        var dead = await Task.Run(() => DeadTransactions.Find(data, (key, page) => fetcher.Get(key, 1, page)), stop).ConfigureAwait(false);
         foreach (var record in DeadTransactions.RollBack(dead, control))
         {
             ShipNext(record);

@@ -1,4 +1,4 @@
-using Redoubt.Compute.Cache;
+using System.Runtime.InteropServices;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
@@ -11,20 +11,29 @@ internal static class DeadTransactions
 {
     private const int PerByte = 4;
 
-    /// <summary>Relations and databases (as relation 0) by the transaction that made them. One that pg_xact knows as committed is none of them, whatever else was said.</summary>
+    /// <summary>Relations and databases (as relation 0) by the transaction that made them, which provably has not committed and never will.</summary>
     /// <param name="data">As of the end of the log.</param>
-    /// <param name="fetcher">For pg_xact.</param>
-    /// <remarks>Blocks.</remarks>
-    public static IReadOnlyList<(uint Xid, RelFileLocator[] Made)> Find(BootstrapData data, PageFetcher fetcher)
+    /// <param name="readPage">For pg_xact.</param>
+    /// <remarks>Blocks. Storage's list is no proof: a volume that release 0.3.0 has restored can list files that are decided.</remarks>
+    public static IReadOnlyList<(uint Xid, RelFileLocator[] Made)> Find(BootstrapData data, Action<PageKey, byte[]> readPage)
     {
         var pages = new Dictionary<uint, byte[]>();
-        var (version, files) = (ControlState.Decode(data.Control.Span).Version, data.Files.ToLookup(file => file.Path, file => file.Contents));
-        return [.. data.Undecided.Where(u => u.Xid != 0 && !IsCommitted(u.Xid)).GroupBy(u => u.Xid, u => u.Rel)
-            .Select(g => (g.Key, g.Where(rel => !IsMapped(rel)).ToArray()))];
+        var (control, files) = (ControlState.Decode(data.Control.Span), data.Files.ToLookup(file => file.Path, file => file.Contents));
+        var dead = data.Undecided.GroupBy(u => u.Xid, u => u.Rel).Where(g => HasStatus(g.Key) && !IsCommitted(g.Key) && !g.Any(IsPrepared)).ToList();
 
         // A rewrite of a mapped catalog takes effect with the map's record, before its commit: RelationPreserveStorage, catalog/storage.c.
-        bool IsMapped(RelFileLocator rel) =>
-            files[RelPath.RelationMap(version, rel.Database)].Any(map => RelationMap.Parse(map.Span).ContainsValue(rel.RelNumber));
+        var mapped = dead.SelectMany(made => made).Select(rel => rel.Database).Distinct().SelectMany(MappedIn).ToHashSet();
+        return [.. dead.Select(g => (g.Key, g.Where(rel => !mapped.Contains(rel)).ToArray()))];
+
+        IEnumerable<RelFileLocator> MappedIn(DatabaseId database) => files[RelPath.RelationMap(control.Version, database)]
+            .SelectMany(map => RelationMap.Parse(map.Span).Values).Select(number => new RelFileLocator(database, number));
+
+        // Where pg_xact is truncated it reads as zeros, which say "in progress".
+        bool HasStatus(uint xid) => xid != 0 && xid - control.OldestXid < (uint)control.NextFullXid - control.OldestXid;
+
+        // A prepared transaction's state lists the files that its rollback would drop. A chance match only keeps a file.
+        bool IsPrepared(RelFileLocator rel) =>
+            data.Prepared.Exists(p => p.State.Span.IndexOf(MemoryMarshal.AsBytes<uint>([rel.SpcOid, rel.DbOid, rel.RelNumber])) >= 0);
 
         bool IsCommitted(uint xid)
         {
@@ -32,7 +41,7 @@ internal static class DeadTransactions
             if (!pages.TryGetValue(xid / PerPage, out byte[]? page))
             {
                 pages[xid / PerPage] = page = new byte[PageRedo.PageSize];
-                fetcher.Get(new PageKey(default, Fork.SlruXact, xid / PerPage), 1, page);
+                readPage(new PageKey(default, Fork.SlruXact, xid / PerPage), page);
             }
 
             // TRANSACTION_STATUS_COMMITTED 1, TRANSACTION_STATUS_SUB_COMMITTED 3, access/clog.h

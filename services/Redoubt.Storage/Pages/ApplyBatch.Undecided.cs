@@ -13,6 +13,13 @@ internal sealed partial class ApplyBatch
     /// <summary>By transaction; 0: it is not known yet. A relation number 0 is a whole database.</summary>
     private readonly Dictionary<uint, HashSet<RelFileLocator>> _undecided = [];
 
+    /// <summary>No row of the kind is above it.</summary>
+    private ulong _undecidedChangedAt;
+
+    /// <summary>The names of all rows that can be undecided at an LSN, and perhaps others; null if they have changed since.</summary>
+    public byte[][]? UndecidedAt(ulong lsn) =>
+        _undecidedChangedAt <= lsn ? [.. _undecided.Values.SelectMany(made => made).Distinct().Select(rel => NameOf(rel))] : null;
+
     /// <summary>Row to message.</summary>
     public static UndecidedFile ReadUndecided(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => new()
     {
@@ -24,14 +31,27 @@ internal sealed partial class ApplyBatch
 
     private static byte[] NameOf(in RelFileLocator rel) => [.. StoreKeys.Numbers(rel.SpcOid, rel.DbOid), .. StoreKeys.Numbers(rel.RelNumber, 0).AsSpan(0, 4)];
 
-    private void LoadUndecided() => _store.ForEachNewest(StoreKeys.Undecided, [], Applied, (name, value) =>
+    /// <remarks>A store that begins at a pin has its rows at the pin's LSN, which is above the applied one if another group wrote last.</remarks>
+    private void LoadUndecided()
     {
-        if (value[0] == 1)
+        using var rows = _store.NewIterator(scan: true);
+        NewestVersions.ForEach(rows, [StoreKeys.Undecided], ulong.MaxValue, (key, value) =>
         {
-            var file = ReadUndecided(name, value);
-            MadeBy(file.Xid).Add(new RelFileLocator(file.Spc, file.Db, file.Rel));
-        }
-    });
+            _undecidedChangedAt = Math.Max(_undecidedChangedAt, StoreKeys.LsnOf(key));
+            if (value[0] == 1)
+            {
+                var file = ReadUndecided(key[1..], value);
+                MadeBy(file.Xid).Add(new RelFileLocator(file.Spc, file.Db, file.Rel));
+            }
+        });
+    }
+
+    /// <summary>Without a transaction, the row says that it is decided.</summary>
+    private void PutUndecided(in RelFileLocator rel, ReadOnlySpan<byte> xid)
+    {
+        _undecidedChangedAt = Math.Max(_undecidedChangedAt, _lsn);
+        Small(StoreKeys.Undecided, NameOf(rel), xid, exists: !xid.IsEmpty);
+    }
 
     private HashSet<RelFileLocator> MadeBy(uint xid) => _undecided.TryGetValue(xid, out var made) ? made : _undecided[xid] = [];
 
@@ -45,7 +65,7 @@ internal sealed partial class ApplyBatch
         MadeBy(xid).Add(rel);
         Span<byte> by = stackalloc byte[4];
         BinaryPrimitives.WriteUInt32LittleEndian(by, xid);
-        Small(StoreKeys.Undecided, NameOf(rel), by);
+        PutUndecided(rel, by);
     }
 
     /// <summary>They are gone, so that nobody has to decide.</summary>
@@ -55,7 +75,7 @@ internal sealed partial class ApplyBatch
         {
             foreach (var rel in made.Where(r => which(r)).ToArray())
             {
-                Small(StoreKeys.Undecided, NameOf(rel), [], exists: false);
+                PutUndecided(rel, []);
                 made.Remove(rel);
             }
 
@@ -82,7 +102,7 @@ internal sealed partial class ApplyBatch
                 {
                     foreach (var rel in made)
                     {
-                        Small(StoreKeys.Undecided, NameOf(rel), [], exists: false);
+                        PutUndecided(rel, []);
                     }
                 }
             }

@@ -9,7 +9,7 @@ internal static class NewestVersions
     /// <summary>A table that was just loaded has had as many sizes as it has blocks.</summary>
     private const int VersionsWorthASeek = 16;
 
-    /// <summary>For each name that begins with a prefix, visits one of its keys and its newest value at or below an LSN.</summary>
+    /// <summary>For each name that begins with a prefix, visits the key and value of its newest row at or below an LSN.</summary>
     /// <exception cref="StoreCorruptException">A block of the store is damaged.</exception>
     public static void ForEach(Iterator rows, ReadOnlySpan<byte> prefix, ulong at, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> visit)
     {
@@ -18,9 +18,10 @@ internal static class NewestVersions
         var key = KeyOf(rows);
         while (key.StartsWith(prefix))
         {
-            var name = Keep(first, key)[..^sizeof(ulong)];
+            var kept = Keep(first, key);
+            var name = kept[..^sizeof(ulong)];
             bool isFound = false;
-            for (int versions = 1; key.Length == first.WrittenCount && key.StartsWith(name); versions++)
+            for (int versions = 1; key.Length == kept.Length && key.StartsWith(name); versions++)
             {
                 if (versions % VersionsWorthASeek == 0)
                 {
@@ -30,6 +31,7 @@ internal static class NewestVersions
 
                 if (StoreKeys.LsnOf(key) <= at)
                 {
+                    key[name.Length..].CopyTo(kept[name.Length..]);
                     Keep(newest, rows.GetValueSpan());
                     isFound = true;
                 }
@@ -40,7 +42,7 @@ internal static class NewestVersions
 
             if (isFound)
             {
-                visit(first.WrittenSpan, newest.WrittenSpan);
+                visit(kept, newest.WrittenSpan);
             }
         }
     }
@@ -57,10 +59,12 @@ internal static class NewestVersions
         return [];
     }
 
-    private static ReadOnlySpan<byte> Keep(ArrayBufferWriter<byte> buffer, ReadOnlySpan<byte> bytes)
+    private static Span<byte> Keep(ArrayBufferWriter<byte> buffer, ReadOnlySpan<byte> bytes)
     {
         buffer.ResetWrittenCount();
-        buffer.Write(bytes);
-        return buffer.WrittenSpan;
+        var kept = buffer.GetSpan(bytes.Length)[..bytes.Length];
+        bytes.CopyTo(kept);
+        buffer.Advance(bytes.Length);
+        return kept;
     }
 }

@@ -14,6 +14,7 @@ internal sealed class Applier : IDisposable
 {
     private const int ApplyBatchBytes = 4 << 20;
     private const int SmallApplyBatchBytes = 1 << 20;
+    private const int GatePatienceMs = 10;
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(10);
     private readonly SegmentContext _context;
     private readonly SegmentLedger _ledger;
@@ -159,6 +160,24 @@ internal sealed class Applier : IDisposable
 
             AppliedUpTo();
             return true;
+        }
+    }
+
+    /// <summary>As <see cref="ApplyBatch.UndecidedAt"/>; also null while WAL is being applied, or for another store.</summary>
+    public byte[][]? UndecidedAt(PageStore store, ulong lsn)
+    {
+        if (!_applyGate.TryEnter(GatePatienceMs))
+        {
+            return null;
+        }
+
+        try
+        {
+            return _isOpen && !_disposed && _lease.Store == store ? _apply.UndecidedAt(lsn) : null;
+        }
+        finally
+        {
+            _applyGate.Exit();
         }
     }
 

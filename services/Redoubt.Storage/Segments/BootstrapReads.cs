@@ -11,7 +11,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>What a data directory needs beside pages, at an LSN.</summary>
-internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, CounterReads counters)
+internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, CounterReads counters, Applier applier)
 {
     private const int ForksPerChunk = 4096;
     private const int BytesPerChunk = 1 << 20;
@@ -66,7 +66,7 @@ internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, Coun
         int bytes = 0;
         var packed = new List<PackedFork>();
         var rows = new BootstrapRows(store, request);
-        rows.ForEachUndecided(file =>
+        rows.ForEachUndecided(applier, file =>
         {
             chunk.Undecided.Add(file);
             if (chunk.Undecided.Count == ForksPerChunk)

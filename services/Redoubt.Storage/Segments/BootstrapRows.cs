@@ -33,8 +33,8 @@ internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request
         }
     }
 
-    /// <summary>Every relation that was created within the history has rows here.</summary>
-    public void ForEachUndecided(Action<UndecidedFile> visit)
+    /// <summary>Every relation that was created within the history has rows here, so the applier is asked which can matter.</summary>
+    public void ForEachUndecided(Applier applier, Action<UndecidedFile> visit)
     {
         if (request.OmitsUndecided)
         {
@@ -42,13 +42,16 @@ internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request
         }
 
         using var rows = store.NewIterator();
-        NewestVersions.ForEach(rows, [StoreKeys.Undecided], request.ReadPoint, (key, value) =>
+        foreach (byte[] prefix in applier.UndecidedAt(store, request.ReadPoint) ?? [[]])
         {
-            if (value[0] == 1)
+            NewestVersions.ForEach(rows, [StoreKeys.Undecided, .. prefix], request.ReadPoint, (key, value) =>
             {
-                visit(ApplyBatch.ReadUndecided(key[1..], value));
-            }
-        });
+                if (value[0] == 1)
+                {
+                    visit(ApplyBatch.ReadUndecided(key[1..], value));
+                }
+            });
+        }
     }
 
     /// <summary>Reads one version of each file: every clean stop adds a version of the statistics, which can be megabytes.</summary>

@@ -81,7 +81,7 @@ internal static class SegmentFactory
             Reads = reads,
             Packed = new PackedReads(context, ledger, slot, reads),
             FreeSpace = new FreeSpaceReads(context, ledger, slot, reads),
-            Bootstrap = new BootstrapReads(ledger, reads, counters),
+            Bootstrap = new BootstrapReads(ledger, reads, counters, applier),
             Counters = counters,
             Pinned = new GatheredPages(
                 context, ledger, peers, new PinnedPages(context, ledger, reads), new LocalBasePages(context, ledger, reads)),

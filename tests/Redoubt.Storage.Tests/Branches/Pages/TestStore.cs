@@ -63,6 +63,8 @@ internal sealed class TestStore : IDisposable
 
     public ChangeMarks Marks => _batch.Changed;
 
+    public byte[][]? UndecidedAt(ulong lsn) => _batch.UndecidedAt(lsn);
+
     /// <summary>Applies records as one batch.</summary>
     public void Write(params PageModel[] changes)
     {
