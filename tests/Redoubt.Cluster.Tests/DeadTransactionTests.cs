@@ -100,6 +100,46 @@ public sealed class DeadTransactionTests
         }
     }
 
+    [Fact]
+    [Full]
+    public async Task Files_of_a_failed_move_reach_no_later_database_and_keep_no_tablespace()
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(
+            copies: 1, replicas: 1, parameters: new Dictionary<string, string> { ["allow_in_place_tablespaces"] = "on" });
+        await RunAsync("postgres", "CREATE TABLESPACE other LOCATION ''", "CREATE DATABASE model");
+        await RunAsync("model", "CREATE TABLE t AS SELECT i, repeat('.', 500) FROM generate_series(1, 2000) i");
+        await RunAsync("postgres", "CREATE DATABASE again TEMPLATE model OID 91000");
+        await using (var holder = await cluster.ConnectAsync())
+        await using (var mover = await cluster.ConnectAsync())
+        {
+            await new NpgsqlCommand("BEGIN; GRANT CREATE ON DATABASE again TO PUBLIC", holder).ExecuteNonQueryAsync();
+            await new NpgsqlCommand("SET lock_timeout = 500", mover).ExecuteNonQueryAsync();
+            await Assert.ThrowsAsync<PostgresException>(new NpgsqlCommand("ALTER DATABASE again SET TABLESPACE other", mover).ExecuteNonQueryAsync);
+        }
+
+        await RunAsync("model", "DROP DATABASE again", "DELETE FROM t WHERE i > 10", "VACUUM t");
+        await RunAsync("postgres", "CREATE DATABASE again TEMPLATE model OID 91000 TABLESPACE other");
+        await cluster.LoggedAsync("replica-0", "removed without WAL");
+        await cluster.WaitForAsync("the replica", s => s.Processes[1] is { State: "ready", LagBytes: 0 });
+        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+        Assert.Equal(10, await cluster.QueryAsync<long>("SELECT count(*) FROM t", "again"));
+
+        await RunAsync("model", "DROP DATABASE again", "ALTER TABLE t SET TABLESPACE other");
+        await RunAsync("postgres", "CREATE DATABASE copied TEMPLATE model STRATEGY FILE_COPY", "DROP DATABASE model");
+        await RestartAsync(cluster);
+        await RunAsync("copied", "DROP TABLE t", "DROP TABLESPACE other");
+        await RestartAsync(cluster);
+        Assert.Equal(0, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_ls_dir('pg_tblspc')"));
+
+        async Task RunAsync(string database, params string[] statements)
+        {
+            foreach (string sql in statements)
+            {
+                await cluster.ExecuteAsync(sql, database);
+            }
+        }
+    }
+
     /// <summary>Makes a relation in a transaction that does not end before the compute does; returns its file.</summary>
     private static async Task<string> BeginAsync(TestCluster cluster, string relation, string making)
     {
@@ -114,7 +154,7 @@ public sealed class DeadTransactionTests
 
     private static async Task RestartAsync(TestCluster cluster)
     {
-        await cluster.DrillAsync("kill", "compute");
+        await cluster.DrillAsync("kill", "primary");
         await cluster.WaitForAsync("compute", s => s.Processes[0].State == "ready");
     }
 }

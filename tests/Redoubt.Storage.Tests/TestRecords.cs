@@ -150,6 +150,13 @@ internal static class TestRecords
     public static byte[] CreateRelation(uint xid, in RelFileLocator rel) =>
         OfMain([.. new uint[] { rel.SpcOid, rel.DbOid, rel.RelNumber, 0 }.SelectMany(BitConverter.GetBytes)], xid, rmgr: 2, info: 0x10);
 
+    /// <summary><c>XLOG_STANDBY_LOCK</c> of the relation whose OID is a file's number.</summary>
+    public static byte[] Lock(uint xid, in RelFileLocator rel) =>
+        OfMain([.. new uint[] { 1, xid, rel.DbOid, rel.RelNumber }.SelectMany(BitConverter.GetBytes)], xid, rmgr: 8, info: 0x00);
+
+    /// <summary><c>XLOG_NEXTOID</c>.</summary>
+    public static byte[] NextOid(uint oid) => OfMain(BitConverter.GetBytes(oid), xid: 0, rmgr: 0, info: 0x30);
+
     /// <summary><c>XLOG_DBASE_DROP</c> in the default tablespace.</summary>
     public static byte[] DropDatabase(uint database) =>
         OfMain([.. new uint[] { database, 1, 1663 }.SelectMany(BitConverter.GetBytes)], xid: 0, rmgr: 4, info: 0x20);

@@ -159,6 +159,20 @@ public sealed class LogFacts
         }
     }
 
+    /// <summary>True for a record that creates a relation of which older files may be here.</summary>
+    internal bool MeetsLeftover(in WalRecord record)
+    {
+        if (NewRelation.In(record) is not { } created)
+        {
+            return false;
+        }
+
+        lock (_gate)
+        {
+            return Holds(created.Rel, record.Start.Value) || (created.IsLogged && _relations.MayBeUnlogged(created.Rel));
+        }
+    }
+
     /// <inheritdoc cref="KnownRelations.ToList"/>
     internal ForkSizes Relations()
     {

@@ -191,9 +191,15 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
 
         byte[] versionFile = [.. ((int)version).ToString(CultureInfo.InvariantCulture).Select(c => (byte)c), (byte)'\n'];
         WriteFile("PG_VERSION", versionFile);
-        foreach (var (oid, spc) in data.Databases)
+        var files = data.Files.Select(file => file.Path).ToHashSet();
+        foreach (var database in data.Databases.Select(each => new DatabaseId(each.SpcOid, each.Oid)))
         {
-            WriteFile($"{RelPath.DatabaseFolder(version, new DatabaseId(spc, oid))}/PG_VERSION", versionFile);
+            // Outside a database's own tablespace, the file would keep that tablespace from being dropped.
+            MakeFolder(Path.Combine(root, RelPath.DatabaseFolder(version, database)));
+            if (files.Contains(RelPath.RelationMap(version, database)))
+            {
+                WriteFile($"{RelPath.DatabaseFolder(version, database)}/PG_VERSION", versionFile);
+            }
         }
 
         foreach (var (path, contents) in data.Files)

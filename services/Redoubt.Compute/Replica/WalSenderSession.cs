@@ -157,6 +157,12 @@ internal sealed partial class WalSenderSession(
                 throw new OutdatedReplicaException("the primary has moved to another CPU architecture");
             }
 
+            if (record.End > _control.Lsn && facts.MeetsLeftover(record))
+            {
+                // PostgreSQL's replay would keep the old pages, which storage drops.
+                throw new OutdatedReplicaException("it has files that the primary has removed without WAL");
+            }
+
             minimums.Admit(record);
             progress.LacksSubtransactions |= StandbySnapshot.IsOverflowed(record);
             facts.Follow(version, record);

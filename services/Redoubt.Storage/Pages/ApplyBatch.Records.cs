@@ -175,6 +175,32 @@ internal sealed partial class ApplyBatch
         }
     }
 
+    private void DropLeftover(in RelFileLocator rel)
+    {
+        if ((SizeOf(rel, (byte)Fork.Main) ?? SizeOf(rel, (byte)Fork.Init)) is not null)
+        {
+            _lsn--;
+            RelationDropped(rel);
+            _lsn++;
+        }
+    }
+
+    /// <summary>The primary's folder was empty.</summary>
+    private void TablespaceDropped(uint space)
+    {
+        Commit();
+        List<DatabaseId> left = [];
+        _store.ForEachNewest(StoreKeys.Database, [], _lsn, (name, value) =>
+        {
+            if (value[0] == 1 && BinaryPrimitives.ReadUInt32BigEndian(name.AsSpan(4)) == space)
+            {
+                left.Add(new DatabaseId(space, BinaryPrimitives.ReadUInt32BigEndian(name)));
+            }
+        });
+        left.ForEach(DatabaseDropped);
+        Small(StoreKeys.Tablespace, StoreKeys.Numbers(0, space), [], exists: false);
+    }
+
     private void DatabaseCreated(DatabaseId database)
     {
         // This one record stands for the database's folders in all tablespaces.
@@ -315,8 +341,7 @@ internal sealed partial class ApplyBatch
         public void TablespaceCreated(uint spcOid, ReadOnlySpan<byte> path) =>
             batch.Small(StoreKeys.Tablespace, StoreKeys.Numbers(0, spcOid), path);
 
-        public void TablespaceDropped(uint spcOid) =>
-            batch.Small(StoreKeys.Tablespace, StoreKeys.Numbers(0, spcOid), [], exists: false);
+        public void TablespaceDropped(uint spcOid) => batch.TablespaceDropped(spcOid);
 
         public void RelationMap(DatabaseId database, ReadOnlySpan<byte> contents) => batch.Small(
             StoreKeys.SmallFile, StoreKeys.PathName(RelPath.RelationMap(batch._version, database)), contents);

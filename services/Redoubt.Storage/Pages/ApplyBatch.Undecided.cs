@@ -10,6 +10,9 @@ namespace Redoubt.Storage.Pages;
 /// </content>
 internal sealed partial class ApplyBatch
 {
+    // catalog/pg_control.h
+    private const byte CheckpointShutdown = 0x00, CheckpointOnline = 0x10, NextOid = 0x30;
+
     /// <summary>By transaction; 0: it is not known yet. A relation number 0 is a whole database.</summary>
     private readonly Dictionary<uint, HashSet<RelFileLocator>> _undecided = [];
 
@@ -86,6 +89,18 @@ internal sealed partial class ApplyBatch
         }
     }
 
+    /// <summary>No start will drop the files of this transaction.</summary>
+    private void Keep(uint xid)
+    {
+        if (_undecided.Remove(xid, out var made))
+        {
+            foreach (var rel in made)
+            {
+                PutUndecided(rel, []);
+            }
+        }
+    }
+
     /// <summary>After everything else that the record does.</summary>
     private void Decide(in WalRecord record)
     {
@@ -98,21 +113,20 @@ internal sealed partial class ApplyBatch
         {
             foreach (uint xid in TransactionRecords.DecidedBy(_version, record))
             {
-                if (_undecided.Remove(xid, out var made))
-                {
-                    foreach (var rel in made)
-                    {
-                        PutUndecided(rel, []);
-                    }
-                }
+                Keep(xid);
             }
+        }
+        else if (record.Rmgr == RmgrId.Xlog && (record.Info & 0xF0) is CheckpointShutdown or CheckpointOnline or NextOid)
+        {
+            // No lock follows a file that a new subtransaction gives to a table. Its number may be another table's OID one day.
+            Keep(0);
         }
         else if (record.Rmgr == RmgrId.Standby && _undecided.TryGetValue(0, out var unknown))
         {
             // An index is made before its transaction has an id; the lock on it comes next.
             foreach (var (xid, database, relation) in TransactionRecords.LocksOf(record))
             {
-                foreach (var rel in unknown.Where(r => r.DbOid == database && r.RelNumber == relation).ToArray())
+                foreach (var rel in unknown.Where(r => r.DbOid == database && r.RelNumber == relation && SizeOf(r, (byte)Fork.Main) == 0).ToArray())
                 {
                     unknown.Remove(rel);
                     Made(rel, xid);

@@ -118,6 +118,11 @@ internal sealed partial class ApplyBatch : IDisposable
 
             var sink = new Sink(this);
             _xid = record.Xid;
+            if (NewRelation.In(record) is { } created)
+            {
+                DropLeftover(created.Rel);
+            }
+
             RecordSplitter.Split(_version, record, _control, ref sink);
             _control.Apply(_version, record);
             Decide(record);

@@ -55,6 +55,33 @@ public sealed class UndecidedTests : IDisposable
         Assert.Null(root.Store.ForkSize(key.Rel, (byte)key.Fork, root.End));
     }
 
+    [Fact]
+    public void A_file_without_a_transaction_goes_only_to_a_lock_that_follows_at_once()
+    {
+        var (root, index) = (_tree.Root, new RelFileLocator(1663, 5, 20_002));
+        root.WriteRecords(TestRecords.CreateRelation(0, index), TestRecords.Lock(700, index));
+        root.WriteRecords(TestRecords.CreateRelation(0, Table), TestRecords.FullPage(new(Table, Fork.Main, 0), TestRecords.Page(7)));
+        root.WriteRecords(TestRecords.Lock(701, Table), TestRecords.CreateRelation(0, Other));
+
+        root.WriteRecords(TestRecords.NextOid(16_384), TestRecords.Lock(702, Other));
+
+        Assert.Equal([index.RelNumber], Stored(root));
+    }
+
+    [Fact]
+    public void A_new_relation_has_no_page_of_an_earlier_file_with_its_name_and_a_truncated_one_keeps_its_own()
+    {
+        var (root, key) = (_tree.Root, new PageKey(Table, Fork.Main, 3));
+        root.WriteRecords(TestRecords.FullPage(key, TestRecords.Page(7)), TestRecords.Truncate(Table, 4));
+        Assert.NotNull(root.Read(key));
+
+        root.WriteRecords(TestRecords.CreateRelation(700, Table));
+        root.Collect();
+
+        Assert.Null(root.Read(key));
+        Assert.Equal(0U, root.Store.ForkSize(Table, (byte)Fork.Main, root.End));
+    }
+
     public void Dispose() => _tree.Dispose();
 
     private static List<uint> Stored(TestStore store)
