@@ -7,15 +7,15 @@ namespace Redoubt.Protocol;
 /// The first record of a relation. It proves that the primary had no file of that name, so any that storage or a replica has is one
 /// that PostgreSQL removed without WAL, after a creation or a move of a database had failed.
 /// </summary>
-internal readonly record struct NewRelation(RelFileLocator Rel, bool IsLogged)
+internal static class NewRelation
 {
     private const byte StorageCreate = 0x10; // XLOG_SMGR_CREATE, catalog/storage_xlog.h
     private const int CreateLength = 16;
 
     /// <summary>Null for any other record.</summary>
-    public static NewRelation? In(in WalRecord record) => record.Rmgr == RmgrId.Storage && (record.Info & 0xF0) == StorageCreate
+    public static RelFileLocator? In(in WalRecord record) => record.Rmgr == RmgrId.Storage && (record.Info & 0xF0) == StorageCreate
         && MemoryMarshal.Cast<byte, uint>(record.Bytes[^CreateLength..]) is [var space, var database, var number, var fork]
         && fork is (uint)Fork.Main or (uint)Fork.Init
-            ? new(new RelFileLocator(space, database, number), fork == (uint)Fork.Main)
+            ? new RelFileLocator(space, database, number)
             : null;
 }

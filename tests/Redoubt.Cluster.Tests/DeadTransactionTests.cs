@@ -75,7 +75,7 @@ public sealed class DeadTransactionTests
         await RunAsync("moved", "CREATE TABLE t (i int PRIMARY KEY, v text) WITH (autovacuum_enabled = off)", Fill, "VACUUM FREEZE t");
         await using (var holder = await cluster.ConnectAsync())
         {
-            await new NpgsqlCommand("BEGIN; GRANT CREATE ON DATABASE moved TO PUBLIC", holder).ExecuteNonQueryAsync();
+            await new NpgsqlCommand("BEGIN; UPDATE pg_database SET datconnlimit = 9 WHERE datname = 'moved'", holder).ExecuteNonQueryAsync();
             var failed = await Assert.ThrowsAsync<PostgresException>(() => RunAsync("postgres", "SET lock_timeout = 500", Move));
             Assert.Equal(PostgresErrorCodes.LockNotAvailable, failed.SqlState);
         }
@@ -112,7 +112,7 @@ public sealed class DeadTransactionTests
         await using (var holder = await cluster.ConnectAsync())
         await using (var mover = await cluster.ConnectAsync())
         {
-            await new NpgsqlCommand("BEGIN; GRANT CREATE ON DATABASE again TO PUBLIC", holder).ExecuteNonQueryAsync();
+            await new NpgsqlCommand("BEGIN; UPDATE pg_database SET datconnlimit = 9 WHERE datname = 'again'", holder).ExecuteNonQueryAsync();
             await new NpgsqlCommand("SET lock_timeout = 500", mover).ExecuteNonQueryAsync();
             await Assert.ThrowsAsync<PostgresException>(new NpgsqlCommand("ALTER DATABASE again SET TABLESPACE other", mover).ExecuteNonQueryAsync);
         }

@@ -17,7 +17,8 @@ internal sealed class KnownRelations(ForkSizes atStart)
     public bool IsLogged(in RelFileLocator rel, out LoggedSince since) => _logged.TryGetValue(rel, out since)
         || (atStart.IndexOf(rel, Fork.Main) >= 0 && !atStart.IsUnlogged(rel) && !_goneSinceStart.Contains(rel));
 
-    public bool MayBeUnlogged(in RelFileLocator rel) => _unlogged.ContainsKey(rel) || atStart.IsUnlogged(rel);
+    public bool MayBeUnlogged(in RelFileLocator rel, ulong at) =>
+        _unlogged.TryGetValue(rel, out var since) ? since.Lsn <= at : atStart.IsUnlogged(rel);
 
     public void SetLogged(in RelFileLocator rel, LoggedSince since) => _logged[rel] = since;
 

@@ -169,7 +169,7 @@ public sealed class LogFacts
 
         lock (_gate)
         {
-            return Holds(created.Rel, record.Start.Value) || (created.IsLogged && _relations.MayBeUnlogged(created.Rel));
+            return Holds(created, record.Start.Value) || _relations.MayBeUnlogged(created, record.Start.Value);
         }
     }
 

@@ -160,7 +160,7 @@ internal sealed partial class WalSenderSession(
             if (record.End > _control.Lsn && facts.MeetsLeftover(record))
             {
                 // PostgreSQL's replay would keep the old pages, which storage drops.
-                throw new OutdatedReplicaException("it has files that the primary has removed without WAL");
+                throw new OutdatedReplicaException("it may have files that the primary has removed without WAL");
             }
 
             minimums.Admit(record);

@@ -120,7 +120,7 @@ internal sealed partial class ApplyBatch : IDisposable
             _xid = record.Xid;
             if (NewRelation.In(record) is { } created)
             {
-                DropLeftover(created.Rel);
+                DropLeftover(created);
             }
 
             RecordSplitter.Split(_version, record, _control, ref sink);
