@@ -1,4 +1,6 @@
 using System.Net;
+using Redoubt.Control.Environments;
+using Redoubt.Processes;
 
 namespace Redoubt.Storage;
 
@@ -126,4 +128,30 @@ public record NodeOptions
 
     /// <summary>The disk's reserve and the limits on open files are sized for so many root segments under load.</summary>
     internal int ActiveSegments { get; init; } = 1;
+
+    /// <summary>Adds the optional settings of a node.</summary>
+    /// <exception cref="ConfigurationException">A value is wrong.</exception>
+    private protected static T WithSettings<T>(Settings s, T options)
+        where T : NodeOptions
+    {
+        return options with
+        {
+            Zone = s.Optional(Variables.Zone) ?? "",
+            LogRetentionBytes = (long)s.Number("REDOUBT_LOG_RETENTION_MB", 0, int.MaxValue, 1024) << 20,
+            LogFileBytes = s.Number("REDOUBT_LOG_FILE_MB", MinLogFileBytes >> 20, 1024, 16) << 20,
+            BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,
+            RestoreBytesPerSecond = (long)s.Number("REDOUBT_RESTORE_MB_PER_S", 0, 1 << 20, 0) << 20,
+            FreeSpacePagesPerSecond = s.Number("REDOUBT_FREE_SPACE_PAGES_PER_S", 0, 1 << 20, 100),
+            ScrubBytesPerSecond = (long)s.Number("REDOUBT_SCRUB_MB_PER_S", 0, 1 << 20, 4) << 20,
+            ScrubsAtStart = s.Number(Variables.ScrubAtStart, 0, 1, 0) == 1,
+            RebuildBytesPerSecond = (long)s.Number("REDOUBT_REBUILD_MB_PER_S", 0, 1 << 20, 512) << 20,
+            QuarantineAfter = s.Number("REDOUBT_QUARANTINE_AFTER", 0, 1000, 6),
+            MaxConnections = s.Number("REDOUBT_MAX_CONNECTIONS", 16, 1 << 20, 4096),
+            MaxUnauthenticated = s.Number("REDOUBT_MAX_UNAUTHENTICATED", 16, 1 << 16, 256),
+            MaxOpenBranches = s.Number("REDOUBT_MAX_OPEN_BRANCHES", 16, 4096, 64),
+            Drills = s.Optional(Variables.Drills) == "1",
+            JsonLogs = s.JsonLogs,
+            OtlpEndpoint = Uri.TryCreate(s.Optional("OTEL_EXPORTER_OTLP_ENDPOINT"), UriKind.Absolute, out var otlp) ? otlp : null,
+        };
+    }
 }

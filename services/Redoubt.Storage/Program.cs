@@ -1,9 +1,11 @@
+using Redoubt.Control.Environments;
 using Redoubt.Control.Load;
 using Redoubt.Processes;
 using Redoubt.Storage;
 using Redoubt.Storage.Load;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Pools;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Upgrades;
 
@@ -30,9 +32,17 @@ try
         return unknown is null ? 0 : 4;
     }
 
-    SystemAuthorities.LeaveUnread(new Settings(args, Environment.GetEnvironmentVariable));
-    var options = StorageOptions.Read(args, Environment.GetEnvironmentVariable) with { ReturnsMemory = true };
+    var settings = new Settings(args, Environment.GetEnvironmentVariable);
     PoolThreads.Start(8);
+    if (settings.Optional(Variables.StoragePool) is not null)
+    {
+        await using var node = await StorageServer.StartSharedAsync(PoolOptions.Read(settings) with { ReturnsMemory = true });
+        await node.WaitForShutdownAsync();
+        return 0;
+    }
+
+    SystemAuthorities.LeaveUnread(settings);
+    var options = StorageOptions.Read(args, Environment.GetEnvironmentVariable) with { ReturnsMemory = true };
     await using var server = await StorageServer.StartAsync(options);
     await server.WaitForShutdownAsync();
     return 0;

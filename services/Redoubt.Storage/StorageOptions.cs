@@ -78,13 +78,12 @@ public sealed record StorageOptions : NodeOptions
     {
         var s = new Settings(args, environment);
         var volume = VolumeSettings.Read(s);
-        return new StorageOptions
+        return WithSettings(s, new StorageOptions
         {
             Name = s.Required(Variables.Name),
             Volume = volume.Volume,
             DataDir = Path.GetFullPath(s.Required(Variables.DataDir)),
             Index = s.Number(Variables.Index, 0, volume.Shape.Copies - 1),
-            Zone = s.Optional(Variables.Zone) ?? "",
             Listen = s.EndPoint(Variables.Listen),
             HttpListen = s.EndPoint(Variables.HttpListen),
             Shape = volume.Shape,
@@ -92,21 +91,9 @@ public sealed record StorageOptions : NodeOptions
             Segments = [.. volume.Segments.Select(segment => segment.Address)],
             Tls = volume.Tls,
             IssuerFile = s.Optional("REDOUBT_ISSUER_FILE"),
-            LogRetentionBytes = (long)s.Number("REDOUBT_LOG_RETENTION_MB", 0, int.MaxValue, 1024) << 20,
             HistoryWindow = TimeSpan.FromMilliseconds(LongNumber(s, Variables.HistoryWindowMs, 3650 * TimeSpan.MillisecondsPerDay)),
             HistoryMaxBytes = LongNumber(s, Variables.HistoryMaxBytes, long.MaxValue),
             HistoryCeilingBytes = LongNumber(s, Variables.HistoryCeilingBytes, long.MaxValue),
-            LogFileBytes = s.Number("REDOUBT_LOG_FILE_MB", MinLogFileBytes >> 20, 1024, 16) << 20,
-            BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,
-            RestoreBytesPerSecond = (long)s.Number("REDOUBT_RESTORE_MB_PER_S", 0, 1 << 20, 0) << 20,
-            FreeSpacePagesPerSecond = s.Number("REDOUBT_FREE_SPACE_PAGES_PER_S", 0, 1 << 20, 100),
-            ScrubBytesPerSecond = (long)s.Number("REDOUBT_SCRUB_MB_PER_S", 0, 1 << 20, 4) << 20,
-            ScrubsAtStart = s.Number(Variables.ScrubAtStart, 0, 1, 0) == 1,
-            RebuildBytesPerSecond = (long)s.Number("REDOUBT_REBUILD_MB_PER_S", 0, 1 << 20, 512) << 20,
-            QuarantineAfter = s.Number("REDOUBT_QUARANTINE_AFTER", 0, 1000, 6),
-            MaxConnections = s.Number("REDOUBT_MAX_CONNECTIONS", 16, 1 << 20, 4096),
-            MaxUnauthenticated = s.Number("REDOUBT_MAX_UNAUTHENTICATED", 16, 1 << 16, 256),
-            MaxOpenBranches = s.Number("REDOUBT_MAX_OPEN_BRANCHES", 16, 4096, 64),
             RestoreFile = s.Optional(Variables.RestoreFile),
             RepairArchive = s.Optional(Variables.RepairArchive) is { } kept ? new ArchiveOptions(kept, s.Optional(Variables.ArchiveKeyFile)).Validate() : null,
             Archive = s.Optional(Variables.Archive) is { } archive
@@ -118,10 +105,7 @@ public sealed record StorageOptions : NodeOptions
                     Identity = Archiving.ArchiveIdentity.Read(s, volume.Segments.Select(segment => segment.Address)),
                 }.Validate()
                 : null,
-            Drills = s.Optional(Variables.Drills) == "1",
-            JsonLogs = s.JsonLogs,
-            OtlpEndpoint = Uri.TryCreate(s.Optional("OTEL_EXPORTER_OTLP_ENDPOINT"), UriKind.Absolute, out var otlp) ? otlp : null,
-        };
+        });
     }
 
     private static long LongNumber(Settings settings, string key, long most) => settings.Optional(key) is not { } text ? 0

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Redoubt.Processes;
 using Redoubt.Storage.Hosting;
 using Redoubt.Storage.Nodes;
+using Redoubt.Storage.Pools;
 using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage;
@@ -12,6 +13,7 @@ public sealed class StorageServer : IAsyncDisposable
 {
     private readonly ILoggerFactory _loggers;
     private readonly WebApplication _app;
+    private readonly PoolNode? _pool;
 
     private StorageServer(NodeOptions options, TenantOptions? dedicatedTo)
     {
@@ -20,7 +22,8 @@ public sealed class StorageServer : IAsyncDisposable
         {
             Node = new StorageNode(options, Metrics, _loggers.CreateLogger("Redoubt.Storage"));
             Tenants = new TenantTable(Node, dedicatedTo);
-            _app = NodeApplication.Build(Node, Tenants, _loggers);
+            _pool = options is PoolOptions pool ? new PoolNode(pool, Node, Tenants) : null;
+            _app = NodeApplication.Build(Node, Tenants, _pool, _loggers);
         }
         catch
         {
@@ -57,7 +60,7 @@ public sealed class StorageServer : IAsyncDisposable
     public static Task<StorageServer> StartAsync(StorageOptions options, CancellationToken cancellation = default) =>
         StartAsync(options.Node, options.Tenant, cancellation);
 
-    /// <summary>Starts a server without tenants, to which <see cref="TenantTable.Add"/> adds them.</summary>
+    /// <summary>Starts a server whose tenants come and go. With <see cref="PoolOptions"/>, stored and new orders say which.</summary>
     internal static Task<StorageServer> StartSharedAsync(NodeOptions options) => StartAsync(options, dedicatedTo: null, default);
 
     /// <summary>Completes when the process is asked to stop.</summary>
@@ -99,12 +102,12 @@ public sealed class StorageServer : IAsyncDisposable
             {
                 await tenant.OpenAsync(restoring: async () =>
                 {
-                    seeding = await SeedingServer.StartAsync(Node, tenant, cancellation).ConfigureAwait(false);
+                    seeding = await SeedingServer.StartAsync(Node, Tenants, cancellation).ConfigureAwait(false);
                     return seeding.Stopping;
                 }).ConfigureAwait(false);
             }
 
-            StatusEndpoints.Map(_app, Node, Tenants.Dedicated);
+            StatusEndpoints.Map(_app, Node, Tenants);
             await (seeding?.HandOverAsync(_app, cancellation) ?? _app.StartAsync(cancellation)).ConfigureAwait(false);
         }
         finally
@@ -126,10 +129,13 @@ public sealed class StorageServer : IAsyncDisposable
             only.Start();
             Node.Logger.Started(root.Name, root.Node.Zone, root.Index, root.Volume, addresses[0], addresses[1]);
         }
+
+        _pool?.Start(addresses[0], addresses[1]);
     }
 
     private async Task ReleaseAsync()
     {
+        await (_pool?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         await Tenants.CloseAsync().ConfigureAwait(false);
         Streams.Stop();
         Node.Dispose();

@@ -26,6 +26,9 @@ internal sealed record TenantOptions
     /// <summary>The cluster's certificate and CA. Null turns TLS off, and every caller is trusted.</summary>
     public TlsIdentity? Tls { get; init; }
 
+    /// <summary>Null: it is in no pool.</summary>
+    public Pools.PoolShare? Share { get; init; }
+
     /// <summary>The membership record, if this copy is the issuer. Null: the operator or the supervisor is.</summary>
     public string? IssuerFile { get; init; }
 

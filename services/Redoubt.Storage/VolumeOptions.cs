@@ -8,6 +8,9 @@ internal sealed record VolumeOptions
 {
     private const long BranchLogRetentionBytes = 128 << 20;
 
+    /// <summary>A log file takes at most one part of so many of a size limit.</summary>
+    private const int LogFileParts = 64;
+
     public required NodeOptions Node { get; init; }
 
     public required TenantOptions Tenant { get; init; }
@@ -52,11 +55,15 @@ internal sealed record VolumeOptions
         Volume = tenant.Volume,
         DataDir = tenant.DataDir,
         PgVersion = tenant.PgVersion,
-        LogFileBytes = node.LogFileBytes,
+        LogFileBytes = tenant.Share is null ? node.LogFileBytes : NodeOptions.MinLogFileBytes,
+        LogFilesGrowTo = tenant.Share is null ? 0 : node.LogFileBytes,
         LogRetentionBytes = node.LogRetentionBytes,
         QuarantineAfter = node.QuarantineAfter,
         RestoreFile = tenant.RestoreFile,
     };
+
+    /// <summary>How far the log files of a volume with a size limit grow.</summary>
+    public int LargestLogFile(long limit) => (int)Math.Clamp(limit / LogFileParts / Shape.Groups >> 20 << 20, LogFileBytes, LogFilesGrowTo);
 
     /// <summary>The settings of a branch of the same tenant. Without a version of its own it has the root's.</summary>
     public VolumeOptions ForBranch(string volume, string folder, PgVersion? version) => new()

@@ -98,6 +98,12 @@ public static class Variables
     public const string HistoryLiveCaFile = "REDOUBT_HISTORY_LIVE_CA_FILE";
     public const string HistoryDatabase = "REDOUBT_HISTORY_DATABASE";
 
+    // Node of a storage pool
+    internal const string StoragePool = "REDOUBT_STORAGE_POOL";
+    internal const string StoragePoolKeyFile = "REDOUBT_STORAGE_POOL_KEY_FILE";
+    internal const string StoragePoolRunDir = "REDOUBT_STORAGE_POOL_RUN_DIR";
+    internal const string StoragePoolFolders = "REDOUBT_STORAGE_POOL_FOLDERS";
+
     // Gateway
     public const string LinkListen = "REDOUBT_LINK_LISTEN";
     public const string GatewayPeers = "REDOUBT_GATEWAY_PEERS";

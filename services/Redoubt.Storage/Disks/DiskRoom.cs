@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Disks;
 /// <param name="State">What that allows.</param>
 public readonly record struct DiskRoom(long Total, long Free, DiskState State)
 {
-    /// <summary>Of a branch: what to say in place of the file system's figures.</summary>
+    /// <summary>Of a branch or a tenant: what to say in place of the file system's figures.</summary>
     internal string? Reason { get; init; }
 
     /// <summary>One sentence for people; empty while there is room.</summary>

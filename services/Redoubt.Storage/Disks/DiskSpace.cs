@@ -110,10 +110,10 @@ internal class DiskSpace
     }
 
     /// <summary>Brings the ballast to its size, as far as there is space.</summary>
-    internal void RefillBallast() => Ballast?.Refill(BallastSize(Room.Total));
+    internal virtual void RefillBallast() => Ballast?.Refill(BallastSize(Room.Total));
 
     /// <summary>Notes the bytes of a group's page store, by which the ballast is sized.</summary>
-    internal void NoteStore(string volume, int group, long bytes)
+    internal virtual void NoteStore(string volume, int group, long bytes)
     {
         lock (_stores)
         {
@@ -141,16 +141,19 @@ internal class DiskSpace
         (Math.Max(Math.Min(total / 10, 2 * LargestReserve), Reserve(total) * 3 / 2), Reserve(total));
 
     /// <summary>A page store writes files, or has failed to: it gets the ballast if less than the ballast's size is free.</summary>
-    internal void ReleaseForStore() => Ballast?.ReleaseForStore(BallastSize(Room.Total));
+    internal virtual void ReleaseForStore() => Ballast?.ReleaseForStore(BallastSize(Room.Total));
 
     /// <summary>Free bytes below which the volume is full.</summary>
     internal long FloorBytes => Floor(Room.Total);
 
     private long Floor(long total) => Math.Max(_logFile + BesideLogFile, BallastSize(total) / 2);
 
+    /// <summary>Bytes in all, and free ones; null: they are not known.</summary>
+    private protected virtual (long Total, long Free)? MeasureBytes() => _measure();
+
     private void MeasureWith(long ballast)
     {
-        _room = _measure() is var (total, free)
+        _room = MeasureBytes() is var (total, free)
             ? new DiskRoom(total, free + ballast, Judge(total, free + ballast))
             : new DiskRoom(long.MaxValue, long.MaxValue, DiskState.Ample);
         _measuredAt = Environment.TickCount64;

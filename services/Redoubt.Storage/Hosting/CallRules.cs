@@ -30,6 +30,9 @@ internal static class CallRules
     /// <summary>True when a branch's certificate may request a path at all.</summary>
     public static bool IsForBranches(string path) => OfComputes.Contains(path) || OfBoth.Contains(path) || OfRestores.Contains(path);
 
+    /// <summary>True for the calls that manage tenants.</summary>
+    public static bool IsForPool(string path) => path.StartsWith("/redoubt.pool.v1.PoolService/", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>Why a caller may not make a call; null: it may.</summary>
     /// <param name="caller">Null without TLS.</param>
     /// <param name="method">The call's path.</param>

@@ -29,6 +29,9 @@ internal sealed class GrpcAdmission
     /// <summary>The tenant whose CA checks the caller. The connection reaches no other, whatever its certificate names.</summary>
     public Tenant? Tenant { get; set; }
 
+    /// <summary>The pool's CA checks the caller instead, who reaches no tenant's data.</summary>
+    public bool IsOfPool { get; set; }
+
     /// <summary>Whose certificate the connection has shown; null without TLS, and before the first call.</summary>
     public CertifiedIdentity? Caller { get; private set; }
 
@@ -44,7 +47,7 @@ internal sealed class GrpcAdmission
                 return true;
             }
 
-            if (!_served.TryAdd(forBranch: Caller?.Branch is not null))
+            if (!_served.TryAdd(Tenant, forBranch: Caller?.Branch is not null))
             {
                 return false;
             }
@@ -65,7 +68,7 @@ internal sealed class GrpcAdmission
             _place = null;
             if (_admitted)
             {
-                _served.Remove();
+                _served.Remove(Tenant);
             }
         }
     }

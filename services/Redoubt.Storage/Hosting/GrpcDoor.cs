@@ -5,7 +5,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>Lets a connection's first request on the gRPC port in, before anything of its body is read. With TLS its peer has shown a certificate by then.</summary>
-internal sealed class GrpcDoor(RequestDelegate next, Refusals refusals)
+internal sealed class GrpcDoor(RequestDelegate next, Refusals refusals, bool isShared)
 {
     public Task InvokeAsync(HttpContext context)
     {
@@ -20,8 +20,15 @@ internal sealed class GrpcDoor(RequestDelegate next, Refusals refusals)
             return Refuse(context, new RpcException(new Status(StatusCode.ResourceExhausted, Refusals.Sentence(Refusals.Full))));
         }
 
+        // The HTTP routes of a shared node are about all its tenants.
+        string path = context.Request.Path.Value ?? "";
+        if (isShared && (admission.IsOfPool != CallRules.IsForPool(path) || !path.StartsWith("/redoubt.", StringComparison.Ordinal)))
+        {
+            return Refuse(context, Refusal.Forbidden.ToException("the pool's certificate manages tenants, and a tenant's opens its data"));
+        }
+
         // Here, because this port also serves the status and the drills.
-        return admission.Caller is { Branch: not null } caller && !CallRules.IsForBranches(context.Request.Path.Value ?? "")
+        return admission.Caller is { Branch: not null } caller && !CallRules.IsForBranches(path)
             ? Refuse(context, Refusal.Forbidden.ToException(CallRules.OnlyForCluster(caller)))
             : next(context);
     }

@@ -11,7 +11,7 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>The door of the gRPC service, behind <see cref="GrpcDoor"/>: partitions of drills, <see cref="CallRules"/>, the call's tenant and volume, and exceptions as <see cref="Refusal"/>s.</summary>
-internal sealed class GuardInterceptor(NodeOptions options, DrillState drills, ILogger<GuardInterceptor> logger) : Interceptor
+internal sealed class GuardInterceptor(NodeOptions options, ILogger<GuardInterceptor> logger) : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
@@ -27,16 +27,21 @@ internal sealed class GuardInterceptor(NodeOptions options, DrillState drills, I
 
     private async Task<T> Guard<T>(object request, ServerCallContext context, Func<Task<T>> call)
     {
-        if (drills.Partitioned)
+        var http = context.GetHttpContext();
+        if (http.Features.Get<GrpcAdmission>() is { IsOfPool: true, Caller: not null } && CallRules.IsForPool(context.Method))
         {
-            throw Refusal.Stopping.ToException("partitioned (drill)");
+            return await call().ConfigureAwait(false);
         }
 
-        var http = context.GetHttpContext();
         if (http.Features.Get<GrpcAdmission>() is not { Tenant: { } tenant, Caller: var caller }
             || (caller is null && tenant.Options.Tls is not null))
         {
             throw Refusal.Forbidden.ToException("the caller has shown no certificate");
+        }
+
+        if (tenant.Drills.Partitioned)
+        {
+            throw Refusal.Stopping.ToException("partitioned (drill)");
         }
 
         string? volume = CallRules.VolumeOf(request);

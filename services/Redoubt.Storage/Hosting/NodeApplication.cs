@@ -11,6 +11,7 @@ using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Storage.Nodes;
+using Redoubt.Storage.Pools;
 using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
@@ -38,7 +39,7 @@ internal static class NodeApplication
         logging.AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Critical);
     });
 
-    public static WebApplication Build(StorageNode node, TenantTable tenants, ILoggerFactory loggers)
+    public static WebApplication Build(StorageNode node, TenantTable tenants, PoolNode? pool, ILoggerFactory loggers)
     {
         var options = node.Options;
         var limits = PortLimits.Of(options, Descriptors.Limit);
@@ -48,7 +49,7 @@ internal static class NodeApplication
         }
 
         var refusals = new Refusals(node.Metrics, node.Logger);
-        var streams = new StreamServer(options, node.Drills, new ServedConnections(limits.Connections, node.Metrics));
+        var streams = new StreamServer(options, new ServedConnections(limits.Connections, node.Metrics));
 
         // The usual builders read appsettings.json, and watch the whole working directory for changes.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
@@ -58,7 +59,7 @@ internal static class NodeApplication
             kestrel.Listen(new SegmentEndPoint(options.Listen), listen => ServeGrpc(listen, options, tenants, refusals));
             kestrel.Listen(options.HttpListen, listen => ServeHttp(listen, node.Metrics));
         });
-        builder.Services.AddSingleton(loggers).AddSingleton(options).AddSingleton(node.Drills).AddSingleton(refusals).AddSingleton(streams)
+        builder.Services.AddSingleton(loggers).AddSingleton(options).AddSingleton(refusals).AddSingleton(streams)
             .AddSingleton<GuardInterceptor>()
             .AddSingleton<IConnectionListenerFactory>(new PortListenerFactory(streams, limits, tenants, refusals, loggers))
             .Configure<HostOptions>(host => host.ShutdownTimeout = StopTimeout);
@@ -74,13 +75,23 @@ internal static class NodeApplication
             AddTracing(builder, collector, tenants.Dedicated is { } only ? $"{only.Options.Volume}/{options.Name}" : options.Name);
         }
 
+        if (pool is not null)
+        {
+            builder.Services.AddSingleton(pool);
+        }
+
         var app = builder.Build();
-        app.Use(next => new GrpcDoor(next, refusals).InvokeAsync);
+        app.Use(next => new GrpcDoor(next, refusals, isShared: tenants.Dedicated is null).InvokeAsync);
         app.MapGrpcService<SegmentGrpcService>();
         app.MapGrpcService<SnapshotGrpcService>();
         app.MapGrpcService<BranchGrpcService>();
         app.MapGrpcService<HistoryGrpcService>();
         app.MapGrpcService<LoadGrpcService>();
+        if (pool is not null)
+        {
+            app.MapGrpcService<PoolGrpcService>();
+        }
+
         return app;
     }
 
@@ -123,15 +134,23 @@ internal static class NodeApplication
 
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {
-            OnConnection = context => ValueTask.FromResult(SelectTenant(context, tenants, refusals)),
+            OnConnection = context => ValueTask.FromResult(options is PoolOptions pool && context.ClientHelloInfo.ServerName == pool.Pool
+                ? SelectPool(context, pool, refusals)
+                : SelectTenant(context, tenants, refusals)),
             HandshakeTimeout = options.HelloTimeout,
         });
         listen.Use(next => async connection =>
         {
             // A client of a tenant that is removed and added again must connect anew.
-            using var closing = connection.Features.Get<GrpcAdmission>()!.Tenant!.Closing.Register(connection.Abort);
+            using var closing = connection.Features.Get<GrpcAdmission>()!.Tenant?.Closing.Register(connection.Abort);
             await next(connection).ConfigureAwait(false);
         });
+    }
+
+    private static SslServerAuthenticationOptions SelectPool(TlsHandshakeCallbackContext context, PoolOptions pool, Refusals refusals)
+    {
+        context.Connection.Features.Get<GrpcAdmission>()!.IsOfPool = true;
+        return pool.Tls.Current.ForServer(why => refusals.Add(Refusals.Certificate, why));
     }
 
     private static SslServerAuthenticationOptions SelectTenant(TlsHandshakeCallbackContext context, TenantTable tenants, Refusals refusals)

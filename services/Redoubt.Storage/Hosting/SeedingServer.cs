@@ -28,7 +28,7 @@ internal sealed class SeedingServer : IAsyncDisposable
     public CancellationToken Stopping => _stopping.Token;
 
     /// <exception cref="IOException">The port is in use.</exception>
-    public static async Task<SeedingServer> StartAsync(StorageNode node, Tenant tenant, CancellationToken cancellation)
+    public static async Task<SeedingServer> StartAsync(StorageNode node, TenantTable tenants, CancellationToken cancellation)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore();
@@ -47,7 +47,7 @@ internal sealed class SeedingServer : IAsyncDisposable
         var server = new SeedingServer(builder.Build(), cancellation);
         try
         {
-            StatusEndpoints.MapSeeding(server._app, node, tenant);
+            StatusEndpoints.Map(server._app, node, tenants, isSeedingServer: true);
             await server._app.StartAsync(cancellation).ConfigureAwait(false);
             return server;
         }

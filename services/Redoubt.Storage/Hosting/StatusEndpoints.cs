@@ -1,5 +1,4 @@
 using System.Globalization;
-using Microsoft.AspNetCore.Mvc;
 using Prometheus;
 using Redoubt.Control.Status;
 using Redoubt.Protocol.V1;
@@ -15,112 +14,130 @@ namespace Redoubt.Storage.Hosting;
 /// <summary>What people and the operator see over HTTP: docs/reference/configuration.md. And drills, when they are allowed.</summary>
 internal static class StatusEndpoints
 {
-    /// <summary>Maps the node's routes, and those of its tenant if it is dedicated to one, which is open.</summary>
-    public static void Map(WebApplication app, StorageNode node, Tenant? dedicated)
+    /// <summary>Maps the node's routes and its tenants'. A shared node has those of each tenant under <c>/tenants/VOLUME</c>.</summary>
+    public static void Map(WebApplication app, StorageNode node, TenantTable tenants, bool isSeedingServer = false)
     {
-        MapNode(app, node, dedicated);
-        if (dedicated?.Open is not { } host)
+        var dedicated = tenants.Dedicated;
+        app.MapGet("/healthz", () => Results.Text("ok\n"));
+        app.MapGet("/metrics", context => ExportAsync(context, node.Metrics.Registry, dedicated?.Metrics.Registry));
+        if (dedicated is null)
         {
-            return;
+            app.MapGet("/readyz", () => Results.Text("ok\n"));
+            app.MapGet("/tenants/{volume}/metrics", context => Find(context) is { } tenant ? ExportAsync(context, tenant.Metrics.Registry) : Results.NotFound().ExecuteAsync(context));
         }
 
-        app.MapGet("/readyz", () =>
-        {
-            var failed = host.Segments.Select(s => s.State()).FirstOrDefault(s => s.State == SegmentStates.Failed);
-            return failed is null
-                ? Results.Text("ok\n")
-                : Results.Text($"group {failed.Segment.Group}: {failed.Message}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
-        });
-        app.MapGet("/status", () => Results.Json(StatusOf(host), StatusJson.Storage));
+        string prefix = dedicated is null ? "/tenants/{volume}" : "";
+        app.MapGet(prefix + "/readyz", Answer((tenant, host, _) => Readiness(tenant, host, IsSeeding(tenant))));
+        app.MapGet(prefix + "/status", Answer((tenant, host, _) =>
+            host is not null ? Results.Json(StatusOf(host), StatusJson.Storage)
+            : IsSeeding(tenant) ? Results.Json(SeedingOf(tenant, node), StatusJson.Storage)
+            : Unavailable(tenant.Refusal)));
         if (node.Options.Drills)
         {
-            MapDrills(app, host, node.Logger);
+            app.MapPost(prefix + "/drill/{what}", Answer((tenant, host, context) =>
+                host is null ? Unavailable(tenant.Refusal) : Drill((string)context.GetRouteValue("what")!, context, host, tenant.Logger)));
+        }
+
+        Tenant? Find(HttpContext context) => dedicated ?? tenants.Find((string)context.GetRouteValue("volume")!);
+
+        bool IsSeeding(Tenant tenant) => isSeedingServer || tenant.State == TenantState.Restoring;
+
+        RequestDelegate Answer(Func<Tenant, OpenTenant?, HttpContext, IResult> answer) => context =>
+        {
+            var tenant = Find(context);
+            var host = isSeedingServer ? null : tenant?.TryEnter();
+            try
+            {
+                return (tenant is null ? Results.NotFound() : answer(tenant, host, context)).ExecuteAsync(context);
+            }
+            finally
+            {
+                if (host is not null)
+                {
+                    tenant!.Exit();
+                }
+            }
+        };
+    }
+
+    private static IResult Unavailable(string why) => Results.Text($"{why}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
+
+    private static IResult Readiness(Tenant tenant, OpenTenant? host, bool isSeeding) =>
+        host is null ? Unavailable(isSeeding ? tenant.Progress.Report.Describe() : tenant.Refusal)
+        : host.Segments.Select(s => s.State()).FirstOrDefault(s => s.State == SegmentStates.Failed) is { } failed
+            ? Unavailable($"group {failed.Segment.Group}: {failed.Message}")
+            : Results.Text("ok\n");
+
+    /// <summary>What a copy answers that is still making its segments from an archive or a snapshot.</summary>
+    private static StorageReport SeedingOf(Tenant tenant, StorageNode node) => new()
+    {
+        Name = tenant.Root.Name,
+        Zone = node.Options.Zone,
+        Index = tenant.Root.Index,
+        State = ProcessStates.Restoring,
+        Seeding = tenant.Progress.Report,
+        Disk = ReportOf(node.Space),
+    };
+
+    private static async Task ExportAsync(HttpContext context, params CollectorRegistry?[] registries)
+    {
+        context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        foreach (var registry in registries.OfType<CollectorRegistry>())
+        {
+            await registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
         }
     }
 
-    /// <summary>What a process answers that is still making its segments from an archive or a snapshot: it is alive, and not ready.</summary>
-    public static void MapSeeding(WebApplication app, StorageNode node, Tenant tenant)
+    private static IResult Drill(string what, HttpContext context, OpenTenant host, ILogger logger)
     {
-        var (progress, options) = (tenant.Progress, tenant.Root);
-        MapNode(app, node, tenant);
-        app.MapGet("/readyz", () => Results.Text($"{progress.Report.Describe()}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
-        app.MapGet("/status", () => Results.Json(
-            new StorageReport
-            {
-                Name = options.Name, Zone = options.Node.Zone, Index = options.Index, State = ProcessStates.Restoring,
-                Seeding = progress.Report,
-                Disk = ReportOf(node.Space),
-            },
-            StatusJson.Storage));
-    }
-
-    private static void MapNode(WebApplication app, StorageNode node, Tenant? dedicated)
-    {
-        CollectorRegistry[] registries = dedicated is null ? [node.Metrics.Registry] : [node.Metrics.Registry, dedicated.Metrics.Registry];
-        app.MapGet("/healthz", () => Results.Text("ok\n"));
-        app.MapGet("/metrics", async context =>
+        switch (what)
         {
-            context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-            foreach (var registry in registries)
-            {
-                await registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
-            }
-        });
-    }
+            case "slow":
+                if (!int.TryParse(context.Request.Query["ms"], NumberStyles.None, CultureInfo.InvariantCulture, out int ms) || ms > 60_000)
+                {
+                    return Results.Text("write /drill/slow?ms=0…60000\n", statusCode: StatusCodes.Status400BadRequest);
+                }
 
-    private static void MapDrills(WebApplication app, OpenTenant host, ILogger logger)
-    {
-        app.MapPost("/drill/{what}", ([FromRoute] string what, HttpContext context) =>
-        {
-            switch (what)
-            {
-                case "slow":
-                    if (!int.TryParse(context.Request.Query["ms"], NumberStyles.None, CultureInfo.InvariantCulture, out int ms) || ms > 60_000)
-                    {
-                        return Results.Text("write /drill/slow?ms=0…60000\n", statusCode: StatusCodes.Status400BadRequest);
-                    }
+                host.Drills.DelayMs = ms;
+                break;
+            case "partition":
+                host.Drills.Partitioned = true;
+                host.DropStreams();
+                break;
+            case "flap":
+                if (!int.TryParse(context.Request.Query["ms"], NumberStyles.None, CultureInfo.InvariantCulture, out int flap) || flap is < 20 or > 60_000)
+                {
+                    return Results.Text("write /drill/flap?ms=20…60000\n", statusCode: StatusCodes.Status400BadRequest);
+                }
 
-                    host.Drills.DelayMs = ms;
-                    break;
-                case "partition":
-                    host.Drills.Partitioned = true;
-                    host.DropStreams();
-                    break;
-                case "flap":
-                    if (!int.TryParse(context.Request.Query["ms"], NumberStyles.None, CultureInfo.InvariantCulture, out int flap) || flap is < 20 or > 60_000)
-                    {
-                        return Results.Text("write /drill/flap?ms=20…60000\n", statusCode: StatusCodes.Status400BadRequest);
-                    }
+                host.Drills.FlapMs = flap;
+                break;
+            case "archive":
+                if (!Enum.TryParse<ArchiveFault>(context.Request.Query["fault"], ignoreCase: true, out var fault))
+                {
+                    return Results.Text($"write /drill/archive?fault= with one of {string.Join(", ", Enum.GetNames<ArchiveFault>())}\n", statusCode: StatusCodes.Status400BadRequest);
+                }
 
-                    host.Drills.FlapMs = flap;
-                    break;
-                case "archive":
-                    if (!Enum.TryParse<ArchiveFault>(context.Request.Query["fault"], ignoreCase: true, out var fault))
-                    {
-                        return Results.Text($"write /drill/archive?fault= with one of {string.Join(", ", Enum.GetNames<ArchiveFault>())}\n", statusCode: StatusCodes.Status400BadRequest);
-                    }
+                host.Drills.Archive = fault;
+                break;
+            case "fill":
+                host.Drills.Full = true;
+                break;
+            case "heal":
+                host.Drills.DelayMs = 0;
+                host.Drills.FlapMs = 0;
+                host.Drills.Partitioned = false;
+                host.Drills.Full = false;
+                host.Drills.Archive = ArchiveFault.None;
+                break;
+            default:
+                return Results.Text("drills: slow?ms=, flap?ms=, partition, fill, archive?fault=, heal\n", statusCode: StatusCodes.Status404NotFound);
+        }
 
-                    host.Drills.Archive = fault;
-                    break;
-                case "fill":
-                    host.Drills.Full = true;
-                    break;
-                case "heal":
-                    host.Drills.DelayMs = 0;
-                    host.Drills.FlapMs = 0;
-                    host.Drills.Partitioned = false;
-                    host.Drills.Full = false;
-                    host.Drills.Archive = ArchiveFault.None;
-                    break;
-                default:
-                    return Results.Text("drills: slow?ms=, flap?ms=, partition, fill, archive?fault=, heal\n", statusCode: StatusCodes.Status404NotFound);
-            }
-
-            host.Volumes.ForEach(v => v.Segments.ForEach(s => s.Log.PretendFull = host.Drills.Full));
-            host.Budget.Wake();
-            logger.Drill(what);
-            return Results.Text("ok\n");
-        });
+        host.Volumes.ForEach(v => v.Segments.ForEach(s => s.Log.PretendFull = host.Drills.Full));
+        host.Budget.Wake();
+        logger.Drill(what);
+        return Results.Text("ok\n");
     }
 
     private static StorageReport StatusOf(OpenTenant host)

@@ -11,7 +11,7 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>Raw streams on the gRPC port (docs/decisions/0008): writers' logs, computes' page reads, log for replicas, and page stores for peers. One blocking thread each.</summary>
-internal sealed class StreamServer(NodeOptions options, DrillState drills, ServedConnections served)
+internal sealed class StreamServer(NodeOptions options, ServedConnections served)
 {
     private readonly ConcurrentDictionary<StreamChannel, bool> _channels = [];
     private readonly CountdownEvent _running = new(1);
@@ -33,12 +33,12 @@ internal sealed class StreamServer(NodeOptions options, DrillState drills, Serve
     /// <returns>Null, or why not: one of <see cref="Refusals"/>.</returns>
     public string? TryServe(StreamChannel channel, Tenant tenant, StreamHello hello)
     {
-        if (_stopped || drills.Partitioned)
+        if (_stopped || tenant.Drills.Partitioned)
         {
             return Refusals.Stopping;
         }
 
-        if (!served.TryAdd(forBranch: hello.Volume != tenant.Options.Volume || channel.Peer?.Branch is not null))
+        if (!served.TryAdd(tenant, forBranch: hello.Volume != tenant.Options.Volume || channel.Peer?.Branch is not null))
         {
             return Refusals.Full;
         }
@@ -51,7 +51,7 @@ internal sealed class StreamServer(NodeOptions options, DrillState drills, Serve
             return null;
         }
 
-        Ended(channel);
+        Ended(channel, tenant);
         return Refusals.Thread;
     }
 
@@ -70,7 +70,7 @@ internal sealed class StreamServer(NodeOptions options, DrillState drills, Serve
 
     private void Run(StreamChannel channel, Tenant tenant, StreamHello hello)
     {
-        var log = tenant.Logger;
+        var (log, drills) = (tenant.Logger, tenant.Drills);
         var host = tenant.TryEnter();
         try
         {
@@ -140,7 +140,7 @@ internal sealed class StreamServer(NodeOptions options, DrillState drills, Serve
             }
 
             channel.Dispose();
-            Ended(channel);
+            Ended(channel, tenant);
         }
     }
 
@@ -151,9 +151,9 @@ internal sealed class StreamServer(NodeOptions options, DrillState drills, Serve
         return host.UseAsync(hello.Volume, CallRules.UseOf(hello), patience.Token).AsTask().GetAwaiter().GetResult();
     }
 
-    private void Ended(StreamChannel channel)
+    private void Ended(StreamChannel channel, Tenant tenant)
     {
-        served.Remove();
+        served.Remove(tenant);
         _channels.TryRemove(channel, out _);
         _running.Signal();
     }

@@ -31,6 +31,7 @@ internal sealed class StorageNode : IDisposable
         Cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = openFiles, CountsHits = options.CountsCacheHits };
         Hot = new HotPages(options.BlockCacheBytes / 2, Cache.Yield);
         BranchBuffers = new WriteBuffers(BranchSpace.AllWriteBufferBytes);
+        TenantBuffers = new WriteBuffers(TenantSpace.AllWriteBufferBytes);
         _memory = options.ReturnsMemory
             ? new MemoryReturn(options.Time, static () => Environment.CpuUsage.TotalTime, static () => Environment.WorkingSet)
             : null;
@@ -42,8 +43,6 @@ internal sealed class StorageNode : IDisposable
     public NodeMetrics Metrics { get; }
 
     public ILogger Logger { get; }
-
-    public DrillState Drills { get; } = new();
 
     /// <summary>The file system of the data directory.</summary>
     public DiskSpace Space { get; }
@@ -58,6 +57,9 @@ internal sealed class StorageNode : IDisposable
     /// <summary>The memory limit for the write buffers of all branches.</summary>
     public WriteBuffers BranchBuffers { get; }
 
+    /// <summary>The same for the roots of all tenants in a pool.</summary>
+    public WriteBuffers TenantBuffers { get; }
+
     public Scheduler Scheduler { get; }
 
     /// <summary>Frees the data directory. All tenants have closed.</summary>
@@ -65,6 +67,7 @@ internal sealed class StorageNode : IDisposable
     {
         Scheduler.Dispose();
         BranchBuffers.Dispose();
+        TenantBuffers.Dispose();
         Cache.Dispose();
         Ballast.Dispose();
         _lockFile.Dispose();

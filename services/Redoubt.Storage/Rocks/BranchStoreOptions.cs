@@ -1,7 +1,7 @@
 namespace Redoubt.Storage.Rocks;
 
-/// <summary>How a branch's databases differ: there may be many, most are tiny, and they must not take the root's space.</summary>
-/// <param name="buffers">Shared by all branches.</param>
+/// <summary>How the databases of branches and of a pool's tenants differ: they are many, mostly tiny, and limited in size.</summary>
+/// <param name="buffers">Shared by all of their kind.</param>
 /// <param name="refusal">Why nothing may be written now, beginning with "No space left"; null: it may.</param>
 internal sealed unsafe class BranchStoreOptions(WriteBuffers buffers, Func<string?> refusal)
 {

@@ -25,13 +25,14 @@ internal sealed class OpenTenant : IDisposable
 
     /// <summary>Opens the root. It blocks. Nothing runs before <see cref="Start"/>.</summary>
     /// <exception cref="LogFormatException">The tenant's folder is foreign, damaged or of a newer format.</exception>
-    public OpenTenant(StorageNode node, VolumeOptions options, RestoreSource? source, StorageMetrics metrics, ILogger logger)
+    public OpenTenant(StorageNode node, Tenant tenant, RestoreSource? source)
     {
-        (_options, _volumes) = (options, new VolumeFactory(node, options));
+        var (options, metrics, logger) = (tenant.Root, tenant.Metrics, tenant.Logger);
+        (_options, _volumes) = (options, new VolumeFactory(node, options, tenant.Drills));
         try
         {
             (var archive, _archive) =
-                (options.Tenant.Archive ?? options.Tenant.RepairArchive)?.Open(options.Volume, node.Drills) ?? default;
+                (options.Tenant.Archive ?? options.Tenant.RepairArchive)?.Open(options.Volume, tenant.Drills) ?? default;
             UpgradeFormats(options, logger);
             Root = new VolumeHost(_volumes.ForRoot(metrics, logger) with
             {
@@ -53,6 +54,10 @@ internal sealed class OpenTenant : IDisposable
         metrics.Branches(() => Branches.Report);
         metrics.Shards(() => (Segments[0].Core.Ledger.Status.ReportShards(), LacksData));
         Disk.RefillBallast();
+        if (Disk is TenantSpace quota)
+        {
+            CountAgainst(quota);
+        }
     }
 
     public DrillState Drills => Root.Parts.Drills;
@@ -63,7 +68,7 @@ internal sealed class OpenTenant : IDisposable
     /// <summary>The root's, which also says whether the tenant is idle.</summary>
     public WorkBudget Budget => Root.Budget;
 
-    /// <summary>The file system of the data directory.</summary>
+    /// <summary>The file system of the data directory, or its share of that in a pool.</summary>
     public DiskSpace Disk => Root.Parts.Space;
 
     /// <summary>The cluster's volume.</summary>
@@ -106,7 +111,10 @@ internal sealed class OpenTenant : IDisposable
         }
 
         _tasks.Add(Task.Run(() => LoadKeeper.RunAsync(_stopping.Token)));
-        _tasks.Add(Task.Run(() => SnapshotRehearsal.RunAsync(Root, _volumes.Copies[Index], _stopping.Token)));
+        if (_options.Tenant.Share is null)
+        {
+            _tasks.Add(Task.Run(() => SnapshotRehearsal.RunAsync(Root, _volumes.Copies[Index], _stopping.Token)));
+        }
     }
 
     /// <summary>Holds the root or one of its branches open.</summary>
@@ -155,6 +163,20 @@ internal sealed class OpenTenant : IDisposable
                 logger.Upgraded(group, SegmentUpgrade.From);
             }
         }
+    }
+
+    private void CountAgainst(TenantSpace quota)
+    {
+        quota.OtherBytes = () => Segments.Sum(static segment => segment.Log.Bytes) + Root.Spills.Bytes;
+        Root.Maintained += () => quota.NoteBranches(Branches.Report?.Bytes ?? 0);
+        foreach (var segment in Segments)
+        {
+            quota.NoteStore(Root.Id, segment.Group, segment.Store.Bytes);
+            segment.Log.Growth = new LogGrowth(LargestLogFile, _options.Time);
+        }
+
+        // The last two files stay mostly empty while a database sleeps, so they are sized by what it has.
+        int LargestLogFile() => _options.LargestLogFile(Math.Min(quota.Room.Total, 8 * quota.Used));
     }
 
     private void Release()

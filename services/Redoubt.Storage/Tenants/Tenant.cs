@@ -24,7 +24,7 @@ internal sealed class Tenant : IAsyncDisposable
 
     public Tenant(StorageNode node, TenantOptions options, ILogger logger)
     {
-        (_node, Root, Logger) = (node, VolumeOptions.ForRoot(node.Options, options), logger);
+        (_node, Root, Logger) = (node, VolumeOptions.ForRoot(options.Share?.Node ?? node.Options, options), logger);
         Progress = new SeedingProgress(options.Shape.Groups);
         if (options.Tls is { } tls)
         {
@@ -40,6 +40,8 @@ internal sealed class Tenant : IAsyncDisposable
     public ILogger Logger { get; }
 
     public StorageMetrics Metrics { get; } = new();
+
+    public DrillState Drills { get; } = new();
 
     public TenantState State => _state;
 
@@ -112,7 +114,7 @@ internal sealed class Tenant : IAsyncDisposable
         try
         {
             Directory.CreateDirectory(Root.DataDir);
-            _source = Root.RestoreFile is { } file ? RestoreSource.Open(file, Root, _node.Drills, Logger.ArchiveLeaseFailed) : null;
+            _source = Root.RestoreFile is { } file ? RestoreSource.Open(file, Root, Drills, Logger.ArchiveLeaseFailed) : null;
             if (_source is not null && Seeding.IsNeeded(Root))
             {
                 _state = TenantState.Restoring;
@@ -122,8 +124,7 @@ internal sealed class Tenant : IAsyncDisposable
                 await Seeding.PrepareAsync(Root, _source, cache, Progress, Logger, stop.Token).ConfigureAwait(false);
             }
 
-            await _node.Scheduler.Blocking.RunAsync(() => _open = new OpenTenant(_node, Root, _source, Metrics, Logger))
-                .ConfigureAwait(false);
+            await _node.Scheduler.Blocking.RunAsync(() => _open = new OpenTenant(_node, this, _source)).ConfigureAwait(false);
             _state = TenantState.Open;
         }
         catch (Exception e) when (!Closing.IsCancellationRequested)

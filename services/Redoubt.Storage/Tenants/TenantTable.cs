@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Authentication;
 using Redoubt.Processes;
+using Redoubt.Protocol;
 using Redoubt.Storage.Nodes;
 
 namespace Redoubt.Storage.Tenants;
@@ -24,11 +25,14 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
 
     /// <summary>The tenant that a TLS server name asks for. A dedicated node takes any name: older clients send a constant.</summary>
     /// <exception cref="AuthenticationException">The node has no such tenant.</exception>
-    public Tenant Select(string? serverName) => Dedicated ?? _shared.GetValueOrDefault(serverName ?? "")
-        ?? throw new AuthenticationException("it names no volume of this node");
+    public Tenant Select(string? serverName) =>
+        Dedicated ?? Find(serverName ?? "") ?? throw new AuthenticationException("it names no volume of this node");
 
-    /// <summary>Where a tenant of a shared node has its data.</summary>
-    public string FolderOf(string volume) => Path.Combine(node.Options.DataDir, "tenants", volume);
+    /// <summary>A tenant of a shared node.</summary>
+    public Tenant? Find(string volume) => _shared.GetValueOrDefault(volume);
+
+    /// <summary>How the path of a tenant's data on a shared node begins.</summary>
+    public string FolderOf(string volume) => Path.Combine(new TenantFolders(node.Options.DataDir).Tenants, volume);
 
     /// <summary>Adds a tenant to a shared node. It restores and opens in the background.</summary>
     /// <exception cref="ConfigurationException">It cannot be on this node.</exception>
@@ -92,7 +96,7 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
         _ when _isClosed => "the node is stopping",
         _ when !Guid.TryParseExact(options.Volume, "D", out _) => "its id is no UUID",
         _ when _shared.ContainsKey(options.Volume) => "the node has a copy of it",
-        _ when options.DataDir != FolderOf(options.Volume) => $"its folder must be {FolderOf(options.Volume)}",
+        _ when !options.DataDir.StartsWith(FolderOf(options.Volume), StringComparison.Ordinal) => "its folder is not its own",
         { Tls: null } => "a shared node needs TLS",
         _ => null,
     };

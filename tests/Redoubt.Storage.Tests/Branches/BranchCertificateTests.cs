@@ -116,8 +116,8 @@ public sealed class BranchCertificateTests
     public void Branches_leave_the_root_a_quarter_of_the_connections()
     {
         var served = new ServedConnections(16, new NodeMetrics());
-        Assert.Equal(12, Enumerable.Range(0, 20).Count(_ => served.TryAdd(forBranch: true)));
-        Assert.Equal(4, Enumerable.Range(0, 20).Count(_ => served.TryAdd()));
+        Assert.Equal(12, Enumerable.Range(0, 20).Count(_ => served.TryAdd(null, forBranch: true)));
+        Assert.Equal(4, Enumerable.Range(0, 20).Count(_ => served.TryAdd(null, forBranch: false)));
     }
 
     /// <summary>Calls any method with a request that names a volume wherever it can, and nothing else.</summary>

@@ -22,9 +22,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 internal sealed class BranchOpener(
     VolumeFactory volumes, RootBranches catalog, BranchMembers members, BranchFolders folders, ArchivedBranches archived)
 {
-    /// <summary>A log file takes at most one part of so many of the size limit.</summary>
-    private const int LogFileParts = 64;
-
     /// <summary>Says of a volume whether its WAL must stay until it is archived.</summary>
     public Func<string, bool> IsBackedUp { get; set; } = static _ => false;
 
@@ -62,7 +59,7 @@ internal sealed class BranchOpener(
         foreach (var segment in volume.Segments)
         {
             space.NoteStore(volume.Id, segment.Group, segment.Store.Bytes);
-            segment.Log.Growth = new LogGrowth(() => LargestLogFile(volume.Options, space.Limit), volume.Options.Time);
+            segment.Log.Growth = new LogGrowth(() => volume.Options.LargestLogFile(space.Limit), volume.Options.Time);
             if (segment.Window is not null)
             {
                 // What its last writer said of the horizon is forgotten, and another one may never come.
@@ -73,9 +70,6 @@ internal sealed class BranchOpener(
         volume.Start();
         return volume;
     }
-
-    private static int LargestLogFile(VolumeOptions options, long limit) =>
-        (int)Math.Clamp(limit / LogFileParts / options.Shape.Groups >> 20 << 20, options.LogFileBytes, options.LogFilesGrowTo);
 
     private VolumeParts PartsOf(OpenBranch branch, VolumeHost parent)
     {

@@ -1,0 +1,72 @@
+namespace Redoubt.Storage.Disks;
+
+/// <summary>
+/// The space of a tenant in a pool. Its quota acts as a disk of that size does, with the same reserve and shares, unless the node's disk
+/// is fuller. Thread-safe; it may be asked under a ledger's lock.
+/// </summary>
+/// <param name="options">Of the tenant's root.</param>
+/// <param name="node">The file system.</param>
+/// <param name="quota">Bytes; 0: none.</param>
+internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<long> quota) : DiskSpace(options, static () => null)
+{
+    /// <summary>What the page stores of all tenants' roots together gather in memory.</summary>
+    public const long AllWriteBufferBytes = 4L * NodeOptions.WriteBufferBytes;
+
+    private long _branchBytes;
+
+    /// <summary>Bytes of the root's log files and temporary files.</summary>
+    public Func<long> OtherBytes { get; set; } = static () => 0;
+
+    /// <summary>Bytes that count against the quota.</summary>
+    public long Used => StoreBytes + OtherBytes() + Volatile.Read(ref _branchBytes);
+
+    /// <inheritdoc/>
+    public override DiskRoom Room
+    {
+        get
+        {
+            var (own, disk) = (base.Room, node.Room);
+            var state = own.State > disk.State ? own.State : disk.State;
+            return new DiskRoom(Math.Min(own.Total, disk.Total), Math.Min(own.Free, disk.Free), state)
+            {
+                Reason = state == DiskState.Ample ? null : state == own.State ? Describe(own) : $"the pool's node has its {disk.Message}",
+            };
+        }
+    }
+
+    /// <inheritdoc/>
+    internal override string? StoreRefusal =>
+        IsFarOverQuota ? $"No space left within the quota of {quota() >> 20} MiB: raise the storage size" : null;
+
+    /// <summary>No write fails at the quota, and one short record can copy a whole database.</summary>
+    private bool IsFarOverQuota => base.Room is { State: DiskState.Full, Total: var total } && Used / 2 > total;
+
+    public void NoteBranches(long bytes) => Volatile.Write(ref _branchBytes, bytes);
+
+    /// <summary>Each epoch has an allowance, so something must also bound a writer that keeps opening epochs.</summary>
+    internal override bool? AdmitsWhenFull(bool isFromWriter) => isFromWriter && IsFarOverQuota ? false : null;
+
+    internal override void NoteStore(string volume, int group, long bytes)
+    {
+        base.NoteStore(volume, group, bytes);
+        node.NoteStore(volume, group, bytes);
+    }
+
+    internal override void ReleaseForStore() => node.ReleaseForStore();
+
+    internal override void RefillBallast() => node.RefillBallast();
+
+    private protected override (long Total, long Free)? MeasureBytes() =>
+        quota() is > 0 and long total ? (total, Math.Max(0, total - Used)) : null;
+
+    private static string Describe(DiskRoom room)
+    {
+        string effect = room.State switch
+        {
+            DiskState.Low => "",
+            DiskState.Tight => ", so tables cannot grow",
+            _ => ", so commits wait",
+        };
+        return $"{room.Free >> 20} MiB of its quota of {room.Total >> 20} MiB are free{effect}: raise the storage size, or delete data";
+    }
+}

@@ -1,0 +1,217 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using Grpc.Core;
+using Redoubt.Control.Environments;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Tenants;
+
+namespace Redoubt.Storage.Pools;
+
+/// <summary>A node's one place for a copy of a volume. It takes one order at a time, and keeps the tenant as that says.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Nobody asks the semaphore for a handle.")]
+internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantFiles files)
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
+
+    private readonly SemaphoreSlim _changing = new(1);
+    private readonly Lock _writing = new();
+    private TaskCompletionSource _nextChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TenantOrder? _order;
+    private volatile Tenant? _open;
+    private volatile string? _failure;
+    private volatile Lazy<long>? _closedBytes;
+    private (ulong Id, CancellationTokenSource Stop, Task Ended)? _run;
+    private bool _isClosed;
+
+    /// <summary>Completes when <see cref="Status"/> may have changed.</summary>
+    public Task NextChange => Volatile.Read(ref _nextChange).Task;
+
+    public TenantStatus Status
+    {
+        get
+        {
+            var (order, open, failure) = (_order, _open, _failure);
+            return order is null ? new TenantStatus() : new TenantStatus
+            {
+                Id = order.Id,
+                Revision = order.Revision,
+                Phase = open is not null ? TenantPhase.Open : failure is not null ? TenantPhase.Broken
+                    : order.Run == 0 ? TenantPhase.Stopped : TenantPhase.Starting,
+                Message = failure ?? "",
+                Owner = order.Owner,
+                Cluster = order.Variables.GetValueOrDefault(Variables.Cluster, ""),
+                Index = uint.TryParse(order.Variables.GetValueOrDefault(Variables.Index), CultureInfo.InvariantCulture, out uint i) ? i : 0,
+                QuotaBytes = order.QuotaBytes,
+                UsedBytes = (ulong)((open?.Open?.Disk as TenantSpace)?.Used ?? ClosedBytes(order.Id)),
+            };
+        }
+    }
+
+    /// <summary>Takes over a folder of an earlier process; false if the slot has one. Without a readable order it keeps its data.</summary>
+    public bool TryLoad(TenantId id)
+    {
+        if (_order is not null)
+        {
+            return false;
+        }
+
+        try
+        {
+            _order = orders.Read(id);
+        }
+        catch (InvalidDataException e)
+        {
+            (_order, _failure) = (new TenantOrder { Id = id }, e.Message);
+        }
+
+        return true;
+    }
+
+    public Task ResumeAsync() => ChangeAsync(() => RunAsync(_order?.Run ?? 0));
+
+    /// <exception cref="RpcException">The order is late, or is for another copy of the volume.</exception>
+    public Task PutAsync(TenantOrder order) => ChangeAsync(async () =>
+    {
+        RequireCurrent(order);
+        files.Check(order);
+        await (_run?.Id == order.Run ? Task.CompletedTask : RunAsync(0)).ConfigureAwait(false);
+        try
+        {
+            orders.Write(order);
+            _order = order;
+            if (_run is not null)
+            {
+                _ = WriteFiles();
+            }
+        }
+        finally
+        {
+            await RunAsync(_order?.Run ?? 0).ConfigureAwait(false);
+        }
+    });
+
+    public Task StopAsync(TenantId id, ulong run) => ChangeAsync(async () =>
+    {
+        if (_order is { Run: > 0 } order && order.Id.Equals(id) && order.Run == run)
+        {
+            var stopped = new TenantOrder(order) { Run = 0, Revision = order.Revision + 1 };
+            orders.Write(stopped);
+            _order = stopped;
+            await RunAsync(0).ConfigureAwait(false);
+        }
+    });
+
+    public Task DeleteAsync(TenantId id) => ChangeAsync(async () =>
+    {
+        bool isHere = id.Equals(_order?.Id);
+        await (isHere ? RunAsync(0) : Task.CompletedTask).ConfigureAwait(false);
+        orders.Delete(id);
+        _order = isHere ? null : _order;
+    });
+
+    /// <summary>The node stops.</summary>
+    public Task CloseAsync() => ChangeAsync(() =>
+    {
+        _isClosed = true;
+        return RunAsync(0);
+    });
+
+    private long ClosedBytes(TenantId id) => (_closedBytes ??= new(() => orders.BytesOf(id))).Value;
+
+    private void RequireCurrent(TenantOrder order)
+    {
+        if (orders.IsDeleted(order.Id))
+        {
+            throw Refusal.Segment.ToException("this copy was deleted from the node");
+        }
+
+        if (_order is { } other && !other.Id.Equals(order.Id))
+        {
+            throw Refusal.Taken.ToException("the node has another copy of the volume");
+        }
+
+        if (order.Revision <= _order?.Revision)
+        {
+            throw Refusal.Contradiction.ToException("the node has a newer order for this copy");
+        }
+    }
+
+    private async Task ChangeAsync(Func<Task> change)
+    {
+        await _changing.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await change().ConfigureAwait(false);
+        }
+        finally
+        {
+            _changing.Release();
+            Announce();
+        }
+    }
+
+    /// <summary>Ends any other run, and begins this one unless it is 0.</summary>
+    private async Task RunAsync(ulong id)
+    {
+        if (_run is { } old && old.Id != id)
+        {
+            await old.Stop.CancelAsync().ConfigureAwait(false);
+            await old.Ended.ConfigureAwait(false);
+            old.Stop.Dispose();
+            (_run, _failure) = (null, null);
+            files.Remove();
+        }
+
+        if (_run is null && id != 0 && !_isClosed)
+        {
+            var stop = new CancellationTokenSource();
+            _failure = null;
+            _run = (id, stop, Task.Run(() => KeepOpenAsync(stop.Token)));
+        }
+    }
+
+    private async Task KeepOpenAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            Tenant? tenant = null;
+            try
+            {
+                tenant = tenants.Add(files.OptionsOf(WriteFiles(), () => (long)Math.Min(_order?.QuotaBytes ?? 0, long.MaxValue)));
+                await tenant.OpenAsync().WaitAsync(stop).ConfigureAwait(false);
+                (_open, _failure) = (tenant, null);
+                Announce();
+                await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                _failure = stop.IsCancellationRequested ? null : e.Message;
+            }
+
+            _open = null;
+            var closing = tenant is null ? Task.CompletedTask : tenants.RemoveAsync(tenant);
+            await closing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Announce();
+            await Task.Delay(RetryAfter, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <returns>The order whose files they are.</returns>
+    private TenantOrder WriteFiles()
+    {
+        lock (_writing)
+        {
+            var order = _order!;
+            files.Write(order);
+            return order;
+        }
+    }
+
+    private void Announce()
+    {
+        _closedBytes = null;
+        Interlocked.Exchange(ref _nextChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
+}
