@@ -44,6 +44,7 @@ internal static class Overview
             ("failover", "Kill the primary, and promote a replica"),
             ("promote", "Promote a standby cluster"),
             ("storage", "Replace a storage copy"),
+            ("storage-pool", "Run storage that many clusters share"),
             ("restart-gateways", "Replace the gateways, one at a time"),
             ("drill", "Inject a fault")),
         .. Group(

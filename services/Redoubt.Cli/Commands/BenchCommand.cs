@@ -30,6 +30,7 @@ internal static class BenchCommand
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
         Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(), BenchImportCommand.Create(),
         BenchUpgradeCommand.Create(), BenchHistoryCommand.Create(), BenchSamplingCommand.Create(), BenchSizeCommand.Create(),
+        BenchStoragePoolCommand.Create(),
     };
 
     private static Command Traffic()

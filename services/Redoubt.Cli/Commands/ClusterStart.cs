@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using Redoubt.Control.Status;
 using Redoubt.Local;
+using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
+using Redoubt.Local.Pools;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
@@ -20,6 +22,7 @@ internal static class ClusterStart
         ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation, Manifest? manifest = null)
     {
         await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
+        spec = await ClusterPlacement.PrepareAsync(spec, paths, cancellation);
         await Prerequisites.PrepareAsync(spec, paths, Console.WriteLine, cancellation);
         StoredFormats.RemoveSharedSecret(paths);
         spec = spec with { FormerArchive = null };
@@ -30,26 +33,38 @@ internal static class ClusterStart
     /// <summary>Waits until a cluster that another command has started is ready.</summary>
     public static async Task<int> JoinAsync(ClusterPaths paths, CancellationToken cancellation) => Print(await WaitUntilReadyAsync(
         async () => (await ControlClient.TryAskAsync(paths, new ControlRequest("starting"), cancellation))?.Status,
-        () => ClusterStop.IsHeld(paths.Lock) ? null : "The cluster has stopped; repeat the command.", $"see {paths.Logs}.", cancellation));
+        () => LockFile.IsHeld(paths.Lock) ? null : "The cluster has stopped; repeat the command.", $"see {paths.Logs}.", cancellation));
 
     /// <summary>Applies what of a manifest needs a running cluster, and prints the result.</summary>
     public static async Task<int> FinishAsync(ClusterStatus status, Manifest? manifest, ClusterPaths paths, CancellationToken cancellation)
     {
         InPlaceRecord.Delete(paths);
         (status, bool isComplete) = await DeclaredReplicas.ApplyAsync(manifest, status, paths, cancellation);
+        try
+        {
+            await ClusterPlacement.MoveAsync(paths, cancellation);
+        }
+        catch (CliException e) when (LockFile.IsHeld(paths.Lock))
+        {
+            isComplete = false;
+            await Console.Error.WriteLineAsync($"{e.Message.TrimEnd('.')}. Its copies serve where they are; run up again to go on.");
+        }
+
         return Math.Max(Print(status), isComplete ? 0 : CliException.Failed);
     }
 
+    /// <summary>A shell that lets go of this program: in a session of its own, without a terminal, with its output in a log.</summary>
+    public static ProcessStartInfo Detached(string log, params string[] arguments) => new(
+        "/bin/sh",
+        [
+            "-c", "log=$1; shift; setsid \"$@\" </dev/null >>\"$log\" 2>&1 &", "sh", log, RepositoryLayout.DotnetHost,
+            RepositoryLayout.CommandLine, .. arguments,
+        ]);
+
     private static async Task<int> DetachAsync(ClusterSpec spec, Manifest? manifest, ClusterPaths paths, CancellationToken cancellation)
     {
-        // The shell lets go of the supervisor: a session of its own, no terminal, output into its log.
         string log = paths.LogOf("supervisor");
-        var start = new ProcessStartInfo(
-            "/bin/sh",
-            [
-                "-c", "log=$1; shift; setsid \"$@\" </dev/null >>\"$log\" 2>&1 &", "sh", log, RepositoryLayout.DotnetHost,
-                RepositoryLayout.CommandLine, "supervise", "--dir", paths.Folder,
-            ]);
+        var start = Detached(log, "supervise", "--dir", paths.Folder);
 
         // The supervisor does not look for PostgreSQL again: offline, that would repeat the failed download.
         start.Environment[$"REDOUBT_PG_BIN_{spec.Postgres}"] = await PostgresBinaries.EnsureAsync(spec.Postgres, null, cancellation);

@@ -5,6 +5,7 @@ using Redoubt.CommandLine;
 using Redoubt.Control.Values;
 using Redoubt.Local;
 using Redoubt.Local.Archives;
+using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Snapshots;
@@ -68,7 +69,7 @@ internal static class RestoreCommand
             string typed = $"{parsed.GetValue(from)} {parsed.GetValue(lsn)}{parsed.GetValue(time)}".Trim();
             if (puts && await InPlaceRestore.ResumeAsync(paths, typed, cancellation))
             {
-                if (!ClusterStop.IsHeld(paths.Lock))
+                if (!LockFile.IsHeld(paths.Lock))
                 {
                     return await ClusterStart.StartAsync(ClusterSpec.Load(paths.Spec)!, paths, parsed.GetValue(detach), cancellation);
                 }

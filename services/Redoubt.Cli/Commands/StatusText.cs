@@ -27,6 +27,7 @@ internal static class StatusText
             .. uris.Select((uri, index) => (index == 0 ? "Connect:" : "", (string?)uri)),
             ("", status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null),
             ("Storage:", Storage(status)),
+            ("", status.StoragePool is { } pool ? $"in the storage pool {pool}" : null),
             ("Survives:", status is { Copies: > 1, Survives: { } loss } ? $"{Losses.Describe(loss)}, within this machine" : null),
             ("Pages:", status.PageLayout?.Message),
             ("Undo:", History(status.History)),
@@ -56,7 +57,8 @@ internal static class StatusText
                 member.Postgres is { } major ? $"{member.Name} (PostgreSQL {major})" : member.Name,
                 member.Role,
                 CommandName.AsTyped(State(member)),
-                member.Zone + (status.PageLayout is null ? "" : string.Join('\n', segments.Select(Pages))),
+                member.Zone + (member.Node is { } node ? $", {node}" : "")
+                    + (status.PageLayout is null ? "" : string.Join('\n', segments.Select(Pages))),
                 member.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-",
                 member.Restarts.ToString(CultureInfo.InvariantCulture),
                 string.Join('\n', segments.Select(segment => segment.Scl)),

@@ -25,6 +25,8 @@ internal static class UpCommand
         var groups = SharedOptions.Value<int?>("--groups", "N", "Protection groups that stripe pages (default: 1).");
         var pageCopies = SharedOptions.Value<int?>("--page-copies", "N", "Copies that hold each page: 6 or 3 (default: all).");
         var pageShards = SharedOptions.Value<int?>("--page-shards", "N", "Shards: 1, or 2 with --page-copies 3 (default: 1).");
+        var storagePool = SharedOptions.Text("--storage-pool", "POOL|none", "Create or move the copies there (default: none).");
+        var storageSize = SharedOptions.Text("--storage-size", "SIZE|none", "Quota in a pool, such as 10GiB (default: none).");
         var port = SharedOptions.Value<int?>("--port", "PORT", "Port, or the next free one (default: 5432).");
         var replicas = SharedOptions.Value<int?>("--replicas", "N", "Number of read replicas (default: 0).");
         var manifest = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest, as for kubectl apply, or - for standard input. Options override it." };
@@ -37,7 +39,7 @@ internal static class UpCommand
         var tls = ClusterOptions.Tls();
         var gateway = new Option<string?>("--gateway")
         {
-            Description = "Run a gateway, whose sessions survive switchovers, restarts and sleep (default: off). The options below turn it on too.",
+            Description = "Keep sessions through switchovers, restarts and sleep (default: off, or on with an option below).",
             Arity = ArgumentArity.ZeroOrOne,
         };
         gateway.AcceptOnlyFromAmong("on", "off");
@@ -52,7 +54,7 @@ internal static class UpCommand
             "--history", "DURATION|off", "Keep the past for this long, for branches, diff and undo (default for a new cluster: 24h).");
         var historyMaxSize = SharedOptions.Text(
             "--history-max-size", "SIZE",
-            "Its limit on each copy, such as 10GiB (default: 6GiB for all copies; with --history, a quarter of the file system).");
+            "Its limit on each copy (default: 6GiB for all; with --history, a quarter of the disk).");
         var loadHistory = SharedOptions.Text(
             "--load-history", "DURATION", "Keep samples of active sessions for load and console: 1h to 7d, or off (default: 7d).");
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
@@ -62,7 +64,7 @@ internal static class UpCommand
             + "Example: ./redoubt up --copies 3 --port 5433 --detach")
         {
             { "Cluster", name, dir, manifest, postgres, port, replicas, tls, detach },
-            { "Storage", copies, pageCopies, pageShards, groups },
+            { "Storage", copies, pageCopies, pageShards, groups, storagePool, storageSize },
             { "History and backup", history, historyMaxSize, loadHistory, archive, retention, key, restoreKey },
             { "Gateway", gateway, gatewayPort, sleepAfter, pool, reads },
         };
@@ -77,6 +79,8 @@ internal static class UpCommand
                 Groups = parsed.GetValue(groups),
                 PageCopies = parsed.GetValue(pageCopies),
                 PageShards = parsed.GetValue(pageShards),
+                StoragePool = parsed.GetValue(storagePool),
+                StorageSizeBytes = parsed.GetValue(storageSize) == "none" ? 0 : BranchOptions.ReadSize(parsed.GetValue(storageSize), storageSize.Name),
                 Replicas = parsed.GetValue(replicas),
                 Port = parsed.GetValue(port),
                 Tls = parsed.GetValue(tls) is { } word ? word == "on" : null,
@@ -107,6 +111,7 @@ internal static class UpCommand
         using var secrets = request.Manifest is null ? null : new DesiredSecrets(request, existing, paths);
         request = request with { Secrets = secrets };
         var spec = DesiredSpec.Of(existing, request, paths);
+        await (existing is null ? Task.CompletedTask : DesiredPool.CheckAsync(existing, spec, paths, cancellation));
         if (request.Manifest is not null)
         {
             StreamCompatibility.Require(request.Manifest, spec, paths);

@@ -61,7 +61,7 @@ internal static class ListCommand
         AnsiConsole.Write(table);
     }
 
-    private static string Size(long bytes) => bytes >= 1 << 30
+    public static string Size(long bytes) => bytes >= 1 << 30
         ? string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 30):0.0} GiB")
         : string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(bytes / (double)(1 << 20))} MiB");
 }

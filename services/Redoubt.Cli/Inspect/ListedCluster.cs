@@ -24,12 +24,12 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
     /// <summary>Looks at one cluster. What is wrong with it goes into the row.</summary>
     public static async Task<ListedCluster> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
     {
-        long? bytes = await SizeAsync(paths, cancellation);
-        var row = new ListedCluster(Path.GetFileName(paths.Folder), ClusterPhases.Stopped, null, bytes, paths.Folder);
+        var row = new ListedCluster(Path.GetFileName(paths.Folder), ClusterPhases.Stopped, null, null, paths.Folder);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(StatusTimeout);
         try
         {
+            row = row with { Bytes = await SizeAsync(paths, cancellation) };
+            timeout.CancelAfter(StatusTimeout);
             if (!File.Exists(paths.Spec) && InPlaceRecord.Unswitched(paths) is { } restore)
             {
                 return row with { Message = restore.Describe(paths) };
@@ -59,7 +59,9 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
     /// <remarks>.NET tells the length of a file only, and a compute's files are mostly holes.</remarks>
     private static async Task<long?> SizeAsync(ClusterPaths paths, CancellationToken cancellation)
     {
-        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), ["-skH", paths.Folder], cancellation: cancellation);
-        return long.TryParse(du.Output.Split('\t')[0], CultureInfo.InvariantCulture, out long kibibytes) ? kibibytes << 10 : null;
+        string[] arguments = ["-skHc", paths.Folder, .. TenantClaims.All(paths).Select(each => each.Claim.DataDir())];
+        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), arguments, cancellation: cancellation);
+        string total = du.Output.TrimEnd().Split('\n')[^1];
+        return long.TryParse(total.Split('\t')[0], CultureInfo.InvariantCulture, out long kibibytes) ? kibibytes << 10 : null;
     }
 }

@@ -5,6 +5,7 @@ using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
 using Redoubt.Cli.Commands.History;
 using Redoubt.Cli.Commands.Imports;
+using Redoubt.Cli.Commands.Pools;
 using Redoubt.Cli.Commands.Streams;
 using Redoubt.Cli.Commands.Upgrades;
 using Redoubt.Cli.Commands.WebConsole;
@@ -62,6 +63,7 @@ internal static class CommandTree
             PromoteCommand.Create(),
             UpgradeCommand.Create(),
             StorageCommand.Create(),
+            StoragePoolCommand.Create(),
             KindCommand.Create(),
             TestCommand.Create(),
             SimulateCommand.Create(),

@@ -37,7 +37,7 @@ internal static class InPlaceRestore
                 break;
         }
 
-        return RestoreFiles.Needing(paths, spec!) is not { Count: > 0 } needing ? spec!.WithoutUpgrades() with { Folders = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
+        return RestoreFiles.Needing(paths, spec!) is not { Count: > 0 } needing ? spec!.WithoutUpgrades() with { Folders = null, Placements = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
             : throw new CliException($"{string.Join(", ", needing)} still copies pages from {name}; wait until that is done.");
     }
 

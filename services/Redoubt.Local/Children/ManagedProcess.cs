@@ -8,7 +8,7 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Children;
 
 /// <summary>What the supervisor knows of one process of the cluster.</summary>
-internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawner spawner, LogFile log)
+internal class ManagedProcess(ManagedProcess.Definition definition, Spawner spawner, LogFile log)
 {
     public const string Running = "running";
     public const string Waiting = "waiting";
@@ -43,12 +43,21 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     {
         /// <summary>The moment that it shows; null: it is no replica of the past.</summary>
         public string? AsOf => Environment.GetValueOrDefault(Variables.AsOf) is { Length: > 0 } moment ? moment : null;
+
+        /// <summary>Of a storage copy in a pool, whose <see cref="Http"/> has a path behind the port; else null.</summary>
+        public TenantClaim? Claim { get; init; }
+
+        /// <summary>Its place in the cluster's folder, which has its data or its claim.</summary>
+        public string Folder { get => field ?? DataDir; init; }
+
+        /// <summary>The size of a storage copy while it is in a pool; 0: no limit.</summary>
+        public long QuotaBytes { get; init; }
     }
 
     public Definition Is { get; private set; } = definition;
 
     /// <summary>It has changed its role by itself, or shall at its next start.</summary>
-    public void Become(Definition next) => Is = next;
+    public virtual void Become(Definition next) => Is = next;
 
     /// <summary>Gives its log another name.</summary>
     public void MoveLog(string path) => log.MoveTo(path);
@@ -57,19 +66,19 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     public void Note(string line) => log.Note(line);
 
     /// <summary>Process id, null while it is not running.</summary>
-    public int? Pid => _process is { } process && !HasExited(process) ? process.Id : null;
+    public virtual int? Pid => _process is { } process && !HasExited(process) ? process.Id : null;
 
     /// <summary>Starts after the first one.</summary>
-    public int Restarts { get; private set; }
+    public int Restarts { get; protected set; }
 
     /// <summary><c>stopped</c> (by request), <c>running</c>, <c>waiting</c> (dead, starts again soon), <c>failed</c>, <c>fenced</c> (both until started by hand).</summary>
-    public string State { get; private set; } = ProcessStates.Stopped;
+    public string State { get; protected set; } = ProcessStates.Stopped;
 
     /// <summary>Why it cannot start, in its own words: it has given up, or keeps exiting in the same way. Otherwise null.</summary>
-    public string? Failure => State is ProcessStates.Failed or ProcessStates.Fenced || (IsKeptAlive && _exits.IsCrashLoop && !HasRunLong) ? _exits.Reason : null;
+    public virtual string? Failure => State is ProcessStates.Failed or ProcessStates.Fenced || (IsKeptAlive && _exits.IsCrashLoop && !HasRunLong) ? _exits.Reason : null;
 
     /// <summary>For a process that does not listen, the likely reason: its last warning, or why it exited last.</summary>
-    public string? Problem => State switch
+    public virtual string? Problem => State switch
     {
         ProcessStates.Stopped => null,
         Running => _exits.Warning ?? _exits.Reason,
@@ -88,7 +97,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     }
 
     /// <summary>Whether it runs or is about to; a kill that is under way is waited for.</summary>
-    public async Task<bool> IsKeptAliveAsync()
+    public virtual async Task<bool> IsKeptAliveAsync()
     {
         await _gate.WaitAsync();
         bool isKept = IsKeptAlive;
@@ -99,7 +108,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     private bool IsKeptAlive => State is Running or Waiting;
 
     /// <summary>Begins to keep the process alive.</summary>
-    public async Task StartAsync()
+    public virtual async Task StartAsync()
     {
         await _gate.WaitAsync();
         try
@@ -123,7 +132,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     }
 
     /// <summary>Ends the process for good: SIGTERM, and SIGKILL for the whole tree after <paramref name="patience"/>.</summary>
-    public async Task StopAsync(TimeSpan patience)
+    public virtual async Task StopAsync(TimeSpan patience)
     {
         await _gate.WaitAsync();
         try
@@ -156,7 +165,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     /// <summary>SIGKILL for the whole tree. It comes back unless <paramref name="stay"/>.</summary>
     /// <param name="stay">Keep it down until it is started.</param>
     /// <param name="wipe">Delete its folder's contents before anything starts again.</param>
-    public async Task KillAsync(bool stay, bool wipe)
+    public virtual async Task KillAsync(bool stay, bool wipe)
     {
         await _gate.WaitAsync();
         try

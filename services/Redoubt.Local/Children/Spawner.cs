@@ -17,6 +17,9 @@ internal sealed class Spawner
     /// <summary>A child has been started.</summary>
     public event Action? Started;
 
+    /// <summary>Raises <see cref="Started"/> for a tenant that has come or gone.</summary>
+    public void Announce() => Started?.Invoke();
+
     /// <summary>Starts a program that no signal of our terminal reaches, killed when this program ends in whatever way.</summary>
     /// <param name="ownSession">True: in a session of its own. Linux shares the processor out among sessions first and looks at nice values only inside each
     /// (autogroup, sched(7)): background work gives way to other programs only when it is in one session with them. False: a process group of its own in our

@@ -10,7 +10,7 @@ namespace Redoubt.Local.Clusters;
 /// <summary>The processes of a local cluster and their environment, as docs/reference/configuration.md defines it.</summary>
 internal static class ClusterDefinition
 {
-    private static readonly string[] Zones = ["a", "b", "c"];
+    public static readonly string[] Zones = ["a", "b", "c"];
 
     /// <summary>The zone of a storage copy.</summary>
     public static string ZoneOf(int copy) => Zones[copy % Zones.Length];
@@ -32,14 +32,13 @@ internal static class ClusterDefinition
     {
         paths = paths.For(spec);
         string scheme = spec.WithoutTls ? "http" : "https";
-        int[] ports = FreePorts.Take((2 * spec.Copies) + 1);
-        string[] endpoints = [.. Enumerable.Range(0, spec.Copies).Select(i => $"127.0.0.1:{ports[2 * i]}")];
+        CopyAddress[] copies = [.. spec.Disks.Select(disk => CopyAddress.Of(spec, paths, disk))];
         var volume = new VolumeEnvironment
         {
             Volume = spec.Volume.ToString(),
             Shape = spec.Shape,
             PgVersion = spec.Postgres,
-            Endpoints = [.. endpoints.Select(endpoint => $"{scheme}://{endpoint}")],
+            Endpoints = [.. copies.Select(copy => $"{scheme}://{copy.Listen}")],
             Tls = !spec.WithoutTls,
             Drills = true,
         };
@@ -53,10 +52,10 @@ internal static class ClusterDefinition
             var storage = new StorageEnvironment
             {
                 Index = i,
-                Zone = ZoneOf(i),
-                DataDir = paths.DataOf(spec.Folders?.GetValueOrDefault(name) ?? name),
-                Listen = endpoints[i],
-                HttpListen = $"127.0.0.1:{ports[(2 * i) + 1]}",
+                Zone = ZoneOf(spec.FirstZone + i),
+                DataDir = copies[i].DataDir,
+                Listen = copies[i].Listen,
+                HttpListen = copies[i].Http,
                 Archive = spec.Archive ?? "",
                 RepairArchive = spec.RepairArchive,
                 ArchiveKeyFile = spec.ArchiveKey ?? "",
@@ -72,10 +71,15 @@ internal static class ClusterDefinition
                 name, ProcessRoles.Storage, storage.Zone, storage.DataDir, storage.HttpListen, volume.Endpoints[i], RepositoryLayout.Service("Redoubt.Storage"), [],
                 Merge(
                     runtime, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.StorageRole) }).ToVariables(), storage.ToVariables(),
-                    TuningVariables.For(ProcessRoles.Storage, spec.Settings))));
+                    TuningVariables.For(ProcessRoles.Storage, spec.Settings)))
+            {
+                Folder = copies[i].Folder,
+                Claim = copies[i].Claim,
+                QuotaBytes = spec.StorageSizeBytes ?? 0,
+            });
         }
 
-        var compute = Settings(spec.Primary, spec.Origin is VolumeOrigin.Following ? ProcessRoles.Replica : ProcessRoles.Primary, ports[^1], port, spec, paths, pgBin, shim);
+        var compute = Settings(spec.Primary, spec.Origin is VolumeOrigin.Following ? ProcessRoles.Replica : ProcessRoles.Primary, FreePorts.Take(1)[0], port, spec, paths, pgBin, shim);
         if (spec.Follows is { } followed)
         {
             compute = compute with { Follow = followed.Url, FollowVolume = followed.Volume.ToString("D"), FollowKeyFile = followed.KeyFile ?? "" };

@@ -48,6 +48,7 @@ internal static partial class ClusterFolder
     /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static (List<string> MountPoints, List<string> Foreign) Destroy(ClusterPaths paths)
     {
+        TenantClaims.All(paths).ForEach(each => TenantClaims.Release(paths, each.Folder));
         StoredFormats.RemoveSharedSecret(paths);
         _ = InPlaceRecord.Prepared(paths).Folder is var prepared && Directory.Exists(prepared) ? Folders.Delete(prepared) : null;
         List<string> mounts =
@@ -78,6 +79,7 @@ internal static partial class ClusterFolder
     /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static void DeleteVolume(ClusterPaths paths)
     {
+        TenantClaims.All(paths).ForEach(each => TenantClaims.Release(paths, each.Folder));
         File.Delete(paths.VolumeMarker);
         File.Delete(paths.Membership);
         _ = Delete(paths.Volumes, VolumeEntry());

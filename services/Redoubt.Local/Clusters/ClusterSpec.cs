@@ -4,6 +4,7 @@ using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Values;
+using Redoubt.Local.Children;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 
@@ -12,11 +13,11 @@ namespace Redoubt.Local.Clusters;
 /// <summary>What a local cluster is: kept in <c>cluster.json</c>, so that <c>up</c> after <c>down</c> needs no flags.</summary>
 public sealed record ClusterSpec
 {
-    /// <summary>Only a cluster with a <see cref="VolumeFolder"/> has it, and only one with fewer page copies than copies has format 2.</summary>
-    private const int CurrentFormat = 3;
+    /// <summary>Only a cluster in a storage pool has it. One with a <see cref="VolumeFolder"/> has 3, and one with fewer page copies than copies has 2.</summary>
+    private const int CurrentFormat = 4;
 
     /// <summary>Format of the file; one without a number has format 1. A member that a release may neither ignore nor drop needs a new one.</summary>
-    public int Format => VolumeFolder is not null ? CurrentFormat : Layout == PageLayout.Full ? 1 : 2;
+    public int Format => IsPooled ? CurrentFormat : VolumeFolder is not null ? 3 : Layout == PageLayout.Full ? 1 : 2;
 
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
@@ -117,6 +118,19 @@ public sealed record ClusterSpec
     /// <summary>Folders of storage processes that took the place of earlier ones, by name; others have their name.</summary>
     public IReadOnlyDictionary<string, string>? Folders { get; init; }
 
+    /// <summary>Folder of the pool that its copies shall be in; null: each shall have a process of its own.</summary>
+    public string? StoragePool { get; init; }
+
+    /// <summary>The quota of each copy in a pool; null: none.</summary>
+    public long? StorageSizeBytes { get; init; }
+
+    /// <summary>The disks that are in a pool, by the name of their folder; null: none is.</summary>
+    public IReadOnlyDictionary<string, DiskPlacement>? Placements { get; init; }
+
+    /// <summary>Index of the zone of copy 0. The other copies follow in turn.</summary>
+    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
+    public int FirstZone { get; init; }
+
     /// <summary>The storage process that is being replaced: until that is done, the other copies may know either of two disks as the holder of its place.</summary>
     public string? Replacing { get; init; }
 
@@ -169,6 +183,12 @@ public sealed record ClusterSpec
     internal VolumeShape Shape => Copies is 1 or 3 or 6 ? VolumeShape.ForCopies(Copies) with { Groups = Groups }
         : throw new CliException($"{Name} cannot have {Copies} copies; use 6, 3 or 1.", CliException.WrongUsage);
 
+    /// <summary>A copy is in a pool, or shall be.</summary>
+    internal bool IsPooled => StoragePool is not null || Placements is not null;
+
+    /// <summary>The name of each copy's folder, in index order.</summary>
+    internal IEnumerable<string> Disks => Enumerable.Range(0, Copies).Select(copy => KeptDisks.DiskOf(this, $"storage-{copy}"));
+
     /// <summary>Which copies shall hold which pages.</summary>
     internal PageLayout Layout => PageLayouts.Of(Copies, PageCopies ?? Copies, PageShards);
 
@@ -197,6 +217,9 @@ public sealed record ClusterSpec
         ReadPort = other.ReadPort,
         Follows = other.Follows,
         Folders = other.Folders,
+        StoragePool = other.StoragePool,
+        StorageSizeBytes = other.StorageSizeBytes,
+        Placements = other.Placements,
         Replacing = other.Replacing,
         PageCopies = other.PageCopies,
         PageShards = other.PageShards,

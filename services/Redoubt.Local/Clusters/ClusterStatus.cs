@@ -44,6 +44,9 @@ public sealed record ClusterStatus
     /// <summary>One of <see cref="Losses"/>; null while the cluster is stopped.</summary>
     public string? Survives { get; init; }
 
+    /// <summary>The pool that its copies are in, or move to; null: none.</summary>
+    public string? StoragePool { get; init; }
+
     /// <summary>Null while every copy holds every page, and shall.</summary>
     public Control.Resources.PageLayoutStatus? PageLayout { get; init; }
 
@@ -129,6 +132,9 @@ public sealed record ClusterStatus
 
         /// <summary>Zone of storage.</summary>
         public string? Zone { get; init; }
+
+        /// <summary>Of a storage copy in a pool: its node, whose <see cref="Pid"/> it shows.</summary>
+        public string? Node { get; init; }
 
         /// <summary>Process id.</summary>
         public int? Pid { get; init; }

@@ -12,7 +12,7 @@ internal static class KeptDisks
     {
         try
         {
-            var lines = Copies(volume).SelectMany(copy => VolumeFolders.DataIn(paths.Process(DiskOf(volume, copy)), volume.VolumeFolder))
+            var lines = volume.Disks.Select(disk => PlaceOf(paths, volume, disk)).SelectMany(at => VolumeFolders.DataIn(at.Folder, at.Name))
                 .OfType<DirectoryInfo>().SelectMany(folder => folder.EnumerateFiles("*", SearchOption.AllDirectories))
                 .Select(file => $"{Path.GetRelativePath(paths.Folder, file.FullName)} {file.Length} {file.LastWriteTimeUtc.Ticks}");
             return Convert.ToHexStringLower(
@@ -31,6 +31,16 @@ internal static class KeptDisks
     public static IEnumerable<string> Misplaced(ClusterPaths paths, ClusterSpec spec, KeptVolume kept) => Copies(spec).Where(copy =>
         DiskOf(kept.In(spec), copy) != DiskOf(spec, copy)
         || VolumeFolders.OtherDisks(paths, DiskOf(spec, copy)).Any(disk => VolumeFolders.DataIn(disk, kept.VolumeFolder).Any()));
+
+    /// <summary>Deletes a volume's data on a disk, as a failure would.</summary>
+    public static void Wipe(ClusterPaths paths, ClusterSpec volume, string disk)
+    {
+        var (folder, name) = PlaceOf(paths, volume, disk);
+        VolumeFolders.DeleteData(folder, name);
+    }
+
+    private static (string Folder, string? Name) PlaceOf(ClusterPaths paths, ClusterSpec volume, string disk) =>
+        TenantClaims.Of(volume, paths, disk) is { } claim ? (claim.DataDir(), null) : (paths.Process(disk), volume.VolumeFolder);
 
     private static IEnumerable<string> Copies(ClusterSpec spec) => Enumerable.Range(0, spec.Copies).Select(StorageEnvironment.NameOf);
 }

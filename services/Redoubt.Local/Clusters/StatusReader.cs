@@ -142,6 +142,7 @@ internal sealed class StatusReader : IDisposable
             WriteQuorum = spec.WriteQuorum,
             ReadQuorum = spec.ReadQuorum,
             Groups = spec.Groups,
+            StoragePool = spec.StoragePool is { } pool ? new PoolPaths(pool).Title : null,
             Survives = inventory.Tolerance(nodes: null, index => cutOff.Any(segment => segment.Name == $"storage-{index}")).Survives,
             PageLayout = pages?.Describe(spec.Layout),
             Incomplete = inventory.Incomplete.Count == 0 ? null : [.. inventory.Incomplete.Select(holding => holding.ToStatus())],
@@ -177,6 +178,11 @@ internal sealed class StatusReader : IDisposable
     /// <summary>Whether anybody listens, without the cost of a failed request.</summary>
     public static async Task<bool> IsListeningAsync(ManagedProcess process)
     {
+        if (process.Is.Claim is not null)
+        {
+            return process.Pid is not null;
+        }
+
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         using var attempt = new SocketAsyncEventArgs { RemoteEndPoint = IPEndPoint.Parse(process.Is.Http) };
         var done = new TaskCompletionSource();
@@ -242,6 +248,7 @@ internal sealed class StatusReader : IDisposable
             Name = process.Is.Name,
             Role = process.Is.Role,
             Zone = process.Is.Zone,
+            Node = process.Is.Claim?.Placement.Node,
             Pid = process.Pid,
             PostgresPid = compute is { PostgresPid: > 0 } ? compute.PostgresPid : null,
             State = state,

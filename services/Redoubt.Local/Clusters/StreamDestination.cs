@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
+using Redoubt.Local.Children;
 using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Local.Clusters;

@@ -100,6 +100,7 @@ internal static class VolumeFolders
     /// <summary>Deletes that, and nothing of the other volumes.</summary>
     public static void DeleteData(string process, string? volume)
     {
+        TenantClaims.Release(new ClusterPaths(Path.GetDirectoryName(process)!), Path.Combine(process, volume ?? ""));
         foreach (var entry in DataIn(process, volume))
         {
             if (entry is DirectoryInfo && entry.LinkTarget is null)

@@ -77,6 +77,7 @@ internal static class SnapshotRestore
             Follows = null,
             Fork = null,
             Folders = null,
+            Placements = null,
             Replacing = null,
             Gateway = of.Gateway is { } gateway ? gateway with { Port = FreePorts.Take(1)[0] } : null,
             Replicas = [.. of.Replicas.Where(r => r.AsOf is null).Select(r => r with { Port = null })],

@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Pools;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
 using Redoubt.Processes;
@@ -41,7 +43,7 @@ internal static class ClusterStop
             var answer = await ControlClient.TryAskAsync(paths, new ControlRequest("down") { Drain = mustDrain }, cancellation);
             mustDrain &= answer?.Done != ArchiveDrain.Done;
             var clock = Stopwatch.StartNew();
-            while (ProcessTree.IsAlive(pid) && IsHeld(paths.Lock))
+            while (ProcessTree.IsAlive(pid) && LockFile.IsHeld(paths.Lock))
             {
                 if (clock.Elapsed > Deadline)
                 {
@@ -71,6 +73,12 @@ internal static class ClusterStop
             await HydrationKeeper.LetGoAsync(spec, cancellation);
         }
 
+        PoolPaths[] pools = [.. TenantClaims.All(paths).Select(each => each.Claim.Pool()).Distinct()];
+        if (pools.Length > 0 && !LockFile.IsHeld(paths.Lock))
+        {
+            TenantClaims.StopAll(paths);
+        }
+
         if (destroy && Directory.Exists(paths.Folder))
         {
             if (!File.Exists(paths.Spec) && Directory.EnumerateFileSystemEntries(paths.Folder).Any())
@@ -92,6 +100,7 @@ internal static class ClusterStop
             }
         }
 
+        await Task.WhenAll(pools.Select(pool => PoolClient.DeliverAsync(pool, cancellation)));
         Console.WriteLine((name ?? status?.Name) is not { } known ? $"There is no cluster in {paths.Folder}; ./redoubt list lists them."
             : destroy ? $"{known} is {(status is null ? "" : "stopped and ")}deleted."
             : status is null ? $"{known} is stopped already."
@@ -103,7 +112,7 @@ internal static class ClusterStop
     /// <exception cref="CliException">Another process keeps it.</exception>
     public static async Task<FileStream> LockAsync(ClusterPaths paths, CancellationToken cancellation)
     {
-        for (var clock = Stopwatch.StartNew(); IsHeld(paths.Lock); await Task.Delay(20, cancellation))
+        for (var clock = Stopwatch.StartNew(); LockFile.IsHeld(paths.Lock); await Task.Delay(20, cancellation))
         {
             if (clock.Elapsed > Deadline)
             {
@@ -118,22 +127,4 @@ internal static class ClusterStop
     private static bool HasDatabase(ClusterPaths volume, ClusterSpec spec) => File.Exists(volume.VolumeMarker)
         || (spec.RestoredFrom is null && !File.Exists(volume.Membership)
             && Directory.Exists(Path.Combine(volume.DataOf("storage-0"), "group-0")));
-
-    /// <summary>Whether a process has a lock file open.</summary>
-    public static bool IsHeld(string file)
-    {
-        try
-        {
-            using var held = new FileStream(file, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
-            return false;
-        }
-        catch (FileNotFoundException)
-        {
-            return false;
-        }
-        catch (IOException)
-        {
-            return true;
-        }
-    }
 }

@@ -65,6 +65,8 @@ internal sealed class ControlServer : IAsyncDisposable
                 "failover" or "switchover" => new ControlAnswer(null, 0, null, await _supervisor.FailoverAsync(request.Target, request.Command == "switchover")),
                 "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync(request.Target == "force")),
                 "replace" => new ControlAnswer(null, 0, null, await _supervisor.ReplaceAsync(request.Target ?? "")),
+                "storage pool" => new(null, 0, null, _supervisor.SetPool(request.Target, request.Amount > 0 ? request.Amount : null)),
+                "move" => new ControlAnswer(null, 0, null, await _supervisor.MoveOneAsync()),
                 "gateway" => await DoneAsync(_supervisor.SetGatewayAsync(request.Gateway)),
                 "layout" => new ControlAnswer(null, 0, null, _supervisor.SetLayout(request.PageCopies, request.PageShards ?? 1)),
                 "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),

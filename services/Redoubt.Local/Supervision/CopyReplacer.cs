@@ -94,7 +94,7 @@ internal sealed class CopyReplacer(
                 break;
             case CopyReplacement.Step.Retire:
                 await (Holder == old ? Task.CompletedTask : old.StopAsync(TimeSpan.FromSeconds(20)));
-                foreach (string disk in VolumeFolders.OtherDisks(paths, paths.NameOf(Holder.Is.DataDir)))
+                foreach (string disk in VolumeFolders.OtherDisks(paths, paths.NameOf(Holder.Is.Folder)))
                 {
                     VolumeFolders.DeleteData(disk, paths.VolumeFolder);
                 }
@@ -103,7 +103,7 @@ internal sealed class CopyReplacer(
                 _stage = CopyReplacement.Stage.None;
                 break;
             case CopyReplacement.Step.AwaitMember when joining.Failure is { } failure:
-                string log = paths.LogOf(paths.NameOf(joining.Is.DataDir));
+                string log = paths.LogOf(paths.NameOf(joining.Is.Folder));
                 throw new CliException($"The new {old.Is.Name} cannot start: {failure.TrimEnd('.')}; see {log}");
             case CopyReplacement.Step.AwaitBranches when _stalled.Elapsed > StallTimeout:
                 string state = _lacking.What is { } what ? $"still lacks {what}" : "does not answer";

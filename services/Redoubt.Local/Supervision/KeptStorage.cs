@@ -48,8 +48,11 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
     /// <summary>How the processes are started, in index order.</summary>
     public static IEnumerable<ManagedProcess.Definition> Define(ClusterSpec spec, ClusterPaths paths) =>
         ClusterDefinition.Define(spec, paths, pgBin: "", shim: "", port: 0).SkipLast(1)
-            .Select(process =>
-                process with { Environment = ClusterDefinition.Merge(process.Environment, [new(Variables.ScrubAtStart, "1")]) });
+            .Select(process => process with
+            {
+                Environment = ClusterDefinition.Merge(process.Environment, [new(Variables.ScrubAtStart, "1")]),
+                QuotaBytes = 0, // nothing writes to it, and it may be larger than the present volume
+            });
 
     /// <summary>What the copies of any volume report. A process whose folder is gone lives on its open files, and does not count.</summary>
     public static Task<InventoryCopy[]> AskAsync(StatusReader status, IEnumerable<ManagedProcess> copies) =>
@@ -106,13 +109,14 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
     {
         var old = _processes.Single(process => process.Is.Name == copy);
         string disk = KeptDisks.DiskOf(host.Spec, copy), folder = paths.For(spec).DataOf(disk);
-        var stage = old.Is.DataDir == folder ? CopyReplacement.Stage.Switched : CopyReplacement.Stage.Wanted;
+        var placed = spec with { Placements = host.Spec.Placements };
+        var stage = old.Is.Folder == folder ? CopyReplacement.Stage.Switched : CopyReplacement.Stage.Wanted;
         var replacer = new CopyReplacer(old, stage, Places, _running!.Issuer, host.Status, paths.For(spec))
         {
             // The folders themselves tell the next supervisor what is left to do.
             Record = _ => { },
-            StartSuccessor = () =>
-                (_successor = host.NewProcess(StorageSuccessor.Of(old.Is, folder), NameOf(copy, spec.Volume))).StartAsync(),
+            StartSuccessor = () => (_successor = host.NewProcess(
+                StorageSuccessor.Of(old.Is, CopyAddress.Of(placed, paths, disk)), NameOf(copy, spec.Volume))).StartAsync(),
             Switch = successor =>
             {
                 List<ManagedProcess> next = [.. _processes.Select(process => process == old ? successor : process)];

@@ -134,7 +134,7 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
         await Task.WhenAll(processes.Where(_ => kind != "start").Select(process => process.KillAsync(stay: true, wipe: false)));
         foreach (var kept in kind == "wipe" ? All : [])
         {
-            VolumeFolders.DeleteData(host.Paths.Process(KeptDisks.DiskOf(host.Spec, copy)), kept.VolumeFolder);
+            KeptDisks.Wipe(host.Paths, kept.In(host.Spec), KeptDisks.DiskOf(host.Spec, copy));
         }
 
         await Task.WhenAll(processes.Where(_ => !_held.Contains(copy)).Select(process => process.StartAsync()));

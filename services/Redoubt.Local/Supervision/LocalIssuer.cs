@@ -122,6 +122,10 @@ internal sealed class LocalIssuer(
         }
     }
 
+    /// <summary>The tenant of a move that was interrupted may still run and vote, unlike a process.</summary>
+    private bool HasOtherTenant(ManagedProcess holder) => VolumeFolders.OtherDisks(paths, paths.NameOf(holder.Is.Folder))
+        .Any(disk => TenantClaims.IsIn(Path.Combine(disk, spec.VolumeFolder ?? "")));
+
     private async Task<(List<ManagedProcess> Members, bool IsSettled)> RoundAsync(
         ConfigurationIssuer issuer, IReadOnlyList<ManagedProcess> copies, ManagedProcess? successor, CancellationToken cancellation)
     {
@@ -133,7 +137,7 @@ internal sealed class LocalIssuer(
             var copy = new CopyEndpoints(await EndpointAsync(holder))
             {
                 Successor = next is null ? null : await EndpointAsync(next),
-                IsMoving = next is not null,
+                IsMoving = next is not null || HasOtherTenant(holder),
             };
             endpoints.Add(copy);
             wanted.Add(copy.Successor is null ? holder : next!);

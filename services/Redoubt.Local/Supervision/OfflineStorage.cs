@@ -1,5 +1,6 @@
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Pools;
 using Redoubt.Local.Upgrades;
 
 namespace Redoubt.Local.Supervision;
@@ -21,6 +22,7 @@ internal sealed class OfflineStorage(ClusterSpec spec, ClusterPaths paths, FileS
             return running;
         }
 
+        TenantClaims.TakeOver(paths);
         var volume = With(id);
         VolumeSwitch.Prepare(paths, volume);
         if (volume.RestoredFrom is { IsOwn: true } from)
@@ -30,7 +32,7 @@ internal sealed class OfflineStorage(ClusterSpec spec, ClusterPaths paths, FileS
         }
 
         var processes = KeptStorage.Define(volume, paths)
-            .Select(process => new ManagedProcess(
+            .Select(process => PooledCopy.OrProcess(
                 process, _spawner, Log(id == spec.Volume ? process.Name : KeptStorage.NameOf(process.Name, id))));
         var storage = _volumes[id] = new KeptStorage(volume, paths, [.. processes], Log("membership"));
         await storage.StartAsync(Status, new HashSet<string>());

@@ -1,25 +1,28 @@
 using Redoubt.Control.Environments;
 using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Supervision;
 
 /// <summary>The process that takes a copy's place, at another address and with another folder.</summary>
 internal static class StorageSuccessor
 {
-    public static ManagedProcess.Definition Of(ManagedProcess.Definition old, string folder)
+    public static ManagedProcess.Definition Of(ManagedProcess.Definition old, CopyAddress address)
     {
-        int[] ports = FreePorts.Take(2);
-        string listen = $"127.0.0.1:{ports[0]}", http = $"127.0.0.1:{ports[1]}", endpoint = $"{new Uri(old.Endpoint!).Scheme}://{listen}";
+        string endpoint = $"{new Uri(old.Endpoint!).Scheme}://{address.Listen}";
         return old with
         {
-            DataDir = folder,
-            Http = http,
+            Folder = address.Folder,
+            Claim = address.Claim,
+            DataDir = address.DataDir,
+            Http = address.Http,
             Endpoint = endpoint,
+            QuotaBytes = 0, // a copy that has reached its quota must still be able to move
             Environment = new Dictionary<string, string>(old.Environment)
             {
-                [Variables.DataDir] = folder,
-                [Variables.HttpListen] = http,
-                [Variables.Listen] = listen,
+                [Variables.DataDir] = address.DataDir,
+                [Variables.HttpListen] = address.Http,
+                [Variables.Listen] = address.Listen,
                 [Variables.Segments] = old.Environment[Variables.Segments]
                     .Replace($"{old.Name}={old.Endpoint}", $"{old.Name}={endpoint}", StringComparison.Ordinal),
             },

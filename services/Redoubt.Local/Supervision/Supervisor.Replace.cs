@@ -1,6 +1,8 @@
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Pools;
 using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Local.Supervision;
@@ -31,8 +33,11 @@ internal sealed partial class Supervisor
             await replacer.RunAsync(_stop.Token);
             await _kept.DrillAsync("start", old.Is.Name); // its new disk is there, whatever a drill did to the old one
             await _kept.Reports.AwaitMovedAsync(old.Is.Name);
+            Change(now => ClusterPlacement.Prune(now, _paths));
             var next = replacer.Holder.Is;
-            return $"{target} is a new process at {next.Endpoint} now, with its disk in {next.DataDir}; the old one has ended and its disk is empty";
+            return next.Claim is { } claim
+                ? $"{target} is on {claim.Placement.Node} of the storage pool {claim.Pool().Title} now"
+                : $"{target} is a new process at {next.Endpoint} now, with its disk in {next.DataDir}; the old one has ended and its disk is empty";
         }
         finally
         {
@@ -74,31 +79,40 @@ internal sealed partial class Supervisor
         }
         finally
         {
+            ApplyQuota();
             _replacing.Release();
         }
     }
 
     private CopyReplacer Replacer(ManagedProcess holder, CopyReplacement.Stage stage) => new(holder, stage, StorageProcesses, _volume.Issuer, _status, _paths.For(_spec))
     {
-        Record = name => Change(now => now with { Replacing = name }),
+        Record = name => Change(now => ClusterPlacement.Prune(now, _paths) with { Replacing = name }),
         StartSuccessor = () => StartSuccessorAsync(holder),
         Switch = successor => SwitchAsync(holder, successor),
     };
 
     private async Task StartSuccessorAsync(ManagedProcess old)
     {
-        var next = Successor(old.Is);
-        Directory.CreateDirectory(next.DataDir);
-        Folders.Empty(next.DataDir);
-        var log = new LogFile(_paths.LogOf(_paths.NameOf(next.DataDir)));
+        string disk = NextDisk(old.Is), folder = _paths.For(_spec).DataOf(disk);
+        TenantClaims.Release(_paths, folder);
+        Directory.CreateDirectory(folder);
+        Folders.Empty(folder);
+        Change(now => ClusterPlacement.Prune(now, _paths));
+        if (await ClusterPlacement.ChooseAsync(_spec, [_processes.IndexOf(old)], _stop.Token) is [var placement])
+        {
+            Change(now => now with { Placements = new Dictionary<string, DiskPlacement>(now.Placements?.AsEnumerable() ?? []) { [disk] = placement } });
+        }
+
+        var next = StorageSuccessor.Of(old.Is, CopyAddress.Of(_spec, _paths, disk));
+        var log = new LogFile(_paths.LogOf(disk));
         _logs.Add(log);
-        await (_successor = new ManagedProcess(next, _spawner, log)).StartAsync();
+        await (_successor = PooledCopy.OrProcess(next, _spawner, log)).StartAsync();
     }
 
     private async Task SwitchAsync(ManagedProcess old, ManagedProcess successor)
     {
         var next = successor.Is;
-        Change(now => now with { Folders = new Dictionary<string, string>(now.Folders ?? new Dictionary<string, string>()) { [next.Name] = _paths.NameOf(next.DataDir) } });
+        Change(now => now with { Folders = new Dictionary<string, string>(now.Folders ?? new Dictionary<string, string>()) { [next.Name] = _paths.NameOf(next.Folder) } });
         lock (_places)
         {
             _processes = [.. _processes.Select(p => p == old ? successor : p)];
@@ -113,11 +127,10 @@ internal sealed partial class Supervisor
         await Streams.FollowClusterAsync();
     }
 
-    private ManagedProcess.Definition Successor(ManagedProcess.Definition old)
+    private string NextDisk(ManagedProcess.Definition old)
     {
-        string[] parts = _paths.NameOf(old.DataDir).Split('.');
-        string folder = _paths.For(_spec).DataOf($"{parts[0]}.{(parts.Length > 1 ? int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture) : 0) + 1}");
-        return StorageSuccessor.Of(old, folder);
+        string[] parts = _paths.NameOf(old.Folder).Split('.');
+        return $"{parts[0]}.{(parts.Length > 1 ? int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture) : 0) + 1}";
     }
 
     private (IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor) StorageProcesses()

@@ -2,6 +2,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Pools;
 using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
@@ -37,7 +38,8 @@ internal sealed partial class Supervisor : IUpgradeHost
 
     SemaphoreSlim IUpgradeHost.Replacing => _replacing;
 
-    public ManagedProcess NewProcess(ManagedProcess.Definition definition, string log) => new(definition, _spawner, LaterLog(log));
+    public ManagedProcess NewProcess(ManagedProcess.Definition definition, string log) =>
+        PooledCopy.OrProcess(definition, _spawner, LaterLog(log));
 
     public void Note(string line) => LaterLog(UpgradeJob.Name).Note(line);
 
@@ -115,7 +117,7 @@ internal sealed partial class Supervisor : IUpgradeHost
             _logs.Add(log);
         }
 
-        return new ManagedProcess(definition, _spawner, log);
+        return PooledCopy.OrProcess(definition, _spawner, log);
     }
 
     private LogFile LaterLog(string name)

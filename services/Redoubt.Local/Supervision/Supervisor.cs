@@ -6,6 +6,7 @@ using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Gateway;
 using Redoubt.Local.Imports;
+using Redoubt.Local.Pools;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Toolchain;
@@ -58,7 +59,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         {
             var log = new LogFile(paths.LogOf(definition.Name));
             _logs.Add(log);
-            return new ManagedProcess(definition, _spawner, log);
+            return PooledCopy.OrProcess(definition, _spawner, log);
         })];
         _gateway = new LocalGateway(spec, paths, port, _spawner);
         _logs.Add(_membershipLog = new LogFile(paths.LogOf("membership")));
@@ -123,6 +124,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
         {
             throw new CliException($"Another supervisor is running the cluster in {paths.Folder}; stop it with ./redoubt down {paths.Options(spec.Name)}");
         }
+
+        TenantClaims.StopAll(paths);
 
         // The ports that the cluster keeps are claimed first, or one of them could be drawn for another of its processes.
         var replicas = spec.Replicas.Select(replica => replica.WithFreePort()).ToList();

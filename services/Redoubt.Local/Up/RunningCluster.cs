@@ -20,6 +20,7 @@ internal static class RunningCluster
     {
         Console.WriteLine($"{spec.Name} is running already.");
         await DesiredLayout.ApplyAsync(before, spec, paths, cancellation);
+        await DesiredPool.ApplyAsync(before, spec, paths, cancellation);
         bool reloads = spec.Hba != before.Hba || !spec.Parameters.ToHashSet().SetEquals(before.Parameters);
         if (reloads || spec with { Parameters = before.Parameters, Replicas = before.Replicas } != before)
         {

@@ -16,6 +16,12 @@ internal sealed record UpRequest(string Name)
 
     public int? PageShards { get; init; }
 
+    /// <summary>A pool's name or folder, or <c>none</c>.</summary>
+    public string? StoragePool { get; init; }
+
+    /// <summary>0: no quota.</summary>
+    public long? StorageSizeBytes { get; init; }
+
     public int? Replicas { get; init; }
 
     public int? Port { get; init; }

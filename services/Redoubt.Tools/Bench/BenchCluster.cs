@@ -6,6 +6,7 @@ using Redoubt.Local;
 using Redoubt.Local.Archives;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Pools;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Supervision;
 using Redoubt.Local.Verify;
@@ -91,13 +92,14 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         Name = $"bench-{Environment.ProcessId}{suffix}", Volume = Guid.NewGuid(), Postgres = options.Postgres, Copies = options.Copies, Groups = options.Groups,
         Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = LeaseMs,
         Router = options.Zones?.Links.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards,
-        History = options.History, Settings = options.Tuning, LoadHistory = options.LoadHistory,
+        History = options.History, Settings = options.Tuning, LoadHistory = options.LoadHistory, StoragePool = options.StoragePool,
     };
 
     private static async Task<BenchCluster> StartAsync(
         ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation, Action<ClusterPaths>? prepare = null)
     {
         spec.Validate();
+        spec = await ClusterPlacement.PrepareAsync(spec, paths, cancellation);
         Directory.CreateDirectory(paths.Logs);
         prepare?.Invoke(paths);
         var supervisor = await Supervisor.StartAsync(spec, paths, say, cancellation);

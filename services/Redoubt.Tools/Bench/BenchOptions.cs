@@ -19,6 +19,9 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     /// <summary>Shards into which Redoubt divides its pages.</summary>
     public int PageShards { get; init; } = 1;
 
+    /// <summary>Folder of the pool that has Redoubt's copies; null: they are dedicated.</summary>
+    public string? StoragePool { get; init; }
+
     /// <summary>Redoubt's history window; null: none.</summary>
     public LocalHistorySpec? History { get; init; }
 

@@ -51,6 +51,9 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
     /// <summary>Where clients connect.</summary>
     public StockPostgres Primary { get; }
 
+    /// <summary>Has the files of all its servers.</summary>
+    public string Folder => _folder;
+
     /// <inheritdoc/>
     public string ConnectionString => ConnectionTo(Primary);
 

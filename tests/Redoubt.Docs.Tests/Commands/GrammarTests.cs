@@ -48,7 +48,9 @@ public sealed class GrammarTests
     [Fact]
     public void Every_command_takes_both_names_of_the_cluster_option()
     {
-        var named = LocalCommands.Values.SelectMany(command => command.Options).Where(option => option.Name == "--name");
+        // The name of these is a pool's.
+        var named = LocalCommands.Where(command => !command.Key.StartsWith("storage-pool ", StringComparison.Ordinal))
+            .SelectMany(command => command.Value.Options).Where(option => option.Name == "--name");
         Assert.All(named, option => Assert.Contains("--cluster", option.Aliases));
         foreach (var (name, _) in PluginCommands.Where(command => command.Value is { Action: not null } or { Verb.Actions: [] }))
         {

@@ -62,6 +62,7 @@ internal static class PhysicalStart
                 Volume = Guid.NewGuid(),
                 Replicas = [.. old.Replicas.Where(replica => replica.AsOf is null)],
                 Folders = null,
+                Placements = null,
                 Replacing = null,
                 Fork = null,
                 CopyId = null,

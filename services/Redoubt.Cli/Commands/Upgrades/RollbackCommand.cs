@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Local;
+using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Gateway;
 using Redoubt.Local.Imports;
@@ -98,7 +99,7 @@ internal static class RollbackCommand
                 Console.WriteLine($"Stream {stream} stops; delete it, and create one with another destination.");
             }
 
-            int exitCode = await (!ClusterStop.IsHeld(paths.Lock)
+            int exitCode = await (!LockFile.IsHeld(paths.Lock)
                 ? ClusterStart.StartAsync(back, paths, detach: true, cancellation)
                 : ClusterStart.JoinAsync(paths, cancellation));
             RollbackMarks.Finish(paths, back);

@@ -1,0 +1,23 @@
+namespace Redoubt.Local.Children;
+
+/// <summary>A file that a supervisor holds open while it lives.</summary>
+internal static class LockFile
+{
+    /// <summary>Whether a process has a lock file open.</summary>
+    public static bool IsHeld(string file)
+    {
+        try
+        {
+            using var held = new FileStream(file, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
+            return false;
+        }
+        catch (FileNotFoundException)
+        {
+            return false;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
+}

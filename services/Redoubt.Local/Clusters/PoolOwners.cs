@@ -1,0 +1,41 @@
+using Redoubt.Local.Children;
+using Redoubt.Processes;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>
+/// Which cluster's folder each volume of a pool belongs to. Folders can be copied and renamed with their claims, so only this record says
+/// who may start, stop or delete the volume's tenants.
+/// </summary>
+internal sealed class PoolOwners(PoolPaths pool)
+{
+    private static readonly Lock Writing = new();
+
+    /// <summary>What a folder is known by. A rename keeps it, and a copy has another.</summary>
+    public static string IdOf(ClusterPaths paths) => $"{NativeFile.Identity(paths.Folder + "/.")}";
+
+    /// <summary>The owner's folder, where it was or renamed beside that; null: it is not found.</summary>
+    public static ClusterPaths? Find(TenantClaim owner) =>
+        (Path.GetDirectoryName(owner.Owner) is { } parent && Directory.Exists(parent) ? Directory.EnumerateDirectories(parent) : [])
+        .Prepend(owner.Owner).Select(folder => new ClusterPaths(folder))
+        .FirstOrDefault(paths => File.Exists(paths.Spec) && IdOf(paths) == owner.OwnerId);
+
+    /// <summary>The claim of whoever has started the volume last; null: none is recorded.</summary>
+    public TenantClaim? Of(Guid volume) => PoolJson.Read(FileOf(volume), PoolJson.Default.TenantClaim);
+
+    /// <inheritdoc cref="Find(TenantClaim)"/>
+    public ClusterPaths? Find(string volume) => Of(Guid.Parse(volume)) is { } owner ? Find(owner) : null;
+
+    public void Register(TenantClaim claim)
+    {
+        lock (Writing)
+        {
+            if (File.Exists(pool.Spec) && Of(claim.Volume) is var known && (known?.Owner, known?.OwnerId) != (claim.Owner, claim.OwnerId))
+            {
+                PoolJson.Write(FileOf(claim.Volume), claim, PoolJson.Default.TenantClaim);
+            }
+        }
+    }
+
+    private string FileOf(Guid volume) => Path.Combine(pool.Owners, $"{volume:D}.json");
+}

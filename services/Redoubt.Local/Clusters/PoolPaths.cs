@@ -1,0 +1,104 @@
+using System.Text.RegularExpressions;
+using Redoubt.Control.Values;
+using Redoubt.Local.Toolchain;
+using Redoubt.Protocol;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>The files of a local storage pool.</summary>
+internal sealed partial record PoolPaths(string Folder)
+{
+    /// <summary>What <c>up --storage-pool</c> calls dedicated storage.</summary>
+    public const string None = "none";
+
+    /// <summary>No cluster's name has a dot.</summary>
+    private const string Suffix = ".pool";
+
+    public string Spec => Path.Combine(Folder, "pool.json");
+
+    public string Key => Path.Combine(Folder, "pool.key");
+
+    public string SupervisorPid => Path.Combine(Folder, "supervisor.pid");
+
+    /// <summary>Has the <see cref="PendingOrders"/>.</summary>
+    public string Orders => Path.Combine(Folder, "orders");
+
+    /// <summary>Has the <see cref="PoolOwners"/>.</summary>
+    public string Owners => Path.Combine(Folder, "owners");
+
+    /// <summary>Its lock, logs and certificates are laid out as a cluster's are.</summary>
+    public ClusterPaths Common => new(Folder);
+
+    /// <summary>What <c>up --storage-pool</c> calls it: its name, or its folder if that is not the usual one.</summary>
+    public string Title => Path.GetDirectoryName(Folder) == Real(RepositoryLayout.Home) && Path.GetExtension(Folder) == Suffix
+        ? Path.GetFileNameWithoutExtension(Folder)
+        : Folder;
+
+    /// <summary>What names it to <c>storage-pool</c>, for hints.</summary>
+    public string Options => Title == Folder ? $"--dir {UserText.ShellWord(Folder)}" : $"--name {Title}";
+
+    /// <exception cref="CliException">The name cannot be a pool's.</exception>
+    public static PoolPaths Of(string name, string? folder) => NamePattern().IsMatch(name) && name != None
+        ? In(folder ?? Path.Combine(RepositoryLayout.Home, name + Suffix))
+        : throw new CliException(
+            $"{UserText.Quote(name)} is not a valid pool name; use lower-case letters, digits and '-', at most 40, and not {None}.",
+            CliException.WrongUsage);
+
+    /// <summary>The inverse of <see cref="Title"/>.</summary>
+    public static PoolPaths Parse(string title) => title.Contains('/') ? In(title) : Of(title, null);
+
+    public string DataOf(string node) => Path.Combine(Folder, node);
+
+    public TenantFolders TenantsOf(string node) => new(DataOf(node));
+
+    /// <exception cref="CliException">There is no pool, or it cannot be read.</exception>
+    public PoolSpec Load() => PoolJson.Read(Spec, PoolJson.Default.PoolSpec) switch
+    {
+        null => throw new CliException($"There is no storage pool in {Folder}; make one with ./redoubt storage-pool up {Options}"),
+        { Format: not PoolSpec.CurrentFormat } newer =>
+            throw new CliException($"{Spec} has format {newer.Format}; use the release that wrote it."),
+        var spec => spec,
+    };
+
+    /// <summary>Changes <c>pool.json</c>, one process at a time. The pool's supervisor follows it.</summary>
+    public async Task<PoolSpec> ChangeAsync(Func<PoolSpec, PoolSpec> change, CancellationToken cancellation)
+    {
+        _ = Load();
+        await using var held = await LockAsync(Spec + ".lock", cancellation);
+        var spec = change(Load());
+        PoolJson.Write(Spec, spec, PoolJson.Default.PoolSpec);
+        return spec;
+    }
+
+    /// <summary>Takes a lock file that others hold only for moments.</summary>
+    /// <exception cref="CliException">Another process keeps it.</exception>
+    public async Task<FileStream> LockAsync(string file, CancellationToken cancellation)
+    {
+        for (int attempt = 0; attempt < 250; attempt++)
+        {
+            try
+            {
+                return new FileStream(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            }
+            catch (IOException) when (File.Exists(file))
+            {
+                await Task.Delay(20, cancellation);
+            }
+        }
+
+        throw new CliException($"Another process is using the storage pool in {Folder}; repeat the command.");
+    }
+
+    private static PoolPaths In(string folder) => new(Real(folder));
+
+    /// <summary>Without links, because clusters tell pools apart by their folders.</summary>
+    private static string Real(string folder)
+    {
+        folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
+        var entry = new DirectoryInfo(Path.GetDirectoryName(folder) is { } up ? Path.Combine(Real(up), Path.GetFileName(folder)) : folder);
+        return entry.LinkTarget is null ? entry.FullName : Real(entry.ResolveLinkTarget(returnFinalTarget: true)!.FullName);
+    }
+
+    [GeneratedRegex(@"^[a-z0-9][a-z0-9-]{0,39}\z")]
+    private static partial Regex NamePattern();
+}

@@ -1,0 +1,73 @@
+using Redoubt.Local.Children;
+using static Redoubt.Local.Clusters.PoolOwners;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>
+/// A claim stands in a cluster's folder where a dedicated copy would have its data. It is written before the node hears of the tenant,
+/// and whatever would delete that data releases the claim, so the two kinds of copies have one life.
+/// </summary>
+internal static class TenantClaims
+{
+    private const string FileName = "claim.json";
+
+    public static PoolPaths Pool(this TenantClaim claim) => new(claim.Placement.Pool);
+
+    public static string DataDir(this TenantClaim claim) => claim.Pool().TenantsOf(claim.Placement.Node).DataOf(claim.Id);
+
+    /// <summary>Of a spec's volume on one disk; null: that disk is in no pool.</summary>
+    public static TenantClaim? Of(ClusterSpec spec, ClusterPaths paths, string disk) =>
+        spec.Placements?.GetValueOrDefault(disk) is { } placement ? new(placement, spec.Volume, paths.Folder, IdOf(paths), 0) : null;
+
+    public static bool IsIn(string folder) => File.Exists(Path.Combine(folder, FileName));
+
+    /// <summary>The claims of all volumes and disks of a cluster, each with its folder.</summary>
+    public static List<(string Folder, TenantClaim Claim)> All(ClusterPaths paths) => !Directory.Exists(paths.Folder) ? [] :
+    [
+        .. Directory.GetDirectories(paths.Folder, "storage-*").Where(disk => ClusterFolder.IsOfProcess(Path.GetFileName(disk)))
+            .SelectMany(disk => Directory.GetDirectories(disk, "volume-*").Prepend(disk))
+            .SelectMany(folder => Read(folder) is { } claim ? [(folder, claim)] : Array.Empty<(string, TenantClaim)>()),
+    ];
+
+    /// <summary>Has the tenant deleted that a folder claims, if any. A copy of a cluster's folder deletes nothing.</summary>
+    public static void Release(ClusterPaths paths, string folder)
+    {
+        if (Read(folder) is { } claim && claim.IsOf(paths))
+        {
+            new PendingOrders(claim.Pool()).Delete(claim);
+        }
+    }
+
+    /// <summary>Has the tenants stopped that a killed supervisor has left running. The caller knows that none runs now.</summary>
+    public static void StopAll(ClusterPaths paths)
+    {
+        foreach (var (folder, claim) in All(paths).Where(each => each.Claim.Run != 0 && each.Claim.IsOf(paths)))
+        {
+            new PendingOrders(claim.Pool()).Stop(claim);
+            (claim with { Run = 0 }).Write(folder);
+        }
+    }
+
+    /// <summary>Before a start. A folder that was moved, or put back from a backup, becomes the owner of its volumes.</summary>
+    /// <exception cref="CliException">It is a copy of another cluster's, and would share its data.</exception>
+    public static void TakeOver(ClusterPaths paths)
+    {
+        var foreign = All(paths).Select(each => each.Claim).Where(claim => !claim.IsOf(paths)).ToList();
+        if (foreign.Select(claim => Find(claim.Registered())).FirstOrDefault(found => found is not null) is { } owner)
+        {
+            throw new CliException($"{paths.Folder} is a copy of {owner.Folder}, whose data is in a storage pool and was not copied; "
+                + "to get a second cluster, use ./redoubt snapshot restore.");
+        }
+
+        foreign.ForEach(claim => new PoolOwners(claim.Pool()).Register(claim with { Owner = paths.Folder, OwnerId = IdOf(paths) }));
+    }
+
+    public static void Write(this TenantClaim claim, string folder) =>
+        PoolJson.Write(Path.Combine(folder, FileName), claim, PoolJson.Default.TenantClaim);
+
+    private static TenantClaim? Read(string folder) => PoolJson.Read(Path.Combine(folder, FileName), PoolJson.Default.TenantClaim);
+
+    private static TenantClaim Registered(this TenantClaim claim) => new PoolOwners(claim.Pool()).Of(claim.Volume) ?? claim;
+
+    private static bool IsOf(this TenantClaim claim, ClusterPaths paths) => claim.Registered().OwnerId == IdOf(paths);
+}

@@ -1,0 +1,89 @@
+using Redoubt.Control.Environments;
+using Redoubt.Control.Pools;
+using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Pools;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Up;
+
+/// <summary>The storage pool and the quota that <c>up</c> asks for. A cluster keeps both unless an option names them.</summary>
+internal static class DesiredPool
+{
+    private const long LeastSize = 256 << 20;
+
+    /// <exception cref="CliException">The cluster cannot be there.</exception>
+    public static ClusterSpec In(ClusterSpec spec, ClusterSpec? existing, UpRequest request)
+    {
+        string? pool = request.StoragePool switch
+        {
+            null => spec.StoragePool,
+            PoolPaths.None => null,
+            var title => PoolPaths.Parse(title).Folder,
+        };
+        long? size = pool is null || request.StorageSizeBytes == 0 ? null : request.StorageSizeBytes ?? spec.StorageSizeBytes;
+        spec = spec with { StoragePool = pool, StorageSizeBytes = size };
+        string? ofNodes = TuningVariables.For(ProcessRoles.Storage, spec.Settings).Select(setting => setting.Key)
+            .FirstOrDefault(name => !TenantVariables.All.Contains(name));
+        string? problem = spec switch
+        {
+            _ when request.StorageSizeBytes > 0 && pool is null => "--storage-size is a quota in a pool; add --storage-pool POOL",
+            { StorageSizeBytes: < LeastSize } => $"--storage-size must be at least {LeastSize >> 20}MiB",
+            { IsPooled: true, WithoutTls: true } => "A storage pool keeps its tenants apart by TLS; use --tls on",
+            { Copies: 1 } when existing is not null && pool != existing.StoragePool =>
+                $"The only copy of {spec.Name} cannot move, because it has no peer; make a new cluster, and import this one into it",
+            _ when pool is not null && ofNodes is not null =>
+                $"{ofNodes} is a setting of a pool's nodes; remove it from spec.settings, and set it for ./redoubt storage-pool up",
+            _ => null,
+        };
+        return problem is null ? spec : throw new CliException($"{problem}.", CliException.WrongUsage);
+    }
+
+    /// <summary>Before anything is stored: checks that a cluster that exists fits where it shall be.</summary>
+    /// <exception cref="CliException">It does not.</exception>
+    public static async Task CheckAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        if (spec.StorageSizeBytes < (before.StorageSizeBytes ?? long.MaxValue)
+            && before.Disks.Max(disk => PageBytes(before, paths, disk)) is var pages && spec.StorageSizeBytes < pages + (pages / 2))
+        {
+            throw new CliException($"{spec.Name} has {pages >> 20} MiB of pages; give it a --storage-size of half as much again, or more.");
+        }
+
+        // A cluster that turns back in the middle of a move may have to give up a node before it can take it again.
+        if (spec.StoragePool != before.StoragePool && spec.Placements?.Values.Any(disk => disk.Pool == spec.StoragePool) != true)
+        {
+            _ = await ClusterPlacement.ChooseAsync(spec, ClusterPlacement.Misplaced(spec), cancellation);
+        }
+        else if (spec.StorageSizeBytes > (before.StorageSizeBytes ?? 0))
+        {
+            await ClusterPlacement.RequireRoomAsync(spec, cancellation);
+        }
+    }
+
+    /// <summary>Tells the supervisor of a running cluster, which stores both: one of an earlier release could not read them.</summary>
+    /// <exception cref="CliException">The supervisor is of such a release.</exception>
+    public static async Task ApplyAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        if ((spec.StoragePool, spec.StorageSizeBytes) == (before.StoragePool, before.StorageSizeBytes))
+        {
+            return;
+        }
+
+        try
+        {
+            _ = await ControlClient.AskAsync(paths, new("storage pool", spec.StoragePool, spec.StorageSizeBytes ?? 0), cancellation);
+        }
+        catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
+        {
+            throw new CliException($"{spec.Name} was started by a release without storage pools; "
+                + $"run ./redoubt down {paths.Options(spec.Name)}, then this command again.");
+        }
+    }
+
+    private static long PageBytes(ClusterSpec spec, ClusterPaths paths, string disk)
+    {
+        var data = new DirectoryInfo(TenantClaims.Of(spec, paths, disk)?.DataDir() ?? paths.For(spec).DataOf(disk));
+        return (data.Exists ? data.GetDirectories("group-*") : []).SelectMany(group => group.GetDirectories("pages-*"))
+            .SelectMany(store => store.GetFiles()).Sum(file => file.Exists ? file.Length : 0);
+    }
+}

@@ -1,0 +1,60 @@
+using System.Globalization;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
+using Redoubt.Tools.Bench.Usage;
+
+namespace Redoubt.Tools.Bench.Pools;
+
+/// <summary>What a pool's nodes take for sleeping databases, and what as many idle sets of stock servers would.</summary>
+internal sealed class SleepingCost(BenchOptions options, BenchReport report, CancellationToken cancellation)
+{
+    private const int MostSets = 5;
+
+    /// <summary>In periods of <c>--seconds</c>. Storage collects a minute after the writer has left, and polls every two.</summary>
+    private const int SettlePeriods = 8, IdlePeriods = 8;
+
+    public async Task MeasureAsync(IReadOnlyList<ClusterStatus.Member> nodes, int databases)
+    {
+        options.Say($"sleeping for {(SettlePeriods + IdlePeriods) * options.Seconds} s");
+        var settled = Task.Delay(TimeSpan.FromSeconds(SettlePeriods * options.Seconds), cancellation);
+        List<StockCluster> sets = [];
+        List<ProcessRoot> servers = [];
+        try
+        {
+            while (sets.Count < Math.Min(databases, MostSets))
+            {
+                sets.Add(await StockCluster.StartAsync(options with { Settings = new Dictionary<string, string>() }, cancellation));
+                await sets[^1].AddStandbysAsync(cancellation);
+                servers.AddRange(await sets[^1].ProcessesAsync());
+            }
+
+            await settled;
+            var sides = await Task.WhenAll(
+                CostAsync([.. nodes.Select(node => new ProcessRoot(node.Pid!.Value, _ => Roles.Storage))], nodes.Select(n => n.DataDir)),
+                CostAsync(servers, sets.Select(set => set.Folder)));
+            foreach (var (i, (name, unit)) in new[] { ("memory", "MiB"), ("disk", "MiB"), ("CPU time", "ms/s") }.Index())
+            {
+                report.Add(
+                    $"{databases} sleeping databases: {name} of all nodes", unit, sides[0][i], sides[1][i] * databases / sets.Count,
+                    $"three idle stock servers each, from {sets.Count} sets");
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(sets.Select(set => set.DisposeAsync().AsTask()));
+        }
+    }
+
+    /// <returns>Proportional memory, disk and CPU time.</returns>
+    private async Task<double[]> CostAsync(IReadOnlyList<ProcessRoot> roots, IEnumerable<string> folders)
+    {
+        var (before, seconds) = (UsageSnapshot.Take(roots, new HashSet<int>()), IdlePeriods * options.Seconds);
+        await Task.Delay(TimeSpan.FromSeconds(seconds), cancellation);
+        var after = UsageSnapshot.Take(roots, new HashSet<int>());
+        long memory = after.Pids.SelectMany(pids => pids)
+            .Sum(pid => ProcFile.TryRead($"/proc/{pid}/smaps_rollup") is { } text ? ProcFile.Number(text, "Pss") : 0);
+        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), ["-skc", .. folders], cancellation: cancellation);
+        long disk = long.Parse(du.Output.TrimEnd().Split('\n')[^1].Split('\t')[0], CultureInfo.InvariantCulture);
+        return [memory / 1024.0, disk / 1024.0, UsageSnapshot.Between(before, after).Values.Sum(use => use.CpuSeconds) * 1000 / seconds];
+    }
+}

@@ -1,0 +1,42 @@
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
+using Redoubt.Local.Up;
+
+namespace Redoubt.Cli.Tests;
+
+/// <summary>The files of a pool and of a cluster in it, and what <c>up</c> may change of them.</summary>
+public sealed class StoredPoolTests
+{
+    private static readonly string Releases = Path.Combine(RepositoryLayout.Root, "tests", "releases");
+    private static readonly ClusterPaths Cluster = new(Path.Combine(Releases, "cluster-format-4"));
+
+    private readonly ClusterSpec _spec = ClusterSpec.Load(Cluster.Spec)!;
+
+    [Fact]
+    public void A_cluster_finds_its_tenant_and_its_node()
+    {
+        var (folder, claim) = Assert.Single(TenantClaims.All(Cluster));
+
+        Assert.Equal((4, 1L << 30), (_spec.Format, _spec.StorageSizeBytes));
+        Assert.Equal((_spec.Volume, _spec.Placements![Cluster.NameOf(folder)]), (claim.Volume, claim.Placement));
+        var node = new PoolPaths(Path.Combine(Releases, "pool-format-1")).Load().Node(claim.Placement.Node);
+        Assert.Equal(ClusterDefinition.ZoneOf(_spec.FirstZone), node.Zone);
+    }
+
+    [Fact]
+    public void Up_keeps_pool_and_size_and_refuses_what_a_pool_cannot_do()
+    {
+        var up = new UpRequest(_spec.Name);
+        Assert.Equal(_spec, DesiredPool.In(_spec, _spec, up));
+        Refused("TLS", _spec, up with { Tls = false });
+        Refused("only copy", _spec, up with { StoragePool = "none" });
+        Refused("at least 256MiB", _spec, up with { StorageSizeBytes = 1 << 20 });
+        Refused("add --storage-pool", null, up with { StorageSizeBytes = 1 << 30 });
+        Refused("not a valid pool name", null, up with { StoragePool = "" });
+        Refused("REDOUBT_PAGE_CACHE_MB", _spec with { Settings = new Dictionary<string, int> { ["REDOUBT_PAGE_CACHE_MB"] = 8 } }, up);
+
+        static void Refused(string words, ClusterSpec? existing, UpRequest request) =>
+            Assert.Contains(words, Assert.Throws<CliException>(() => DesiredSpec.Of(existing, request)).Message);
+    }
+}
