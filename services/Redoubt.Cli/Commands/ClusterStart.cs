@@ -42,7 +42,7 @@ internal static class ClusterStart
         (status, bool isComplete) = await DeclaredReplicas.ApplyAsync(manifest, status, paths, cancellation);
         try
         {
-            await ClusterPlacement.MoveAsync(paths, cancellation);
+            status = await ClusterPlacement.MoveAsync(paths, cancellation) ? await ControlClient.StatusAsync(paths, cancellation) : status;
         }
         catch (CliException e) when (LockFile.IsHeld(paths.Lock))
         {

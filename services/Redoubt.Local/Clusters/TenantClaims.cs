@@ -21,11 +21,11 @@ internal static class TenantClaims
 
     public static bool IsIn(string folder) => File.Exists(Path.Combine(folder, FileName));
 
-    /// <summary>The claims of all volumes and disks of a cluster, each with its folder.</summary>
+    /// <summary>The claims of all volumes and disks of a cluster, each with its folder. It lists no disk, which may have failed.</summary>
     public static List<(string Folder, TenantClaim Claim)> All(ClusterPaths paths) => !Directory.Exists(paths.Folder) ? [] :
     [
         .. Directory.GetDirectories(paths.Folder, "storage-*").Where(disk => ClusterFolder.IsOfProcess(Path.GetFileName(disk)))
-            .SelectMany(disk => Directory.GetDirectories(disk, "volume-*").Prepend(disk))
+            .SelectMany(disk => VolumeFolders.All(paths).Select(volume => Path.Combine(disk, volume.VolumeFolder ?? "")).Union([disk]))
             .SelectMany(folder => Read(folder) is { } claim ? [(folder, claim)] : Array.Empty<(string, TenantClaim)>()),
     ];
 

@@ -71,7 +71,8 @@ internal static class VolumeFolders
         }
     }
 
-    private static IEnumerable<ClusterPaths> All(ClusterPaths paths) => !Directory.Exists(paths.Volumes) ? []
+    /// <summary>The volumes that have files; none before the first major upgrade.</summary>
+    public static IEnumerable<ClusterPaths> All(ClusterPaths paths) => !Directory.Exists(paths.Volumes) ? []
         : Directory.GetDirectories(paths.Volumes, Prefix + "*").Select(Path.GetFileName).Prepend(null)
             .Select(name => paths with { VolumeFolder = name });
 

@@ -70,15 +70,20 @@ internal static class ClusterPlacement
     }
 
     /// <summary>Has a running cluster move its copies, one after the other, until all are where they shall be.</summary>
+    /// <returns>Whether any has moved.</returns>
     /// <exception cref="CliException">One cannot move. The cluster serves from where they are.</exception>
-    public static async Task MoveAsync(ClusterPaths paths, CancellationToken cancellation)
+    public static async Task<bool> MoveAsync(ClusterPaths paths, CancellationToken cancellation)
     {
+        bool hasMoved = false;
         while (ClusterSpec.Load(paths.Spec) is { IsPooled: true } spec
             && (spec.Placements?.Keys.Except(spec.Disks).Any() == true || Misplaced(spec).Count > 0)
             && (await ControlClient.AskAsync(paths, new ControlRequest("move"), cancellation)).Done is { } done)
         {
             Console.WriteLine($"{spec.Name}: {done}");
+            hasMoved = true;
         }
+
+        return hasMoved;
     }
 
     /// <summary>Forgets the disks that no volume has, and on which none has left a claim.</summary>
