@@ -61,6 +61,7 @@ size-pages          900 size --part pages
 size-tables         700 size --part tables
 size-garbage       4500 size --part garbage
 size-archive        400 size --part archive
+storage-pool        700 storage-pool
 "
 
 [[ $# -ge 1 && $1 != -* ]] || fail "Usage: run-benchmarks.sh FOLDER [all | NAME...]" 2
