@@ -140,6 +140,23 @@ public sealed class DeadTransactionTests
         }
     }
 
+    [Fact]
+    [Full]
+    public async Task A_table_keeps_its_file_when_a_transaction_dies_that_locked_a_relation_with_the_same_number()
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
+        await cluster.ExecuteAsync("CREATE TABLE kept (i int); CREATE TABLE other ()");
+        await cluster.ExecuteAsync("BEGIN; LOCK kept; SAVEPOINT a; TRUNCATE kept; COMMIT");
+
+        // As after an OID wraparound.
+        await cluster.ExecuteAsync("UPDATE pg_class SET oid = pg_relation_filenode('kept') WHERE relname = 'other'");
+        await BeginAsync(cluster, "other", "LOCK other");
+        await cluster.ExecuteAsync("INSERT INTO kept VALUES (42)");
+        await RestartAsync(cluster);
+
+        Assert.Equal(42, await cluster.QueryAsync<int>("SELECT i FROM kept"));
+    }
+
     /// <summary>Makes a relation in a transaction that does not end before the compute does; returns its file.</summary>
     private static async Task<string> BeginAsync(TestCluster cluster, string relation, string making)
     {

@@ -25,7 +25,8 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
             return;
         }
 
-        var dead = await Task.Run(() => DeadTransactions.Find(data, (key, page) => fetcher.Get(key, 1, page)), stop).ConfigureAwait(false);
+        void Read(PageKey key, byte[] pages) => fetcher.Get(key, pages.Length / PageRedo.PageSize, pages);
+        var dead = await Task.Run(() => DeadTransactions.Find(data, Read), stop).ConfigureAwait(false);
         foreach (var record in DeadTransactions.RollBack(dead, control))
         {
             ShipNext(record);

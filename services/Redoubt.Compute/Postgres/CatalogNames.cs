@@ -63,7 +63,7 @@ public sealed class CatalogNames(string data, PageFetcher fetcher)
     }
 
     /// <summary>Item pointers begin at 24 (storage/itemid.h: 15 bits offset, 2 flags, 15 length); t_hoff is byte 22 of a tuple (access/htup_details.h).</summary>
-    internal static void AddRows(ReadOnlySpan<byte> page, int length, List<byte[]> rows)
+    internal static void AddRows(ReadOnlySpan<byte> page, int length, List<byte[]> rows, bool withHeader = false)
     {
         int lower = Math.Min((int)BinaryPrimitives.ReadUInt16LittleEndian(page[12..]), page.Length);
         for (int at = 24; at + 4 <= lower; at += 4)
@@ -79,7 +79,7 @@ public sealed class CatalogNames(string data, PageFetcher fetcher)
             int start = tuple[22];
             if (start + length <= size)
             {
-                rows.Add(tuple.Slice(start, length).ToArray());
+                rows.Add(tuple[(withHeader ? 0 : start)..(start + length)].ToArray());
             }
         }
     }

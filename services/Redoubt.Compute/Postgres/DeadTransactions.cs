@@ -13,9 +13,9 @@ internal static class DeadTransactions
 
     /// <summary>Relations and databases (as relation 0) by the transaction that made them, which provably has not committed and never will.</summary>
     /// <param name="data">As of the end of the log.</param>
-    /// <param name="readPage">For pg_xact.</param>
+    /// <param name="readPages">For pg_xact and pg_class; it fills the array.</param>
     /// <remarks>Blocks. Storage's list is no proof: a volume that release 0.3.0 has restored can list files that are decided.</remarks>
-    public static IReadOnlyList<(uint Xid, RelFileLocator[] Made)> Find(BootstrapData data, Action<PageKey, byte[]> readPage)
+    public static IReadOnlyList<(uint Xid, RelFileLocator[] Made)> Find(BootstrapData data, Action<PageKey, byte[]> readPages)
     {
         var pages = new Dictionary<uint, byte[]>();
         var (control, files) = (ControlState.Decode(data.Control.Span), data.Files.ToLookup(file => file.Path, file => file.Contents));
@@ -23,7 +23,25 @@ internal static class DeadTransactions
 
         // A rewrite of a mapped catalog takes effect with the map's record, before its commit: RelationPreserveStorage, catalog/storage.c.
         var mapped = dead.SelectMany(made => made).Select(rel => rel.Database).Distinct().SelectMany(MappedIn).ToHashSet();
-        return [.. dead.Select(g => (g.Key, g.Where(rel => !mapped.Contains(rel)).ToArray()))];
+
+        // Storage infers the transaction of some files from a lock's OID, which after a wraparound can be another relation's.
+        var relations = dead.Where(made => made.All(rel => rel.RelNumber != 0)).SelectMany(made => made);
+        var kept = relations.GroupBy(rel => rel.DbOid).SelectMany(InUse).Concat(mapped).ToHashSet();
+        return [.. dead.Select(g => (g.Key, g.Where(rel => !kept.Contains(rel)).ToArray()))];
+
+        IEnumerable<RelFileLocator> InUse(IGrouping<uint, RelFileLocator> made)
+        {
+            var byNumber = made.ToLookup(rel => rel.RelNumber);
+            return from folder in data.Databases
+                   where folder.Oid == made.Key
+                   let database = new RelFileLocator(folder.SpcOid, folder.Oid, 0).Database
+                   from map in files[RelPath.RelationMap(control.Version, database)]
+                   let catalog = new RelFileLocator(database, RelationMap.Parse(map.Span).GetValueOrDefault(ClassRows.Oid))
+                   from row in ClassRows.Read(catalog, data.Forks.BlocksOf(catalog, Fork.Main), readPages)
+                   from rel in byNumber[row.File]
+                   where !HasStatus(row.Xmin) || IsCommitted(row.Xmin)
+                   select rel;
+        }
 
         IEnumerable<RelFileLocator> MappedIn(DatabaseId database) => files[RelPath.RelationMap(control.Version, database)]
             .SelectMany(map => RelationMap.Parse(map.Span).Values).Select(number => new RelFileLocator(database, number));
@@ -41,7 +59,7 @@ internal static class DeadTransactions
             if (!pages.TryGetValue(xid / PerPage, out byte[]? page))
             {
                 pages[xid / PerPage] = page = new byte[PageRedo.PageSize];
-                readPage(new PageKey(default, Fork.SlruXact, xid / PerPage), page);
+                readPages(new PageKey(default, Fork.SlruXact, xid / PerPage), page);
             }
 
             // TRANSACTION_STATUS_COMMITTED 1, TRANSACTION_STATUS_SUB_COMMITTED 3, access/clog.h
