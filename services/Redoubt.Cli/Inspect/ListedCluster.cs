@@ -1,9 +1,7 @@
-using System.Globalization;
 using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Inspect;
 
@@ -57,11 +55,6 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
     }
 
     /// <remarks>.NET tells the length of a file only, and a compute's files are mostly holes.</remarks>
-    private static async Task<long?> SizeAsync(ClusterPaths paths, CancellationToken cancellation)
-    {
-        string[] arguments = ["-skHc", paths.Folder, .. TenantClaims.All(paths).Select(each => each.Claim.DataDir())];
-        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), arguments, cancellation: cancellation);
-        string total = du.Output.TrimEnd().Split('\n')[^1];
-        return long.TryParse(total.Split('\t')[0], CultureInfo.InvariantCulture, out long kibibytes) ? kibibytes << 10 : null;
-    }
+    private static Task<long?> SizeAsync(ClusterPaths paths, CancellationToken cancellation) =>
+        DiskUsage.OfAsync([paths.Folder, .. TenantClaims.All(paths).Select(each => each.Claim.DataDir())], cancellation);
 }

@@ -34,7 +34,7 @@ internal static class DeadTransactions
             var byNumber = made.ToLookup(rel => rel.RelNumber);
             return from folder in data.Databases
                    where folder.Oid == made.Key
-                   let database = new RelFileLocator(folder.SpcOid, folder.Oid, 0).Database
+                   let database = new DatabaseId(folder.SpcOid, folder.Oid)
                    from map in files[RelPath.RelationMap(control.Version, database)]
                    let catalog = new RelFileLocator(database, RelationMap.Parse(map.Span).GetValueOrDefault(ClassRows.Oid))
                    from row in ClassRows.Read(catalog, data.Forks.BlocksOf(catalog, Fork.Main), readPages)

@@ -48,7 +48,7 @@ internal static partial class ClusterFolder
     /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static (List<string> MountPoints, List<string> Foreign) Destroy(ClusterPaths paths)
     {
-        TenantClaims.All(paths).ForEach(each => TenantClaims.Release(paths, each.Folder));
+        TenantClaims.ReleaseAll(paths);
         StoredFormats.RemoveSharedSecret(paths);
         _ = InPlaceRecord.Prepared(paths).Folder is var prepared && Directory.Exists(prepared) ? Folders.Delete(prepared) : null;
         List<string> mounts =
@@ -79,7 +79,7 @@ internal static partial class ClusterFolder
     /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static void DeleteVolume(ClusterPaths paths)
     {
-        TenantClaims.All(paths).ForEach(each => TenantClaims.Release(paths, each.Folder));
+        TenantClaims.ReleaseAll(paths);
         File.Delete(paths.VolumeMarker);
         File.Delete(paths.Membership);
         _ = Delete(paths.Volumes, VolumeEntry());

@@ -38,6 +38,8 @@ internal static class TenantClaims
         }
     }
 
+    public static void ReleaseAll(ClusterPaths paths) => All(paths).ForEach(each => Release(paths, each.Folder));
+
     /// <summary>Has the tenants stopped that a killed supervisor has left running. The caller knows that none runs now.</summary>
     public static void StopAll(ClusterPaths paths)
     {

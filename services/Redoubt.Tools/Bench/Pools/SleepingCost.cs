@@ -1,6 +1,5 @@
-using System.Globalization;
+using Redoubt.Local;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Toolchain;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Pools;
@@ -53,8 +52,7 @@ internal sealed class SleepingCost(BenchOptions options, BenchReport report, Can
         var after = UsageSnapshot.Take(roots, new HashSet<int>());
         long memory = after.Pids.SelectMany(pids => pids)
             .Sum(pid => ProcFile.TryRead($"/proc/{pid}/smaps_rollup") is { } text ? ProcFile.Number(text, "Pss") : 0);
-        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), ["-skc", .. folders], cancellation: cancellation);
-        long disk = long.Parse(du.Output.TrimEnd().Split('\n')[^1].Split('\t')[0], CultureInfo.InvariantCulture);
+        long disk = (await DiskUsage.OfAsync(folders, cancellation) ?? throw new CliException("du has printed no total.")) >> 10;
         return [memory / 1024.0, disk / 1024.0, UsageSnapshot.Between(before, after).Values.Sum(use => use.CpuSeconds) * 1000 / seconds];
     }
 }
