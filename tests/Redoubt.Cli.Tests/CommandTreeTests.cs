@@ -10,7 +10,7 @@ namespace Redoubt.Cli.Tests;
 public sealed partial class CommandTreeTests : IDisposable
 {
     /// <summary>Some of the bad values are good ones for these, and would start clusters or builds: they are only parsed.</summary>
-    private static readonly string[] LongRunning = ["up", "kind", "test", "pack", "simulate", "bench", "verify redo"];
+    private static readonly string[] LongRunning = ["up", "storage-pool up", "kind", "test", "pack", "simulate", "bench", "verify redo"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-tree-").FullName;
 
@@ -49,11 +49,13 @@ public sealed partial class CommandTreeTests : IDisposable
             foreach (var (symbol, value) in symbols.SelectMany(symbol => values.Select(value => (symbol, value))))
             {
                 string[] arguments = [.. words, .. symbols.SelectMany(s => Written(s, s == symbol ? value : Usual(s)))];
+                using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
                 var thrown = await Record.ExceptionAsync(async () =>
                 {
                     var parsed = CommandTree.Parse(arguments);
-                    _ = runs ? await parsed.InvokeAsync(unguarded) : 0;
+                    _ = runs ? await parsed.InvokeAsync(unguarded, deadline.Token) : 0;
                 });
+                Assert.False(deadline.IsCancellationRequested, $"{string.Join(' ', words)} did not end; is it {nameof(LongRunning)}?");
                 if (thrown is not null && Failure.Foreseen(thrown) is null)
                 {
                     unforeseen.Add($"{string.Join(' ', words)} {symbol.Name} {value[..Math.Min(value.Length, 40)]}: {thrown}");
