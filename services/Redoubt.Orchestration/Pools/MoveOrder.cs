@@ -1,0 +1,50 @@
+namespace Redoubt.Orchestration.Pools;
+
+/// <summary>Decides which moves of a pool start now, and where to, without I/O.</summary>
+/// <param name="nodes">Those that may get copies.</param>
+/// <param name="overcommit">As for <see cref="Placement"/>.</param>
+internal sealed class MoveOrder(IReadOnlyList<PoolMember> nodes, int overcommit)
+{
+    /// <summary>More would share the node's disk, so the weakest volume would be repaired later.</summary>
+    public const int MovesPerTarget = 2;
+
+    /// <summary>The weakest volumes first, one move a volume, and <see cref="MovesPerTarget"/> onto a node.</summary>
+    /// <remarks>If none is under way and none starts, each wanted move lacks a node with room, or fails <see cref="CanFinish"/>.</remarks>
+    /// <param name="wanted">It may repeat those under way.</param>
+    /// <param name="underWay">Granted and not finished, whether or not their targets know of them.</param>
+    public List<GrantedMove> Next(IEnumerable<WantedMove> wanted, IReadOnlyCollection<GrantedMove> underWay)
+    {
+        var placement = new Placement(nodes, overcommit);
+        var arriving = new Dictionary<string, int>();
+        HashSet<string> moving = [], busy = [];
+        foreach (var move in underWay)
+        {
+            Count(move);
+        }
+
+        List<GrantedMove> granted = [];
+        foreach (var move in wanted.Where(CanFinish).OrderBy(move => (move.IsOptional, move.Spare, !move.IsSourceLost)))
+        {
+            if (!moving.Contains(move.Volume) && placement.Choose(move, busy) is { } target)
+            {
+                granted.Add(new GrantedMove(move, target));
+                Count(granted[^1]);
+            }
+        }
+
+        return granted;
+
+        void Count(GrantedMove move)
+        {
+            placement.Count(move);
+            moving.Add(move.Move.Volume);
+            if ((arriving[move.To] = arriving.GetValueOrDefault(move.To) + 1) >= MovesPerTarget)
+            {
+                busy.Add(move.To);
+            }
+        }
+    }
+
+    /// <summary>A copy that serves is replaced only beside a write quorum of others. Until then its move would block a repair.</summary>
+    public static bool CanFinish(WantedMove move) => move.IsSourceLost || move.Spare > 0;
+}
