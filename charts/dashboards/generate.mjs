@@ -3,9 +3,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import cluster from "./cluster.mjs";
 import commits from "./commits.mjs";
 import fleet from "./fleet.mjs";
+import pools from "./pools.mjs";
 import storage from "./storage.mjs";
 
-for (const [name, { panels, ...rest }] of Object.entries({ cluster, commits, fleet, storage })) {
+for (const [name, { panels, ...rest }] of Object.entries({ cluster, commits, fleet, pools, storage })) {
   const file = new URL(`../redoubt/monitoring/dashboards/${name}.json`, import.meta.url);
   const head = Object.entries(rest).map(([key, value]) => `  "${key}": ${JSON.stringify(value)},\n`);
   const text = `{\n${head.join("")}  "panels": [\n${panels.map((panel) => `    ${JSON.stringify(panel)}`).join(",\n")}\n  ]\n}\n`;

@@ -7,5 +7,6 @@ namespace Redoubt.Operator.Api;
 public sealed class PodMonitorSpec
 {
     [JsonPropertyName("selector")] public V1LabelSelector Selector { get; set; } = new();
+    [JsonPropertyName("namespaceSelector")] public Dictionary<string, string[]>? NamespaceSelector { get; set; }
     [JsonPropertyName("podMetricsEndpoints")] public IList<PodMetricsEndpoint> PodMetricsEndpoints { get; set; } = [];
 }

@@ -51,6 +51,12 @@ public sealed record ClusterSnapshot
     /// <summary>The streams have not been listed yet, and the cluster's ConfigMap says that it has one.</summary>
     public bool WasLogicalForUnlistedStreams { get; init; }
 
+    /// <summary>The pool that it asks for and those that have its copies, as far as they exist.</summary>
+    internal IReadOnlyList<StoragePool> Pools { get; init; } = [];
+
+    /// <summary>Whether it has what leads to copies in a pool.</summary>
+    public bool HadPool { get; init; }
+
     /// <summary>Whether what streams share was ever made for the cluster.</summary>
     public bool HadStreams { get; init; }
 

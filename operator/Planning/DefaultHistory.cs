@@ -4,6 +4,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning;
 
@@ -36,6 +37,7 @@ internal static class DefaultHistory
         var pod = StoragePodBuilder.Build(
             draft.Cluster, draft.Snapshot.Options.RunAsUser, copy.Index, copy.Zone, draft.VolumeId, draft.StorageImage, isDefault,
             copy.Name);
+        pod = draft.Tenancy.PoolOf(copy) is null ? pod : TenantPod.For(pod, draft.Snapshot.Now);
         if (isDefault)
         {
             // A local volume reports its node's whole disk, so the claim's size counts too. Outside the hash: a resize replaces no pod.

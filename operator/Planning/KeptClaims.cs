@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Environments;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Kept;
 using Redoubt.Orchestration.Storage;
@@ -44,7 +45,7 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
 
     /// <summary>How a user gives that WAL up.</summary>
     public string DiscardCommand =>
-        $"kubectl -n {present.Cluster.Namespace()} annotate pvc -l {Names.VolumeLabel}={volume.VolumeId} {DiscardWal}={Yes}";
+        $"kubectl -n {present.Cluster.Namespace()} annotate {All.Kinds()} -l {Names.VolumeLabel}={volume.VolumeId} {DiscardWal}={Yes}";
 
     /// <summary>UTC; null: it has not been stopped yet.</summary>
     public DateTime? ScrubbedAt => All.Max(claim => DateTimeOffset.TryParse(

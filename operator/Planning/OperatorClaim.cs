@@ -1,5 +1,6 @@
 using System.Globalization;
-using Redoubt.Control.Resources;
+using k8s;
+using k8s.Models;
 
 namespace Redoubt.Operator.Planning;
 
@@ -18,7 +19,7 @@ public sealed record OperatorClaim(string Operator, DateTime Said)
     public const string Uninstalled = "uninstalled";
 
     /// <summary>The claim on a cluster; null when there is none that can be read.</summary>
-    public static OperatorClaim? On(DatabaseCluster cluster)
+    public static OperatorClaim? On(IMetadata<V1ObjectMeta> cluster)
     {
         var parts = cluster.Metadata.Annotation(Names.OperatorAnnotation)?.Split(' ', 2);
         return parts is [var name, var said] && DateTime.TryParse(said, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal | DateTimeStyles.AssumeUniversal, out var time)
@@ -26,11 +27,11 @@ public sealed record OperatorClaim(string Operator, DateTime Said)
     }
 
     /// <summary>The operator that looks after a cluster instead of this one; null when none does.</summary>
-    public static OperatorClaim? OfAnother(DatabaseCluster cluster, string me, DateTime now) =>
+    public static OperatorClaim? OfAnother(IMetadata<V1ObjectMeta> cluster, string me, DateTime now) =>
         On(cluster) is { } claim && claim.Operator != me && now - claim.Said < Life ? claim : null;
 
     /// <summary>Whether this operator has to write its name anew.</summary>
-    public static bool IsDue(DatabaseCluster cluster, string me, DateTime now) =>
+    public static bool IsDue(IMetadata<V1ObjectMeta> cluster, string me, DateTime now) =>
         On(cluster) is not { } claim || claim.Operator != me || now - claim.Said >= Renewal;
 
     public override string ToString() => $"{Operator} {Said:yyyy-MM-ddTHH:mm:ssZ}";

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning;
 
@@ -23,6 +24,13 @@ internal static class PendingPlan
 
         if (draft.Waits((pod.Metadata.CreationTimestamp ?? draft.Snapshot.Now) + Patience - draft.Snapshot.Now))
         {
+            return;
+        }
+
+        if (claim.InPool() is { } pool)
+        {
+            draft.Problems.Add(new Problem(
+                TenantPlan.Unserved, $"{pod.Name()} has not started for minutes: see kubectl -n {pool.Namespace} describe dbpool {pool.Name}"));
             return;
         }
 

@@ -1,3 +1,5 @@
+using Redoubt.Operator.Planning.Tenants;
+
 namespace Redoubt.Operator.Planning;
 
 /// <summary>The short words that <c>kubectl get</c> shows; the sentences are in the status' message and in the conditions.</summary>
@@ -72,6 +74,8 @@ public static class Phases
         ["VolumeNotMade"] = "volume",
         ["VolumeResizeFailed"] = "size",
         [Moves.MovePlan.TooSmall] = "size",
+        [TenantPlan.Refused] = "pool",
+        [TenantPlan.Unserved] = "pool",
         ["MoveStalled"] = "network",
         ["VolumeResizesUsedUp"] = "size",
         [KeptClaims.NotArchived] = "archive",

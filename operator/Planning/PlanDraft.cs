@@ -7,6 +7,7 @@ using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Disruptions;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Moves;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol;
@@ -40,7 +41,8 @@ public sealed class PlanDraft
             }
         }
 
-        KnownZones = Zones.Known(Spec, snapshot.Nodes);
+        Tenancy = new(this);
+        KnownZones = Tenancy.Zones ?? Zones.Known(Spec, snapshot.Nodes);
         var zones = Zones.Assign(Shape.Copies, placed, KnownZones);
         var lagging = snapshot.Pods.Where(p => p.Role() == Names.Compute).Select(p => snapshot.Reports.GetValueOrDefault(p.Metadata.Name))
             .OfType<PodReport>().SelectMany(r => r.Lagging()).ToLookup(l => l.Name, l => l.Group);
@@ -112,6 +114,8 @@ public sealed class PlanDraft
 
     /// <summary>By copy.</summary>
     internal IReadOnlyList<CopyDisks> Disks { get; }
+
+    internal TenantPlan Tenancy { get; }
 
     internal MovePlan Moves => field ??= new(this);
 
@@ -358,6 +362,11 @@ public sealed class PlanDraft
     /// <summary>Whether a pod could run in the place of one that serves, and the server would take it; asks it when that is not known.</summary>
     public bool WouldBeTaken(V1Pod pod, V1Pod instead)
     {
+        if (pod is TenantPod)
+        {
+            return instead is not TenantPod tenant || Tenancy.WouldRestart(tenant);
+        }
+
         if ((ArchitecturePlan.Against(this, pod) ?? FitPlan.Against(this, pod)) is { } fault)
         {
             Problems.Add(new Problem("Unfit", $"The changed spec is not rolled out to the {pod.Role()} pod{(pod.Role() == Names.Storage ? "s" : "")}, because {fault}")

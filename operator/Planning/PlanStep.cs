@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Replicas;
@@ -60,6 +61,9 @@ public abstract record PlanStep(string Why)
 
     /// <summary>Set annotations of an object that is not applied.</summary>
     public sealed record Annotate(ResourceType Type, ObjectKey Key, IReadOnlyDictionary<string, string> Annotations, string Why) : PlanStep(Why);
+
+    /// <summary>A JSON merge patch. Nothing happens when the object is gone.</summary>
+    public sealed record Patch(ResourceType Type, ObjectKey Key, JsonObject Fields, string Why) : PlanStep(Why);
 
     /// <summary>Become the owner of an object that a backup has restored without one.</summary>
     public sealed record Own(ResourceType Type, V1ObjectMeta Read) : PlanStep("it has no owner");

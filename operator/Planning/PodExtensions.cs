@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning;
 
@@ -63,6 +64,11 @@ public static class PodExtensions
         if (pod.IsTerminating() || pod.IsTerminal())
         {
             return null;
+        }
+
+        if (pod is TenantPod { Stored: { Status.Message: { } said } claim })
+        {
+            return (TenantPlan.Unserved, $"{claim.Name()} in StoragePool {claim.Spec.Pool}: {said}");
         }
 
         var scheduled = pod.Status?.Conditions?.FirstOrDefault(c => c is { Type: "PodScheduled", Status: "False", Reason: "Unschedulable" });

@@ -17,7 +17,7 @@ internal static class RepairPlan
         ["volume node affinity conflict", "didn't match PersistentVolume's node affinity", "didn't satisfy plugin(s) [VolumeBinding]", "no available volume zone"];
 
     /// <summary>A node that went out of the API may come back, with its disk.</summary>
-    private static readonly TimeSpan NodePatience = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan NodePatience = TimeSpan.FromMinutes(5);
 
     /// <summary>Whether a copy may be taken away together with its volume.</summary>
     public static bool MayGo(PlanDraft draft, CopyState copy) =>
@@ -48,7 +48,7 @@ internal static class RepairPlan
 
     /// <summary>What to add to the scheduler's words when a copy's volume was made in another zone than the copy's; empty when that is not the cause.</summary>
     public static string BindingAdvice(PlanDraft draft, CopyState copy) =>
-        copy.Zone is not null && IsHeldByVolume(copy) && LastNode(copy) is null
+        copy.Zone is not null && IsHeldByVolume(copy.Pod) && LastNode(copy) is null
         && draft.Snapshot.StorageClasses.FirstOrDefault(s => s.Metadata.Name == copy.Claim?.Spec.StorageClassName) is { VolumeBindingMode: null or "Immediate" } immediate
             ? $" StorageClass {immediate.Metadata.Name} has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone ({copy.Zone}): "
                 + $"recreate the class with WaitForFirstConsumer, then kubectl delete pvc {copy.Name}"
@@ -58,8 +58,8 @@ internal static class RepairPlan
     private static bool IsStrandedBesideHolder(PlanDraft draft, CopyState copy) =>
         !copy.Answers && Finding(draft, copy) is not null && draft.Inventory.CanSpare(copy.Index, others: 1);
 
-    private static bool IsHeldByVolume(CopyState copy) =>
-        copy.Pod?.Trouble() is { Reason: "Unschedulable", Message: var said } && VolumeElsewhere.Any(w => said.Contains(w, StringComparison.Ordinal));
+    public static bool IsHeldByVolume(V1Pod? pod) =>
+        pod?.Trouble() is { Reason: "Unschedulable", Message: var said } && VolumeElsewhere.Any(w => said.Contains(w, StringComparison.Ordinal));
 
     /// <summary>Without a node in the copy's zone the scheduler stops at the pod's affinity, and never names the volume.</summary>
     private static bool IsHeldByLostZone(PlanDraft draft, CopyState copy) =>
@@ -77,7 +77,7 @@ internal static class RepairPlan
             return $"the disk of {copy.Name} repeatedly returns corrupt data";
         }
 
-        if (copy.Pod is null || !(IsHeldByVolume(copy) || IsHeldByLostZone(draft, copy)) || LastNode(copy) is not { Length: > 0 } node || draft.Snapshot.Nodes.Count == 0 || draft.Snapshot.Nodes.Any(n => n.Metadata.Name == node))
+        if (copy.Pod is null || !(IsHeldByVolume(copy.Pod) || IsHeldByLostZone(draft, copy)) || LastNode(copy) is not { Length: > 0 } node || draft.Snapshot.Nodes.Count == 0 || draft.Snapshot.Nodes.Any(n => n.Metadata.Name == node))
         {
             return null;
         }

@@ -4,6 +4,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 
@@ -48,7 +49,7 @@ internal static class RestorePlan
                 $"The volumes of an earlier {draft.Name} exist, and may lack commits of DatabaseBranch {detached.Name}. "
                 + (unfinished is null ? "To go on with them, delete that branch. Otherwise " : "They still need its pages, so keep it and ")
                 + "choose another name for the cluster, or delete them with their data: "
-                + $"kubectl delete pvc -l {Names.ClusterLabel}={draft.Name}",
+                + $"kubectl delete {draft.Snapshot.Claims.Kinds()} -l {Names.ClusterLabel}={draft.Name}",
                 Blocks: true));
             draft.CheckAgain(TimeSpan.FromSeconds(5));
             return false;
@@ -131,7 +132,7 @@ internal static class RestorePlan
             draft.Problems.Add(new Problem(
                 Failed,
                 $"The volumes of an earlier {draft.Name} exist, and do not record whether it was promoted. Set spec.promote: Now to promote it with the data that they hold, or delete them to recreate the standby cluster: "
-                + $"kubectl delete pvc -l {Names.ClusterLabel}={draft.Name}",
+                + $"kubectl delete {draft.Snapshot.Claims.Kinds()} -l {Names.ClusterLabel}={draft.Name}",
                 Blocks: true));
             return false;
         }

@@ -1,3 +1,5 @@
+using Redoubt.Operator.Planning.Tenants;
+
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
@@ -27,7 +29,7 @@ internal static class SlowCopyPlan
         draft.Problems.Add(new Problem(
             "CopySlow",
             $"{slowest.Name} takes {Rounded(slowest.Ms)} ms to make WAL durable, and the others {Rounded(usual)}: commits do not wait for it while those are available. Check the load on its disk and node; "
-            + $"kubectl delete pvc {slowest.Name} --wait=false gives it another volume"));
+            + $"kubectl delete {draft.Claims.Kinds()} {slowest.Name} --wait=false gives it another volume"));
     }
 
     /// <summary>To one digit that counts, so that the sentence stays the same for a while.</summary>

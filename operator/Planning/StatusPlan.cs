@@ -9,6 +9,7 @@ using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Health;
 using Redoubt.Operator.Planning.Imports;
 using Redoubt.Operator.Planning.Sleep;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
@@ -139,6 +140,7 @@ internal static class StatusPlan
             FailedComputeImage = draft.FailedComputeImage,
             LastRestart = restart,
             StorageSize = LargestSize(draft),
+            StoragePool = draft.Snapshot.Claims.OfType<PooledClaim>().FirstOrDefault()?.Pool.ToString(),
             StorageResizingSince = draft.Growth?.ResizingSince,
             Archive = archive,
             Restore = draft.Restore ?? draft.OldStatus.Restore,

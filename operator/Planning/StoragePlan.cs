@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -57,6 +58,11 @@ internal static class StoragePlan
     /// <returns>Whether a pod can use the volume.</returns>
     private static bool Volume(PlanDraft draft, CopyState copy)
     {
+        if (copy.Claim is null && draft.Tenancy.Obstacle is not null && !draft.WasOpened && draft.StorageGeneration == 1)
+        {
+            return false;
+        }
+
         if (copy.Claim is null)
         {
             // The next apply adds this annotation, because an apply removes only what an apply has set.
@@ -92,7 +98,8 @@ internal static class StoragePlan
         }
         else if (copy.Claim.Metadata.DeletionTimestamp is null && !lost)
         {
-            var claim = RepairPlan.WithNode(CopyClaims.Build(draft, copy, Size(draft, copy.Claim)), copy);
+            var claim = copy.Claim is PooledClaim ? CopyClaims.Build(draft, copy, draft.Tenancy.QuotaOf(copy))
+                : RepairPlan.WithNode(CopyClaims.Build(draft, copy, Size(draft, copy.Claim)), copy);
             draft.Steps.Add(new PlanStep.Apply(claim) { Told = draft.Growth?.Grow(copy, claim) ?? [] });
             return true;
         }
@@ -134,7 +141,7 @@ internal static class StoragePlan
             return;
         }
 
-        if (draft.NodeIsGone(pod) && (!pod.IsLiving() || draft.IsSilent(pod) || draft.IsDown(pod)))
+        if (pod is not TenantPod && draft.NodeIsGone(pod) && (!pod.IsLiving() || draft.IsSilent(pod) || draft.IsDown(pod)))
         {
             // Nobody is left to confirm the end of the pod; a node that is gone from the API is gone for good.
             draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 0, draft.NodeTrouble(pod)!));
@@ -164,7 +171,7 @@ internal static class StoragePlan
     }
 
     private static bool IsUnboundAndOutdated(PlanDraft draft, V1PersistentVolumeClaim claim) =>
-        !draft.WasOpened && claim.Metadata.DeletionTimestamp is null && claim.Status?.Phase is null or "Pending"
+        (!draft.WasOpened || claim is PooledClaim) && claim.Metadata.DeletionTimestamp is null && claim.Status?.Phase is null or "Pending"
         && (claim.Requested() > VolumeSizes.Of(VolumeSizes.ForNewClaim(draft)) || CopyClaims.HasOtherClass(draft, claim));
 
     /// <summary>The size to ask for: the spec's, unless that is less or the class of the volume cannot grow.</summary>
@@ -199,7 +206,7 @@ internal static class StoragePlan
     private static void CheckStorageClass(PlanDraft draft)
     {
         var unbound = draft.Copies.Where(c => c.Claim is null || c.Claim.Status?.Phase is null or "Pending").ToList();
-        if (unbound.Count == 0)
+        if (unbound.Count == 0 || draft.Tenancy.Wanted is not null)
         {
             return;
         }

@@ -16,7 +16,7 @@ internal static class StorageRollPlan
     {
         var outdated = draft.Copies
             .Where(c => c.Pod is not null && !c.Pod.IsTerminal() && !PlanDraft.IsCurrent(c.Pod, wanted[c.Index])).ToList();
-        draft.StorageIsCurrent = outdated.Count == 0 && draft.Copies.All(c => c.IsComplete(draft.Groups));
+        draft.StorageIsCurrent = outdated.Count == 0 && draft.Copies.All(c => c.IsComplete(draft.Groups)) && draft.Tenancy.AreNodesCurrent;
         if (outdated.Count == 0)
         {
             return;

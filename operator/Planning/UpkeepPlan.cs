@@ -15,6 +15,7 @@ internal static class UpkeepPlan
         SecretsPlan.Plan(draft);
         ParametersPlan.Plan(draft);
         draft.Apply(ServiceBuilder.Storage(cluster));
+        draft.Tenancy.Plan();
         draft.Apply(PolicyBuilder.StorageDisruptions(cluster, DrainPlan.MinAvailable(draft), DrainPlan.HoldsForKept(draft)));
         draft.Apply(PolicyBuilder.StorageNetwork(cluster, options.Namespace));
         draft.Apply(PolicyBuilder.ComputeNetwork(cluster, options.Namespace));

@@ -93,7 +93,7 @@ public sealed record VerifyPlan(VerifyStatus? Status)
         string? failure =
             view.Namesake is not null ? $"it needs the name {name}, which another DatabaseCluster has; give that one another name"
             : retained is not null ? $"it needs the name {name}, and an earlier cluster of that name has left {retained.Name}; "
-                + $"see kubectl get pvc,secret -l {Names.ClusterLabel}={name}, and delete them if they are not needed"
+                + $"see kubectl get pvc,poolclaim,secret -l {Names.ClusterLabel}={name}, and delete them if they are not needed"
             : view.Refusal is { } refusal ? $"the API server refuses its scratch cluster: {refusal}"
             : view.Now - status.StartTime >= BlockedTimeout ? $"its scratch cluster {name} could not be created in time"
                 + (view.Parts is [var part, ..] ? $", because {part.Name} of the last one is still there" : "")

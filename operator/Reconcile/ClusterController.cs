@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Reconcile.Branches;
+using Redoubt.Operator.Reconcile.Pools;
 using Redoubt.Operator.Reconcile.Snapshots;
 using Redoubt.Operator.Reconcile.Streams;
 using Redoubt.Operator.Runtime;
@@ -55,10 +56,10 @@ public sealed class ClusterController(
         upgrades.Changed += queue.Add;
 
         var definitions = Definitions.RenewAsync(api, log, stop.Token);
-        var tasks = caches.All.Prepend(caches.Volumes).Select(i => i.RunAsync(stop.Token)).ToList();
+        var tasks = caches.All.Concat([caches.Volumes, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();
         try
         {
-            await Task.WhenAll(caches.All.Select(i => i.Synced)).WaitAsync(cancel);
+            await Task.WhenAll([.. caches.All.Select(i => i.Synced), caches.Pools.Answered, caches.PoolClaims.Answered]).WaitAsync(cancel);
             Log.CachesFilled(log);
             IsRunning = true;
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));
@@ -66,6 +67,8 @@ public sealed class ClusterController(
             tasks.Add(branches.RunAsync(storage, stop.Token));
             var streams = new StreamObserver(options, api, caches, monitor, http, time);
             tasks.Add(new StreamController(api, caches, streams, orders, events, metrics, time, log).RunAsync(stop.Token));
+            var pools = new PoolObserver(options, api, caches, monitor, time);
+            tasks.Add(new PoolController(api, caches, pools, orders, events, metrics.Pools, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
             var snapshots = snapshotStorage ?? new SnapshotStorage(caches);

@@ -11,6 +11,7 @@ using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Reconcile.Branches;
 using Redoubt.Operator.Runtime;
@@ -53,6 +54,14 @@ public sealed class ClusterReconciler(
             return TimeSpan.FromMilliseconds(200);
         }
 
+        if ((cluster.Spec.Storage.Pool ?? cluster.Status?.StoragePool) is not null && !caches.PoolClaims.Synced.IsCompletedSuccessfully)
+        {
+            // Its copies would look lost.
+            await events.RecordAsync(
+                cluster, new PlannedEvent(true, "OperatorForbidden", "The operator cannot list PoolClaims: install the CRDs and roles of its chart"), cancel);
+            return TimeSpan.FromSeconds(5);
+        }
+
         standing.TryRemove(key, out _);
         using var activity = Tracing.StartActivity("reconcile");
         activity?.SetTag("redoubt.cluster", key.ToString());
@@ -73,6 +82,8 @@ public sealed class ClusterReconciler(
             WasLogicalForUnlistedStreams = !caches.Streams.Synced.IsCompletedSuccessfully
                 && caches.ConfigMaps.Get(key with { Name = Names.PostgresConfig(key.Name) })?.Metadata.Annotation(StreamNames.LogicalAnnotation) is not null,
             Streams = caches.Streams.OwnedBy(key),
+            Pools = [.. caches.PoolsOf(cluster).Select(caches.Pools.Get).OfType<StoragePool>()],
+            HadPool = caches.NetworkPolicies.Get(key with { Name = PoolNames.Routes(key.Name) }) is not null,
             HadStreams = caches.NetworkPolicies.Get(key with { Name = StreamNames.Shared(key.Name) }) is not null,
             Snapshots = knowsSnapshots ? [.. caches.Snapshots.OwnedBy(key).Where(s => s.DeletionTimestamp() is null)] : null,
             UnlistedVolumes =

@@ -7,6 +7,7 @@ using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -73,7 +74,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             && (!p.IsTerminating() || p.Metadata.Name == draining)))
         {
             var (kind, path) = pod.IsCompute() ? (Kind.Compute, $"{Ports.ComputeHttp}/status")
-                : pod.Role() == Names.Gateway ? (Kind.Gateway, $"{Ports.GatewayHttp}/healthz") : (Kind.Storage, $"{Ports.StorageHttp}/status");
+                : pod.Role() == Names.Gateway ? (Kind.Gateway, $"{Ports.GatewayHttp}/healthz") : (Kind.Storage, $"{Ports.StorageHttp}{TenantPod.PathOf(pod)}/status");
             var id = new TargetId(ObjectKey.Of(pod), pod.Metadata.Uid, pod.Host());
             var target = targets.GetOrAdd(id, _ => new Target(cluster, kind, pod.Spec?.NodeName, new Uri($"http://{pod.Host()}:{path}")));
             wanted[id] = target;

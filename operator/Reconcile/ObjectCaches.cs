@@ -7,6 +7,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Runtime;
 
@@ -31,6 +32,14 @@ public sealed class ObjectCaches
         Snapshots = new Informer<DatabaseSnapshot>(api, watchNamespace, null, s => new ObjectKey(s.Metadata.NamespaceProperty, s.Spec.Cluster), log, metrics);
         Branches = new Informer<DatabaseBranch>(api, watchNamespace, null, b => ClusterOf(b), log, metrics);
         Streams = new Informer<ChangeStream>(api, watchNamespace, null, s => ClusterOf(s), log, metrics);
+        EndpointSlices = Children<V1EndpointSlice>();
+        Pools = new Informer<StoragePool>(api, watchNamespace, clusterSelector, _ => null, log, metrics);
+        PoolClaims = new Informer<PoolClaim>(api, watchNamespace, null, c => c.Pool(), log, metrics);
+        PoolClaims.Changing += (old, now) =>
+        {
+            Claims.SetStandIn(ObjectKey.Of((now ?? old)!), now is null ? null : PooledClaim.Of(now));
+            Pods.SetStandIn(ObjectKey.Of((now ?? old)!), now is null ? null : TenantPod.Of(now));
+        };
         Nodes = new Informer<V1Node>(api, null, null, _ => null, log, metrics);
         Volumes = new Informer<V1PersistentVolume>(api, null, null, _ => null, log, metrics);
         StorageClasses = new Informer<V1StorageClass>(api, null, null, _ => null, log, metrics);
@@ -41,7 +50,7 @@ public sealed class ObjectCaches
 
         static ObjectKey? KeyOf(IMetadata<V1ObjectMeta> part) =>
             OwnerOf(part) ?? (BranchOf(part) is { } branch ? PartsKey(branch) : StreamOf(part) is { } stream ? StreamPartsKey(stream)
-                : HistoryOf(part) is { } cluster ? HistoryPartsKey(cluster) : null);
+                : HistoryOf(part) is { } cluster ? HistoryPartsKey(cluster) : PoolOf(part) is { } pool ? PoolPartsKey(pool) : null);
     }
 
     private readonly ConcurrentDictionary<ObjectKey, string> lost = new();
@@ -80,6 +89,15 @@ public sealed class ObjectCaches
 
     /// <inheritdoc cref="Snapshots"/>
     public Informer<ChangeStream> Streams { get; }
+    /// <inheritdoc cref="Volumes"/>
+    internal Informer<StoragePool> Pools { get; }
+
+    /// <summary>By their pool. Each also shows among <see cref="Claims"/>, and while it runs among <see cref="Pods"/>.</summary>
+    internal Informer<PoolClaim> PoolClaims { get; }
+
+    /// <inheritdoc cref="Volumes"/>
+    public Informer<V1EndpointSlice> EndpointSlices { get; }
+
     public Informer<V1Pod> Pods { get; }
     public Informer<V1PersistentVolumeClaim> Claims { get; }
     public Informer<V1Secret> Secrets { get; }
@@ -123,6 +141,18 @@ public sealed class ObjectCaches
         Hook(ServiceAccounts);
         Hook(DisruptionBudgets);
         Hook(NetworkPolicies);
+        Hook(PoolClaims);
+        Hook(EndpointSlices);
+        Pools.Changed += (old, now) =>
+        {
+            if (Essence(old) != Essence(now))
+            {
+                Everyone();
+            }
+
+            static string Essence(StoragePool? pool) =>
+                $"{pool?.Generation()} {pool?.Status?.Nodes is null} {pool?.Status?.Image} {string.Join(' ', pool?.Status?.Zones ?? [])}";
+        };
         Nodes.Changed += (old, now) =>
         {
             // Kubelets report often; only what the planner asks nodes about counts.
@@ -231,6 +261,17 @@ public sealed class ObjectCaches
     /// <summary>The same as <see cref="PartsKey"/> for the pods of a cluster's history commands.</summary>
     public static ObjectKey HistoryPartsKey(ObjectKey cluster) => cluster with { Name = "history/" + cluster.Name };
 
+    /// <summary>The pool that an object belongs to; null: none.</summary>
+    public static ObjectKey? PoolOf(IMetadata<V1ObjectMeta> value) =>
+        value.Metadata.Label(PoolNames.Label) is { } pool ? new ObjectKey(value.Metadata.NamespaceProperty, pool) : null;
+
+    /// <summary>The same as <see cref="PartsKey"/> for a pool.</summary>
+    public static ObjectKey PoolPartsKey(ObjectKey pool) => pool with { Name = "pool/" + pool.Name };
+
+    /// <summary>The pool that a cluster asks for, and those that have its copies.</summary>
+    internal IEnumerable<ObjectKey> PoolsOf(DatabaseCluster cluster) =>
+        Claims.OwnedBy(ObjectKey.Of(cluster)).Select(c => c.InPool()).Append(cluster.WantedPool()).OfType<ObjectKey>().Distinct();
+
     /// <summary>The PersistentVolumes that a cluster's claims are bound to.</summary>
     public IReadOnlyList<V1PersistentVolume> VolumesOf(ObjectKey cluster) =>
         [.. Claims.OwnedBy(cluster).Select(c => Volumes.Get(new ObjectKey("", c.Spec.VolumeName ?? ""))).OfType<V1PersistentVolume>()];
@@ -256,6 +297,8 @@ public sealed class ObjectCaches
             V1ServiceAccount => ServiceAccounts.Get(key),
             V1PodDisruptionBudget => DisruptionBudgets.Get(key),
             V1NetworkPolicy => NetworkPolicies.Get(key),
+            V1EndpointSlice => EndpointSlices.Get(key),
+            PoolClaim => PoolClaims.Get(key),
             DatabaseSnapshot => Snapshots.Get(key),
             DatabaseBranch => Branches.Get(key),
             _ => null,
@@ -270,6 +313,9 @@ public sealed class ObjectCaches
         type == ResourceType.DatabaseClusters ? Clusters.HasSeen(version)
         : type == ResourceType.DatabaseBranches ? Branches.HasSeen(version)
         : type == ResourceType.ChangeStreams ? Streams.HasSeen(version)
+        : type == ResourceType.StoragePools ? Pools.HasSeen(version)
+        : type == ResourceType.PoolClaims ? PoolClaims.HasSeen(version)
+        : type == ResourceType.EndpointSlices ? EndpointSlices.HasSeen(version)
         : type == ResourceType.Pods ? Pods.HasSeen(version)
         : type == ResourceType.Claims ? Claims.HasSeen(version)
         : type == ResourceType.Secrets ? Secrets.HasSeen(version)

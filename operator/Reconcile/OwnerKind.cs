@@ -4,6 +4,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Reconcile;
 
@@ -18,6 +19,7 @@ internal sealed record OwnerKind(string Label, string Finalizer, string NameTake
         DatabaseBranch => new(
             BranchNames.BranchLabel, BranchNames.Finalizer, "does not belong to this branch: choose another name for the branch"),
         DatabaseSnapshot => new(Names.ClusterLabel, Names.SnapshotFinalizer, "does not belong to this snapshot"),
+        StoragePool => new(PoolNames.Label, PoolNames.Finalizer, "does not belong to this pool: delete it, or choose another name"),
         ChangeStream => new(
             StreamNames.StreamLabel, StreamNames.Finalizer,
             "does not belong to this stream: delete it, or choose another name for the stream"),

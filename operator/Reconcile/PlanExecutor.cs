@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -39,6 +40,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         var events = new List<PlannedEvent>();
         var subjects = new HashSet<string>();
         var isPreviousDone = true;
+        steps = new TenantSteps(caches.Claims.Get, caches.Pods.Get).Translate(steps);
         foreach (var (index, step) in steps.Index())
         {
             if (step.IfPreviousDone is { } condition && condition != isPreviousDone)
@@ -108,6 +110,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             PlanStep.CheckPod c => ($"changed Pod {c.Pod.Role()}", c.Pod.Metadata.Annotation(Names.SpecHashAnnotation) ?? ""),
             PlanStep.ResizePod r => (Refusal.ResizeOf(r.Key.Name), generation),
             PlanStep.Annotate a => ($"annotation of {a.Type.Kind} {a.Key.Name}", string.Join(',', a.Annotations.Values)),
+            PlanStep.Patch p => ($"patch of {p.Type.Kind} {p.Key.Namespace}/{p.Key.Name}", generation),
             PlanStep.Own o => ($"owners of {o.Type.Kind} {o.Read.Name}", generation),
             PlanStep.Disown d => ($"owners of {d.Type.Kind} {d.Key.Name}", generation),
             PlanStep.AnnotatePod a => ($"{string.Join(", ", a.Annotations.Keys)} of Pod {a.Key.Name}", generation),
@@ -148,6 +151,9 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             case PlanStep.Annotate annotate:
                 var annotations = new JsonObject { ["annotations"] = JsonSerializer.SerializeToNode(annotate.Annotations) };
                 await PatchAsync(cluster, annotate.Type, annotate.Key, annotations, annotate.Why, cancel);
+                break;
+            case PlanStep.Patch patch:
+                await PatchAsync(cluster, patch, cancel);
                 break;
             case PlanStep.Own own:
                 var owners = new JsonObject
@@ -326,7 +332,8 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         }
 
         IMetadata<V1ObjectMeta>? Cached() => step.Type == ResourceType.Pods ? caches.Pods.Get(step.Key)
-            : step.Type == ResourceType.Claims ? caches.Claims.Get(step.Key) : null;
+            : step.Type == ResourceType.Services ? caches.Services.Get(step.Key)
+            : step.Type == ResourceType.Claims || step.Type == ResourceType.PoolClaims ? caches.Claims.Get(step.Key) : null;
         expectations.Expect(ObjectKey.Of(cluster), () => Cached() is not { } now || now.Metadata.Uid != step.Uid || now.Metadata.DeletionTimestamp is not null);
     }
 
@@ -357,17 +364,21 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         }
     }
 
-    private async Task PatchAsync(IKubernetesObject<V1ObjectMeta> cluster, ResourceType type, ObjectKey key, JsonObject metadata, string why, CancellationToken cancel)
+    private Task PatchAsync(IKubernetesObject<V1ObjectMeta> cluster, ResourceType type, ObjectKey key, JsonObject metadata, string why, CancellationToken cancel) =>
+        PatchAsync(cluster, new PlanStep.Patch(type, key, new JsonObject { ["metadata"] = metadata }, why), cancel);
+
+    private async Task PatchAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Patch step, CancellationToken cancel)
     {
+        var (type, key, fields, why) = step;
         try
         {
-            var written = await api.PatchMetadataAsync(type, key, metadata, cancel);
+            var written = await api.PatchAsync(type, key, fields, cancel);
             expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(type, written.ResourceVersion));
             Log.Step(log, ObjectKey.Of(cluster).ToString(), $"patched {type.Kind} {key.Name}: {why}");
         }
-        catch (KubeApiException e) when (e.IsNotFound)
+        catch (KubeApiException e) when (e.IsNotFound || (e.IsConflict && type == ResourceType.PoolClaims))
         {
-            // Deleted since the plan was made.
+            // Deleted since the plan was made. A claim that has changed brings the next plan, and holds up no other.
         }
     }
 

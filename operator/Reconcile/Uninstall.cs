@@ -3,12 +3,13 @@ using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Reconcile.Pools;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// What the chart runs before it is uninstalled: <c>uninstall</c> fails while there are clusters, <c>uninstall --force</c> takes the operator's
+/// What the chart runs before it is uninstalled: <c>uninstall</c> fails while there are clusters or pools, <c>uninstall --force</c> takes the operator's
 /// finalizer off them, so that they can be deleted without it.
 /// </summary>
 public static class Uninstall
@@ -53,6 +54,7 @@ public static class Uninstall
             clusters = []; // the kind is gone already, and all clusters with it
         }
 
+        var claim = new OperatorClaim(OperatorClaim.Uninstalled, DateTime.UtcNow - OperatorClaim.Life + HoldOff);
         foreach (var cluster in clusters)
         {
             var key = ObjectKey.Of(cluster);
@@ -63,7 +65,6 @@ public static class Uninstall
             }
 
             var finalizers = new JsonArray([.. (cluster.Metadata.Finalizers ?? []).Where(f => f != Names.Finalizer).Select(f => (JsonNode)f)]);
-            var claim = new OperatorClaim(OperatorClaim.Uninstalled, DateTime.UtcNow - OperatorClaim.Life + HoldOff);
             await api.MergePatchAsync<DatabaseCluster>(
                 key,
                 new JsonObject { ["metadata"] = new JsonObject { ["finalizers"] = finalizers, ["annotations"] = new JsonObject { [Names.OperatorAnnotation] = claim.ToString() } } },
@@ -78,7 +79,8 @@ public static class Uninstall
             await ReleaseAsync<ChangeStream>(api, clusters, s => s.Spec.Cluster);
         }
 
-        if (clusters.Count > 0 && !force)
+        int pools = await PoolUninstall.RunAsync(api, watchNamespace, selector, excluded, force ? claim : null, errors);
+        if (clusters.Count + pools > 0 && !force)
         {
             await errors.WriteLineAsync("Or leave them running without an operator: helm rollback RELEASE REVISION (with the revision that helm list shows, because this uninstallation has failed), "
                 + "helm upgrade RELEASE CHART --reuse-values --set force=true, then helm uninstall RELEASE.");

@@ -11,7 +11,11 @@ public sealed class ClusterGauge(IMetricFactory factory, string name, string hel
     public Gauge Gauge { get; } = factory.CreateGauge(name, help, ["namespace", "name", .. labels]);
 
     /// <summary>Publishes 1 or 0 for each of these label values, and removes the cluster's other series.</summary>
-    public void Replace(ObjectKey cluster, IEnumerable<(string[] Labels, bool Value)> series)
+    public void Replace(ObjectKey cluster, IEnumerable<(string[] Labels, bool Value)> series) =>
+        Set(cluster, series.Select(each => (each.Labels, each.Value ? 1.0 : 0)));
+
+    /// <summary>The same for numbers.</summary>
+    public void Set(ObjectKey cluster, IEnumerable<(string[] Labels, double Value)> series)
     {
         lock (_gate)
         {
@@ -19,11 +23,11 @@ public sealed class ClusterGauge(IMetricFactory factory, string name, string hel
             foreach (var (own, value) in series)
             {
                 current.Add([cluster.Namespace, cluster.Name, .. own]);
-                Gauge.WithLabels(current[^1]).Set(value ? 1 : 0);
+                Gauge.WithLabels(current[^1]).Set(value);
             }
 
             _published.Remove(cluster, out var earlier);
-            foreach (string[] gone in (earlier ?? []).Where(old => !current.Exists(kept => kept.SequenceEqual(old))))
+            foreach (string[] gone in (earlier ?? []).ExceptBy(current.Select(Joined), Joined))
             {
                 Gauge.RemoveLabelled(gone);
             }
@@ -34,4 +38,6 @@ public sealed class ClusterGauge(IMetricFactory factory, string name, string hel
             }
         }
     }
+
+    private static string Joined(string[] values) => string.Join('\0', values);
 }

@@ -29,6 +29,9 @@ public sealed class Informer<T>(
     private readonly ConcurrentDictionary<ObjectKey, T> objects = new();
     private readonly ConcurrentDictionary<ObjectKey, ImmutableDictionary<ObjectKey, T>> owned = new();
     private readonly TaskCompletionSource synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Dictionary<ObjectKey, T> standIns = [];
+    private readonly Lock changing = new();
     private ulong lastSeen;
 
     /// <summary>Told after the copy has changed: the object before (null when new) and after (null when deleted).</summary>
@@ -38,6 +41,9 @@ public sealed class Informer<T>(
     public event Action<T?, T?>? Changing;
 
     public Task Synced => synced.Task;
+
+    /// <summary>Completes with <see cref="Synced"/>, or when the server does not know the kind or forbids it.</summary>
+    public Task Answered => Task.WhenAny(Synced, refused.Task);
 
     public T? Get(ObjectKey key) => objects.GetValueOrDefault(key);
 
@@ -51,6 +57,25 @@ public sealed class Informer<T>(
     /// <summary>Whether the copy is at least as new as a version that the server has told; true for a version that is no number.</summary>
     public bool HasSeen(string? resourceVersion) =>
         !ulong.TryParse(resourceVersion, out var version) || Volatile.Read(ref lastSeen) >= version;
+
+    /// <summary>Shows an object that is stored as another kind, while the server has none of its name. Null takes it away.</summary>
+    public void SetStandIn(ObjectKey key, T? value)
+    {
+        lock (changing)
+        {
+            bool isHidden = IsOfServer(key);
+            standIns.Remove(key);
+            if (value is not null)
+            {
+                standIns[key] = value;
+            }
+
+            if (!isHidden)
+            {
+                Remove(key, null);
+            }
+        }
+    }
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -107,6 +132,8 @@ public sealed class Informer<T>(
             }
             catch (Exception e)
             {
+                _ = e is KubeApiException { IsNotFound: true } or KubeApiException { IsPermanent: true } && refused.TrySetResult();
+
                 // Whatever the server or something between sends, the next attempt may go better; nothing that is wrong with it ends the process.
                 if (repeats.IsWorthSaying(typeof(T).Name, e.Message, out var times))
                 {
@@ -126,6 +153,8 @@ public sealed class Informer<T>(
             delay = delay * 2 < LongestDelay ? delay * 2 : LongestDelay;
         }
     }
+
+    private bool IsOfServer(ObjectKey key) => objects.TryGetValue(key, out var shown) && !ReferenceEquals(shown, standIns.GetValueOrDefault(key));
 
     private void Replace(IReadOnlyList<T> items, string version)
     {
@@ -150,6 +179,7 @@ public sealed class Informer<T>(
 
     private void Put(T value, string? version)
     {
+        using var held = changing.EnterScope();
         var key = ObjectKey.Of(value);
         objects.TryGetValue(key, out var old);
         Changing?.Invoke(old, value);
@@ -170,7 +200,12 @@ public sealed class Informer<T>(
 
     private void Remove(ObjectKey key, string? version)
     {
-        if (objects.TryGetValue(key, out var old))
+        using var held = changing.EnterScope();
+        if (standIns.TryGetValue(key, out var standIn))
+        {
+            Put(standIn, version);
+        }
+        else if (objects.TryGetValue(key, out var old))
         {
             Changing?.Invoke(old, null);
             objects.TryRemove(key, out _);

@@ -229,8 +229,12 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
     /// <summary>JSON merge patch of the metadata of an object of any kind.</summary>
     /// <returns>The metadata as it is now.</returns>
     public Task<V1ObjectMeta> PatchMetadataAsync(ResourceType type, ObjectKey key, JsonObject metadata, CancellationToken cancel) =>
+        PatchAsync(type, key, new JsonObject { ["metadata"] = metadata }, cancel);
+
+    /// <summary>The same for any of its fields.</summary>
+    public Task<V1ObjectMeta> PatchAsync(ResourceType type, ObjectKey key, JsonObject fields, CancellationToken cancel) =>
         SendForMetadataAsync("patch", HttpMethod.Patch, PathOf(type, key) + new Query().Add("fieldManager", FieldManager),
-            new JsonObject { ["metadata"] = metadata }.ToJsonString(), "application/merge-patch+json", cancel);
+            fields.ToJsonString(), "application/merge-patch+json", cancel);
 
     /// <summary>Deletes an object. Nothing happens when it is gone already.</summary>
     /// <param name="type">Its kind.</param>

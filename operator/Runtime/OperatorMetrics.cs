@@ -41,6 +41,7 @@ public sealed class OperatorMetrics
             + "successor or leaving for a copy that moves, or kept for the storage of a kept volume.",
             "pod", "role");
         Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process is the leader.");
+        Pools = new PoolMetrics(factory);
         Verify = new VerifyMetrics(factory);
         Gateways = new ClusterGatewayMetrics(factory);
     }
@@ -65,6 +66,7 @@ public sealed class OperatorMetrics
     public ClusterGauge ReadOnly { get; }
     public ClusterGauge Pods { get; }
     public Gauge Leader { get; }
+    public PoolMetrics Pools { get; }
     public VerifyMetrics Verify { get; }
     public ClusterGatewayMetrics Gateways { get; }
 

@@ -20,6 +20,9 @@ public sealed record ResourceType(string Group, string Version, string Kind, str
     public static readonly ResourceType DatabaseBranches = new(DatabaseCluster.Group, DatabaseCluster.Version, DatabaseBranch.KindName, DatabaseBranch.Plural);
     public static readonly ResourceType ChangeStreams = new(DatabaseCluster.Group, DatabaseCluster.Version, ChangeStream.KindName, ChangeStream.Plural);
     public static readonly ResourceType SnapshotSchedules = new(DatabaseCluster.Group, DatabaseCluster.Version, SnapshotSchedule.KindName, SnapshotSchedule.Plural);
+    public static readonly ResourceType StoragePools = new(DatabaseCluster.Group, DatabaseCluster.Version, StoragePool.KindName, StoragePool.Plural);
+    public static readonly ResourceType PoolClaims = new(DatabaseCluster.Group, DatabaseCluster.Version, PoolClaim.KindName, PoolClaim.Plural);
+    public static readonly ResourceType EndpointSlices = new("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices");
     public static readonly ResourceType Pods = new("", "v1", "Pod", "pods");
     public static readonly ResourceType Claims = new("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims");
     public static readonly ResourceType Services = new("", "v1", "Service", "services");
@@ -42,6 +45,9 @@ public sealed record ResourceType(string Group, string Version, string Kind, str
         [typeof(DatabaseBranch)] = DatabaseBranches,
         [typeof(ChangeStream)] = ChangeStreams,
         [typeof(SnapshotSchedule)] = SnapshotSchedules,
+        [typeof(StoragePool)] = StoragePools,
+        [typeof(PoolClaim)] = PoolClaims,
+        [typeof(V1EndpointSlice)] = EndpointSlices,
         [typeof(V1Pod)] = Pods,
         [typeof(V1PersistentVolumeClaim)] = Claims,
         [typeof(V1Service)] = Services,

@@ -92,6 +92,8 @@ public sealed class Database(Target target, string ns, string name)
             return false;
         }
         var serving = (await PodsAsync()).Where(Pods.Serves).Select(p => p.Name()).ToHashSet();
+        serving.UnionWith(cluster["status"]!["storagePool"] is null ? [] : (await target.KubectlAsync(
+            null, "-n", ns, "get", "poolclaims", "-o", "jsonpath={.items[?(@.status.phase=='Open')].metadata.name}")).Split(' '));
         return cluster["status"]!["segments"]!.AsArray().All(s => serving.Contains((string)s!["name"]!)) && serving.Contains((string?)cluster["status"]!["primary"] ?? "");
     }, patience);
 

@@ -13,7 +13,8 @@ namespace Redoubt.Operator.Tests;
 public sealed class SchemaTests
 {
     /// <summary>The kinds, by the type that stands for each.</summary>
-    public static TheoryData<Type> Kinds => new(typeof(DatabaseCluster), typeof(DatabaseBranch), typeof(DatabaseSnapshot), typeof(SnapshotSchedule), typeof(ChangeStream));
+    public static TheoryData<Type> Kinds => new(typeof(DatabaseCluster), typeof(DatabaseBranch), typeof(DatabaseSnapshot), typeof(SnapshotSchedule), typeof(ChangeStream),
+        typeof(StoragePool), typeof(PoolClaim));
 
     private static JsonObject Crd(Type kind) =>
         YamlText.ReadAll(File.ReadAllText(Repository.PathOf("crds", $"{ResourceType.Of(kind).Plural}.{DatabaseCluster.Group}.yaml"))).Single().AsObject();

@@ -14,6 +14,8 @@ const writer = (name, values) =>
   pod(name, { redoubt_epoch: 1, redoubt_vdl_bytes: 9, redoubt_ready: 1, pg_up: 1, pg_database_size_bytes: 7, ...values });
 const copy = (name, archived_lsn_bytes, archive_lag_seconds, archive_restorable) =>
   series("redoubt_storage_", `redoubt_cluster="c",pod="${name}"`, { archived_lsn_bytes, archive_lag_seconds, archive_restorable });
+const ofPool = (metric, labels, values) =>
+  Object.entries(values).flatMap(([kind, value]) => series("redoubt_pool_", `name="p",${labels},kind="${kind}"`, { [metric]: value }));
 
 /** [series, the word or number that each panel shows]. Null is no data. */
 const cases = {
@@ -65,6 +67,23 @@ const cases = {
     { Streams: "Stopped", "Change stream lag": null },
   ],
   "two operators disagree": [[operator({ ready: 1 }, 'pod="a"'), operator({ ready: 0 }, 'pod="b"')], { Clusters: 1, "Not ready": 1 }],
+  "a pool with a node down": [
+    [
+      series("redoubt_pool_", 'name="p",pool_node="a"', { node_up: 1 }),
+      series("redoubt_pool_", 'name="p",pool_node="b"', { node_up: 0 }),
+      ofPool("node_bytes", 'pool_node="a"', { size: 8, free: 6, promised: 8, promisable: 16 }),
+      ofPool("tenant_bytes", 'tenant="n/c"', { used: 2, quota: 8 }),
+    ],
+    {
+      Nodes: 2,
+      "Nodes down": 1,
+      Tenants: 1,
+      "Disk used by node": 0.25,
+      "Promised by node": 0.5,
+      "Space by tenant": 2,
+      "Quota used by tenant": 0.25,
+    },
+  ],
   "a new leader": [[series("redoubt_operator_", "", { leader: 1 })], { "Operator leaders": 1, "Not ready": null }],
   "no operator leads": [[series("redoubt_operator_", "", { leader: 0 })], { "Operator leaders": 0, Clusters: null, "Not ready": null }],
 };
@@ -75,7 +94,7 @@ function testOf([title, shown]) {
   const { targets, fieldConfig } = panels.find((panel) => panel.title === title);
   const words = Object.entries(fieldConfig.defaults.mappings?.find((mapping) => mapping.type === "value")?.options ?? {});
   const value = typeof shown === "string" ? Number(words.find(([, { text }]) => text === shown)[0]) : shown;
-  const query = interpolate(targets[0].expr, { namespace: "n", cluster: "c" });
+  const query = interpolate(targets[0].expr, { namespace: "n", cluster: "c", pool: "p" });
   return {
     expr: `count_values("shown", ${query})`,
     eval_time: "2m",

@@ -38,3 +38,4 @@ data:
   resource.customizations.health.redoubt.dev_ChangeStream: *health
   resource.customizations.health.redoubt.dev_DatabaseSnapshot: *health
   resource.customizations.health.redoubt.dev_SnapshotSchedule: *health
+  resource.customizations.health.redoubt.dev_StoragePool: *health

@@ -868,6 +868,11 @@ spec:
                       x-kubernetes-validations:
                         - rule: quantity(self).compareTo(quantity('64Mi')) >= 0
                           message: spec.storage.size is too small for WAL and pages; write at least 64Mi
+                    pool:
+                      description: A StoragePool that holds the copies in place of storage pods, as NAME or NAMESPACE/NAME. size is then a quota. When it changes, the copies move; a single copy cannot.
+                      type: string
+                      maxLength: 104
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     autoGrow:
                       description: Expands all volumes when one has less than 20% free, or would be full within an hour. The StorageClass must allow expansion. The size is in status.storageSize.
                       type: object
@@ -945,6 +950,8 @@ spec:
                       message: spec.storage.pageShards 2 needs pageCopies 3 and copies 6; write these, or leave it out
                     - rule: "!has(self.pageCopies) || self.groups == 1 || self.copies <= self.pageCopies"
                       message: spec.storage.pageCopies 3 needs spec.storage.groups 1; write pageCopies 6 and no pageShards with several protection groups
+                    - rule: "self.copies > 1 || (has(self.pool) ? has(oldSelf.pool) && self.pool == oldSelf.pool : !has(oldSelf.pool))"
+                      message: spec.storage.pool cannot change in a cluster of one copy; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                     - rule: has(self.storageClassName) || !has(oldSelf.storageClassName)
                       message: spec.storage.storageClassName cannot be removed; write the name of the class that the copies shall move to
                     - rule: self.copies > 1 || !has(self.storageClassName) || (has(oldSelf.storageClassName) && self.storageClassName == oldSelf.storageClassName)
@@ -1915,6 +1922,9 @@ spec:
                   type: string
                 lastRestart:
                   description: PostgreSQL's termination message from its last restart inside its pod.
+                  type: string
+                storagePool:
+                  description: Namespace and name of a StoragePool that has copies of the cluster.
                   type: string
                 storageSize:
                   description: Largest size requested for a persistent volume of the cluster.

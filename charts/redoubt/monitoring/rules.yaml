@@ -283,3 +283,26 @@ groups:
         annotations:
           summary: "The slot of change stream {{ $labels.namespace }}/{{ $labels.stream }} holds {{ $value | humanizePercentage }} of the WAL at which it is lost"
           runbook_url: RUNBOOKS/RedoubtStreamSlotAtRisk.md
+      - alert: RedoubtPoolNodeDown
+        expr: min by (namespace, name, pool_node) (redoubt_pool_node_up) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.pool_node }} of storage pool {{ $labels.namespace }}/{{ $labels.name }} does not answer"
+          runbook_url: RUNBOOKS/RedoubtPoolNodeDown.md
+      - alert: RedoubtPoolFillsUp
+        expr: |
+          min by (namespace, name, pool_node) (redoubt_pool_node_bytes{kind="free"})
+          / max by (namespace, name, pool_node) (redoubt_pool_node_bytes{kind="size"}) < 0.15
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.pool_node }} of storage pool {{ $labels.namespace }}/{{ $labels.name }} has {{ $value | humanizePercentage }} free"
+          runbook_url: RUNBOOKS/RedoubtPoolFillsUp.md
+      - alert: RedoubtPoolStalled
+        expr: max by (namespace, name) (redoubt_pool_stalled) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Storage pool {{ $labels.namespace }}/{{ $labels.name }} needs attention"
+          runbook_url: RUNBOOKS/RedoubtPoolStalled.md

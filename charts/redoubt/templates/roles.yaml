@@ -10,7 +10,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status, changestreams, changestreams/status]
+    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status, changestreams, changestreams/status, storagepools, storagepools/status, poolclaims, poolclaims/status]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -23,7 +23,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams]
+    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams, storagepools, poolclaims]
     verbs: [create, update, patch, delete, deletecollection]
 ---
 # What kubectl redoubt history, recover, diff and undo need; edit and admin have all of it. Whoever may create a pod may mount every

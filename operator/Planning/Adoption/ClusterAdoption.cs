@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Health;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Adoption;
@@ -75,12 +76,12 @@ public static class ClusterAdoption
         draft.ComputeGeneration = ComputePlan.Newest(draft);
         string finding = later.IsReserved()
             ? $"Volume {later.Id} was reserved for a major upgrade, and has the cluster's data if that upgrade has switched since. "
-                + $"To go on with it: kubectl label pvc -l {Names.VolumeLabel}={later.Id} {Names.ReservedLabel}- && "
+                + $"To go on with it: kubectl label {later.Claims.Kinds()} -l {Names.VolumeLabel}={later.Id} {Names.ReservedLabel}- && "
             : $"Volume {later.Id} has replaced volume {draft.VolumeId}, which the status names. To go on with the later one: ";
         draft.Problems.Add(new Problem(
             "RetainedVolumesDiffer",
             $"{finding}kubectl patch dbc {draft.Name} --subresource status --type merge -p 'status: null'. "
-            + $"To delete it with its data: kubectl delete pvc -l {Names.VolumeLabel}={later.Id}",
+            + $"To delete it with its data: kubectl delete {later.Claims.Kinds()} -l {Names.VolumeLabel}={later.Id}",
             Blocks: true));
         return true;
     }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Planning.Adoption;
@@ -86,7 +87,7 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
     public string Command(string order) => AnnotateCommand($"{order}={Yes}");
 
     public string AnnotateCommand(string change) =>
-        $"kubectl -n {Claims[0].Namespace()} annotate pvc -l {Names.VolumeLabel}={Id} --overwrite {change}";
+        $"kubectl -n {Claims[0].Namespace()} annotate {Claims.Kinds()} -l {Names.VolumeLabel}={Id} --overwrite {change}";
 
     private static List<StoredSnapshot>? SnapshotsOn(V1PersistentVolumeClaim claim)
     {

@@ -15,7 +15,7 @@ internal static class DetachPlan
         ({ } reader, _) when draft.Old.Detach is not { Pin: null } || draft.View.Branch.Metadata.DeletionTimestamp is null =>
             $"DatabaseCluster {reader} has copied all pages",
         (_, { } absent) => $"the retained claims of DatabaseCluster {absent} no longer need its pages. "
-            + $"To delete them with their data: kubectl delete pvc -l {Names.ClusterLabel}={absent}",
+            + $"To delete them with their data: kubectl delete pvc,poolclaim -l {Names.ClusterLabel}={absent}",
         _ => null,
     };
 

@@ -43,23 +43,14 @@ public static class StoragePodBuilder
                     cluster, Names.Selector(cluster.Metadata.Name, Names.Storage), zone is null ? null : spec.Storage.TopologyKey, zone is null ? [spec.Storage.TopologyKey] : []),
                 Containers =
                 [
-                    PodParts.Server(cluster) with
+                    Container(cluster, image) with
                     {
-                        Name = Names.Storage,
-                        Image = image,
-                        Command = ["/redoubt/Redoubt.Storage"],
                         Env =
                         [
                             .. PodParts.SharedEnv(cluster, volumeId), .. PodParts.Env(Settings(cluster, index, zone, window).ToVariables()),
                             .. PodParts.Tuning(cluster, ProcessRoles.Storage),
                         ],
-                        Ports =
-                        [
-                            new V1ContainerPort { Name = "grpc", ContainerPort = Ports.StorageGrpc, Protocol = "TCP" },
-                            new V1ContainerPort { Name = "http", ContainerPort = Ports.StorageHttp, Protocol = "TCP" },
-                        ],
                         Resources = PodParts.Resources(spec.Storage.Resources),
-                        ReadinessProbe = PodParts.Probe("/readyz", "http", periodSeconds: 2, failures: 3, timeoutSeconds: 3),
                         VolumeMounts =
                         [
                             PodParts.Mount("data", "/var/lib/redoubt"),
@@ -83,6 +74,20 @@ public static class StoragePodBuilder
             },
         }, spec.Storage.PodTemplate);
     }
+
+    /// <summary>What a storage pod's container has in common with that of a pool's node.</summary>
+    internal static V1Container Container(DatabaseCluster cluster, string image) => PodParts.Server(cluster) with
+    {
+        Name = Names.Storage,
+        Image = image,
+        Command = ["/redoubt/Redoubt.Storage"],
+        Ports =
+        [
+            new V1ContainerPort { Name = "grpc", ContainerPort = Ports.StorageGrpc, Protocol = "TCP" },
+            new V1ContainerPort { Name = "http", ContainerPort = Ports.StorageHttp, Protocol = "TCP" },
+        ],
+        ReadinessProbe = PodParts.Probe("/readyz", "http", periodSeconds: 2, failures: 3, timeoutSeconds: 3),
+    };
 
     private static StorageEnvironment Settings(DatabaseCluster cluster, int index, string? zone, TimeSpan window) => new StorageEnvironment
     {

@@ -11,7 +11,7 @@ internal static class AutoscalerHints
     public static Dictionary<string, string> Annotations(DatabaseClusterSpec spec, string? role)
     {
         // Without the annotation, Cluster Autoscaler keeps every node whose pods have an emptyDir or a custom controller.
-        bool stays = role is Names.Upgrade or Names.Reserve or Names.Restore or Names.History
+        bool stays = role is Names.Upgrade or Names.Reserve or Names.Restore or Names.History or Tenants.PoolNames.Role
             || (role == Names.Storage && spec.Storage.Copies == 1);
         Dictionary<string, string> all = stays
             ? new() { [SafeToEvict] = "false", [DoNotDisrupt] = "true" }

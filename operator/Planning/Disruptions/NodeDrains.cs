@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Disruptions;
 
@@ -27,7 +28,8 @@ internal sealed class NodeDrains(ClusterSnapshot seen)
 
     public bool IsLeaving(V1Node? node) => node is not null && !HasOneNode && Zones.IsClosed(seen.Cluster.Spec, node);
 
-    public bool IsLeaving(V1Pod? pod) => IsLeaving(Find(pod?.Spec?.NodeName));
+    /// <summary>A tenant's node is its pool's business.</summary>
+    public bool IsLeaving(V1Pod? pod) => pod is not TenantPod && IsLeaving(Find(pod?.Spec?.NodeName));
 
     /// <summary>The nodes that take pods of the cluster now, in one zone or, with null, in any.</summary>
     public IEnumerable<V1Node> OpenNodes(string? zone) => seen.Nodes.Where(node => node.IsReady()

@@ -23,6 +23,7 @@ internal sealed record Shortfall(string Type, string Reason, string Message)
     [
         "ServerError", "Unschedulable", "ComputeSilent", "NodeStarved", "NodeLost", "GatewayUnreachable", "SegmentFailed", "VolumeLost",
         "VolumeDeletionHeld", "UpdateFailed", "NoCluster", "NoDatabase", "NoSecret", "NoClaim", "Paused", "PodSilent",
+        "PoolCopyFailing",
     ];
 
     public static Shortfall Reconciling(string reason, string message) => new(ConditionTypes.Reconciling, reason, message);

@@ -8,4 +8,7 @@ internal sealed record Move(CopyState Copy, string? Zone, string Why)
 {
     /// <summary>Its disk cannot leave a node that is being drained.</summary>
     public bool IsEvacuation { get; init; }
+
+    /// <summary>Its pool asks for it, and has weighed the health of the other copies.</summary>
+    public bool IsOrdered { get; init; }
 }

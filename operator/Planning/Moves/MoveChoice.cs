@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Operator.Planning.Disruptions;
 using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Moves;
 
@@ -22,7 +23,10 @@ internal sealed class MoveChoice(PlanDraft draft)
 
         var settled = draft.Copies.Where(copy => copy.Claim is { Metadata.DeletionTimestamp: null } claim && claim.IsBound()).ToList();
         var evacuations = settled.OrderBy(copy => copy.IsReady).ThenBy(copy => LocalNode(copy)?.Name(), StringComparer.Ordinal);
-        return [.. evacuations.Select(Evacuation).Concat(settled.Select(Spreading)).Concat(settled.Select(Change)).OfType<Move>()];
+        var spreadings = settled.Where(_ => draft.Tenancy.Wanted is null).Select(Spreading);
+        var changes = settled.OrderBy(copy => copy.IsReady).Select(Change);
+        var all = evacuations.Select(Evacuation).Concat(settled.Select(Order)).Concat(spreadings).Concat(changes).OfType<Move>();
+        return [.. all.Select(move => draft.Tenancy.Enters(move.Copy) ? move with { Zone = draft.Tenancy.ZoneFor(move.Copy) } : move)];
     }
 
     /// <summary>The node that a copy's volume cannot leave; null: it can, or that is unknown.</summary>
@@ -75,8 +79,14 @@ internal sealed class MoveChoice(PlanDraft draft)
             : null;
     }
 
+    private Move? Order(CopyState copy) => copy.Claim is PooledClaim { Stored.Status.MoveReason: { } why } claim
+        && claim.Pool == draft.Tenancy.Wanted ? new Move(copy, copy.Zone, why) { IsOrdered = true } : null;
+
     private Move? Change(CopyState copy) => copy.Claim! switch
     {
+        _ when draft.Tenancy.Wanted is { } pool =>
+            draft.Tenancy.Enters(copy) ? new Move(copy, copy.Zone, $"the spec asks for StoragePool {pool}") : null,
+        PooledClaim => new Move(copy, ZoneFor(copy), "the spec asks for dedicated storage"),
         _ when draft.IsKept => null,
         var claim when CopyClaims.HasOtherClass(draft, claim) =>
             new Move(copy, ZoneFor(copy), $"the spec asks for StorageClass {draft.Spec.Storage.StorageClassName}"),

@@ -3,6 +3,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Disruptions;
 using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Moves;
@@ -12,7 +13,7 @@ internal sealed class MovePlan
 {
     public const string TooSmall = "VolumeTooSmall";
 
-    private const decimal Headroom = 1.25m;
+    public const decimal Headroom = 1.25m;
 
     private readonly PlanDraft _draft;
     private readonly MoveChoice _choice;
@@ -110,7 +111,8 @@ internal sealed class MovePlan
         }
 
         var others = _draft.Copies.Where(copy => copy != move.Copy).ToList();
-        int needed = move.IsEvacuation ? _draft.Shape.WriteQuorum : others.Count;
+        int needed = move.IsEvacuation || move.IsOrdered || (move.Copy is { Claim: PooledClaim, IsReady: false })
+            ? _draft.Shape.WriteQuorum : others.Count;
         bool changesVolume = _draft.Restore is { Copied: false } || _draft.OldStatus.Restoring is not null
             || _draft.Upgrade?.Phase is UpgradePhases.Preparing or UpgradePhases.Pausing;
         string? awaited = move switch
@@ -147,12 +149,13 @@ internal sealed class MovePlan
     {
         var (spec, claim) = (_draft.Spec.Storage, move.Copy.Claim!);
         bool changesClass = CopyClaims.HasOtherClass(_draft, claim);
-        if (changesClass && _draft.Snapshot.StorageClasses.All(known => known.Name() != spec.StorageClassName))
+        if (changesClass && _draft.Tenancy.Target is null && spec.StorageClassName is not null
+            && _draft.Snapshot.StorageClasses.All(known => known.Name() != spec.StorageClassName))
         {
             return new Problem(
                 "StorageClassMissing",
                 $"No copy moves, because StorageClass {spec.StorageClassName} does not exist: create it, or set "
-                + $"spec.storage.storageClassName to {claim.Spec.StorageClassName}");
+                + $"spec.storage.storageClassName to {claim.Spec.StorageClassName ?? "one that does"}");
         }
 
         // A folder on a node's disk reports that whole disk. Then only a copy that has moved shows whether the data fits.

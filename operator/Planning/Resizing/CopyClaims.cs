@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Resizing;
 
@@ -26,14 +27,15 @@ internal static class CopyClaims
             claim.Spec.StorageClassName = disk.Claim.Spec.StorageClassName;
         }
 
-        return claim;
+        return draft.Tenancy.PoolOf(disk) is { } pool ? new PooledClaim(claim, pool) : claim;
     }
 
-    public static bool HasOtherClass(PlanDraft draft, V1PersistentVolumeClaim claim) =>
-        draft.Spec.Storage.StorageClassName is { } wanted && claim.Spec.StorageClassName != wanted;
+    /// <summary>A pool counts as a class.</summary>
+    public static bool HasOtherClass(PlanDraft draft, V1PersistentVolumeClaim claim) => claim.InPool() != draft.Tenancy.Target
+        || (claim is not PooledClaim && draft.Spec.Storage.StorageClassName is { } wanted && claim.Spec.StorageClassName != wanted);
 
     public static bool Shrinks(PlanDraft draft, V1PersistentVolumeClaim claim) =>
-        draft.Shape.Copies > 1 && VolumeSizes.Of(draft.Spec.Storage.Size) < SpecSizeOf(claim);
+        claim is not PooledClaim && draft.Shape.Copies > 1 && VolumeSizes.Of(draft.Spec.Storage.Size) < SpecSizeOf(claim);
 
     private static decimal SpecSizeOf(V1PersistentVolumeClaim? claim) =>
         decimal.TryParse(claim?.Metadata.Annotation(SpecSize), CultureInfo.InvariantCulture, out decimal bytes) ? bytes : 0;

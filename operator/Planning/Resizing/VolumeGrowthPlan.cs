@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Health;
+using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Resizing;
 
@@ -58,6 +59,7 @@ internal sealed class VolumeGrowthPlan
 
     /// <summary>False only when the class is known to allow no expansion.</summary>
     public static bool CanExpand(PlanDraft draft, V1PersistentVolumeClaim claim) => draft.Snapshot.StorageClasses.Count == 0
+        || claim is PooledClaim
         || draft.Snapshot.StorageClasses.Any(s => s.Metadata.Name == claim.Spec.StorageClassName && s.AllowVolumeExpansion == true);
 
     /// <summary>Raises the request of a claim that is about to be applied, if it is its turn.</summary>
@@ -95,8 +97,8 @@ internal sealed class VolumeGrowthPlan
         || (copy.Claim!.Metadata.Annotation(GrownFromAnnotation) is { } from && from == FileSystemBytes(copy));
 
     /// <summary>What the provider or the kubelet has against the resize of a claim; null: nothing.</summary>
-    private static string? ErrorOf(V1PersistentVolumeClaim claim) =>
-        claim.Status.Conditions?.FirstOrDefault(c => c is { Type: "ControllerResizeError" or "NodeResizeError", Status: "True" })?.Message
+    private static string? ErrorOf(V1PersistentVolumeClaim claim) => (claim as PooledClaim)?.Stored!.Status?.Message
+        ?? claim.Status.Conditions?.FirstOrDefault(c => c is { Type: "ControllerResizeError" or "NodeResizeError", Status: "True" })?.Message
         ?? claim.Status.AllocatedResourceStatuses?.Values.FirstOrDefault(
             s => s.EndsWith("Infeasible", StringComparison.Ordinal) || s.EndsWith("Failed", StringComparison.Ordinal));
 

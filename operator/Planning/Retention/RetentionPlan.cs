@@ -15,7 +15,9 @@ internal static class RetentionPlan
     public static void Plan(PlanDraft draft)
     {
         Disown(draft);
-        var applied = draft.Steps.OfType<PlanStep.Apply>().Select(a => (ResourceType.Of(a.Object), a.Object.Metadata.Name)).ToHashSet();
+        var applied = draft.Steps.OfType<PlanStep.Apply>()
+            .Select(a => (a.Object is V1PersistentVolumeClaim ? ResourceType.Claims : ResourceType.Of(a.Object), a.Object.Metadata.Name))
+            .ToHashSet();
         var snapshots = (draft.Snapshot.Snapshots ?? []).Where(s => s.Metadata.Label(Names.ManagedByLabel) == Names.ManagedBy);
         var objects = draft.Snapshot.Claims.Select(c => (Type: ResourceType.Claims, c.Metadata))
             .Concat(Secrets(draft).Select(s => (Type: ResourceType.Secrets, s.Metadata)))

@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Upgrades;
@@ -15,7 +16,7 @@ internal static class VolumeReserve
 {
     private const decimal Headroom = 1.25m, Mebibyte = 1 << 20;
 
-    /// <returns>Whether every placeholder runs.</returns>
+    /// <returns>Whether every placeholder runs, or the pool has promised the space.</returns>
     public static bool Make(PlanDraft draft)
     {
         var cluster = VersionView.Wanted(draft);
@@ -35,7 +36,18 @@ internal static class VolumeReserve
                 var claim = ClaimBuilder.Build(cluster, copy.Index, copy.Zone, next.VolumeId, Size(draft, next));
                 claim.Metadata.Labels[Names.ReservedLabel] = "yes";
                 DefaultHistory.Mark(draft, claim);
-                draft.Apply(claim);
+                draft.Apply(next.Tenancy.Target is { } pool ? new PooledClaim(claim, pool) : claim);
+            }
+
+            if (next.Tenancy.PoolOf(copy) is not null)
+            {
+                running += copy.Claim?.Capacity() is null ? 0 : 1;
+                if (copy.Claim is PooledClaim { Stored.Status.Message: { } said })
+                {
+                    draft.Problems.Add(new Problem(TenantPlan.Unserved, $"{copy.Name} cannot be reserved: {said}"));
+                }
+
+                continue;
             }
 
             string name = string.Create(CultureInfo.InvariantCulture, $"{draft.Name}-{Names.Reserve}-{copy.Index}");

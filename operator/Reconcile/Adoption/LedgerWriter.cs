@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Adoption;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Adoption;
@@ -9,11 +10,11 @@ namespace Redoubt.Operator.Reconcile.Adoption;
 internal static class LedgerWriter
 {
     /// <summary>Sets annotations on each claim that differs; null removes one.</summary>
-    /// <returns>The version of the last write; null: there was none.</returns>
-    public static async Task<string?> WriteAsync(
+    /// <returns>Tells whether the caches show all of it.</returns>
+    public static async Task<Func<ObjectCaches, bool>> WriteAsync(
         this VolumeLedger volume, KubeApi api, IReadOnlyDictionary<string, string?> annotations, CancellationToken cancel)
     {
-        string? version = null;
+        Dictionary<ResourceType, string> versions = [];
         foreach (var claim in volume.Claims)
         {
             var changed = new JsonObject(annotations.Where(a => claim.Metadata.Annotation(a.Key) != a.Value)
@@ -23,7 +24,8 @@ internal static class LedgerWriter
                 if (changed.Count > 0)
                 {
                     var patch = new JsonObject { ["annotations"] = changed };
-                    version = (await api.PatchMetadataAsync(ResourceType.Claims, ObjectKey.Of(claim), patch, cancel)).ResourceVersion;
+                    var type = claim.StoredType();
+                    versions[type] = (await api.PatchMetadataAsync(type, ObjectKey.Of(claim), patch, cancel)).ResourceVersion;
                 }
             }
             catch (KubeApiException e) when (e.IsNotFound)
@@ -32,6 +34,6 @@ internal static class LedgerWriter
             }
         }
 
-        return version;
+        return caches => versions.All(last => caches.HasSeen(last.Key, last.Value));
     }
 }

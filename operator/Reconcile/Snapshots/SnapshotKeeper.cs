@@ -89,8 +89,8 @@ internal sealed class SnapshotKeeper(
                     }
                 }
 
-                string? version = await volume.WriteAsync(api, annotations, cancel);
-                expectations.Expect(key, () => caches.Claims.HasSeen(version));
+                var isSeen = await volume.WriteAsync(api, annotations, cancel);
+                expectations.Expect(key, () => isSeen(caches));
             }
 
             // Last, because a kept volume may not answer.
@@ -120,8 +120,8 @@ internal sealed class SnapshotKeeper(
             var listed = StoredSnapshot.Among(await storage.ListAsync(cluster, volume.Generation, volume.Id, cancel)).ConvertAll(
                 s => volume.HasKeptItsObjects(objects) && !objects.Exists(o => o.Status?.Pin == s.Pin) ? s with { IsLeftOver = true } : s);
             var annotations = new Dictionary<string, string?> { [VolumeLedger.SnapshotsAnnotation] = KubernetesJson.Serialize(listed) };
-            string? version = await volume.WriteAsync(api, annotations, cancel);
-            expectations.Expect(key, () => caches.Claims.HasSeen(version));
+            var isSeen = await volume.WriteAsync(api, annotations, cancel);
+            expectations.Expect(key, () => isSeen(caches));
         }
     }
 

@@ -56,8 +56,8 @@ internal sealed class SnapshotOrders(KubeApi api, ObjectCaches caches, Expectati
         if (VolumeLedger.Of(key.Name, caches.Claims.OwnedBy(key)).Find(v => v.Id == id) is { } volume)
         {
             string order = VolumeLedger.SnapshotOrder + (known?.Pin ?? Names.StoredSnapshotPrefix + snapshot.Uid());
-            string? version = await volume.WriteAsync(api, new Dictionary<string, string?> { [order] = VolumeLedger.Yes }, cancel);
-            expectations.Expect(key, () => caches.Claims.HasSeen(version));
+            var isSeen = await volume.WriteAsync(api, new Dictionary<string, string?> { [order] = VolumeLedger.Yes }, cancel);
+            expectations.Expect(key, () => isSeen(caches));
         }
     }
 }

@@ -48,6 +48,9 @@ public sealed class DatabaseClusterStatus
     /// <summary>Largest size that a volume of the cluster has been asked to have; <c>spec.storage.size</c> may go back to it.</summary>
     [JsonPropertyName("storageSize")] public string? StorageSize { get; set; }
 
+    /// <summary>Namespace and name of a StoragePool that has copies of the cluster.</summary>
+    [JsonPropertyName("storagePool")] public string? StoragePool { get; set; }
+
     /// <summary>With <c>spec.storage.autoGrow</c>: since when the resize of a volume is unfinished; null: none is.</summary>
     [JsonPropertyName("storageResizingSince")] public DateTime? StorageResizingSince { get; set; }
 

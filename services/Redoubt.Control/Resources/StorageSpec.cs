@@ -21,6 +21,9 @@ public sealed class StorageSpec
     /// <summary>Size of the volume of each copy, a Kubernetes quantity of bytes; may grow.</summary>
     [JsonPropertyName("size")] public string Size { get; set; } = "10Gi";
 
+    /// <summary>The StoragePool that holds the copies, as <c>NAME</c> or <c>NAMESPACE/NAME</c>; null: they have pods.</summary>
+    [JsonPropertyName("pool")] public string? Pool { get; set; }
+
     /// <summary>Null: the volumes grow only with <see cref="Size"/>.</summary>
     [JsonPropertyName("autoGrow")] public AutoGrowSpec? AutoGrow { get; set; }
 

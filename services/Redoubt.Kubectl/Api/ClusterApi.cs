@@ -157,8 +157,22 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     public async Task<IList<V1Pod>> OperatorPodsAsync() => (await SendAsync(t => client.CoreV1.ListPodForAllNamespacesAsync(
         labelSelector: "app.kubernetes.io/name=redoubt-operator", cancellationToken: t))).Items;
 
-    public async Task<IList<V1PersistentVolumeClaim>> ClaimsAsync(string cluster) => (await SendAsync(
-        t => client.CoreV1.ListNamespacedPersistentVolumeClaimAsync(ns, labelSelector: Selector(cluster), cancellationToken: t))).Items;
+    /// <summary>Its PersistentVolumeClaims and its PoolClaims.</summary>
+    public async Task<IList<IMetadata<V1ObjectMeta>>> ClaimsAsync(string cluster)
+    {
+        var dedicated = await SendAsync(
+            t => client.CoreV1.ListNamespacedPersistentVolumeClaimAsync(ns, labelSelector: Selector(cluster), cancellationToken: t));
+        return [.. dedicated.Items, .. await VisiblePoolClaimsAsync(cluster)];
+    }
+
+    /// <summary>The same as <see cref="VisibleBranchesAsync"/> for PoolClaims.</summary>
+    public Task<IReadOnlyList<PoolClaim>> VisiblePoolClaimsAsync(string cluster)
+    {
+        return VisibleAsync(AllAsync(), claim => claim.GetLabel("redoubt.dev/cluster") == cluster);
+
+        async Task<IReadOnlyList<PoolClaim>> AllAsync() =>
+            [.. (await ListAsync(PoolClaim.Plural)).Select(item => KubernetesJson.Deserialize<PoolClaim>(item!.ToJsonString()))];
+    }
 
     public async Task<IList<Corev1Event>> EventsAsync(string cluster) => (await SendAsync(t => client.CoreV1.ListNamespacedEventAsync(
         ns, fieldSelector: $"involvedObject.kind={DatabaseCluster.KindName},involvedObject.name={cluster}", cancellationToken: t))).Items;

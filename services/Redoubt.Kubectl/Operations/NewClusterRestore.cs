@@ -125,11 +125,11 @@ internal static class NewClusterRestore
         }
 
         // The operator would adopt them, and the new cluster would hold their data instead of what was asked for.
-        if ((await api.ClaimsAsync(name)).Count > 0)
+        if (await api.ClaimsAsync(name) is [.., var last])
         {
             throw new PluginException(
                 $"The volumes of an earlier cluster {name} are still there; choose another name for --as, or delete them: "
-                + $"kubectl delete pvc -n {api.Namespace} -l {ClusterApi.Selector(name)}");
+                + $"kubectl delete {(last is PoolClaim ? "pvc,poolclaim" : "pvc")} -n {api.Namespace} -l {ClusterApi.Selector(name)}");
         }
     }
 

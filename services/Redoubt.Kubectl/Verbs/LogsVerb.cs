@@ -21,7 +21,14 @@ internal sealed class LogsVerb : Verb
 
     public override async Task<int> RunAsync(Invocation invocation)
     {
-        string name = (await invocation.ClusterAsync()).Name();
+        var cluster = await invocation.ClusterAsync();
+        if (invocation.Has(Options.Storage) && cluster.Status?.StoragePool?.Split('/') is [var ns, var pool])
+        {
+            await Console.Error.WriteLineAsync($"Its copies in StoragePool {pool} log there: "
+                + $"kubectl -n {ns} logs -l redoubt.dev/pool={pool} --prefix --tail=-1 | grep {cluster.Status.VolumeId}");
+        }
+
+        string name = cluster.Name();
         string component = invocation.Has(Options.Storage) ? "storage" : "compute";
         string selector = $"{ClusterApi.Selector(name)},app.kubernetes.io/component={component}";
         string[] range = invocation.Has(Options.Follow) ? ["--tail=20", "--follow"] : ["--tail=-1"];

@@ -69,6 +69,7 @@ internal sealed class ReportVerb : Verb
         ("cluster.yaml", null, ["get", "dbc", name, "-o", "yaml"]),
         .. Kinds.Select(k => ($"{k}.yaml", (string?)null, new[] { "get", k, "--selector", ClusterApi.Selector(name), "-o", "yaml" })),
         ("snapshots.yaml", null, ["get", "dbsnap,dbsched", "-o", "yaml"]),
+        ("poolclaims.yaml", null, ["get", "poolclaims", "--selector", ClusterApi.Selector(name), "-o", "yaml"]),
         ("branches.txt", null, ["get", "dbb", "-o", "wide"]),
         ("streams.yaml", null, ["get", "dbstream", "-o", "yaml"]),
         ("stream-pods.yaml", null, ["get", "pods", "--selector", ClusterApi.StreamSelector(name), "-o", "yaml"]),

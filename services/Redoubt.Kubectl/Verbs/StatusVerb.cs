@@ -73,6 +73,11 @@ internal sealed class StatusVerb : Verb
         Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
         Section(Copies(status) + (status.PageLayout is { } pages ? $"\nPages: {pages.Message}" : "")
             + (status.Survives is { } loss ? $"\nSurvives: {Losses.Describe(loss)}" : ""));
+        if (status.StoragePool is not null)
+        {
+            Section(PoolClaims(await api.VisiblePoolClaimsAsync(name)));
+        }
+
         if (cluster.Condition(ConditionTypes.VolumesCanGrow) is { } growth)
         {
             Section(growth.Message);
@@ -152,6 +157,12 @@ internal sealed class StatusVerb : Verb
     [
         ["COPY", "GROUP", "ZONE", "NODE", "STATE", "LSN"],
         .. (status.Segments ?? []).Select(s => new[] { s.Name, Number(s.Group), s.Zone, s.Node, s.State, s.Scl }),
+    ]);
+
+    private static string PoolClaims(IReadOnlyList<PoolClaim> claims) => Table.Format(
+    [
+        ["CLAIM", "STORAGE POOL", "NODE", "QUOTA", "STATE"],
+        .. claims.Select(c => new[] { c.Name(), c.Spec.Pool, c.Spec.Node, c.Spec.Size, c.Status?.Message ?? c.Status?.Phase }),
     ]);
 
     private static string Instances(DatabaseCluster cluster, IList<V1Pod> pods)

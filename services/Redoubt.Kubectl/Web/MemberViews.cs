@@ -102,7 +102,8 @@ internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IR
     private MemberView Member(string name, string role, string state, string? message = null)
     {
         var pod = Find(name);
-        if (Trouble(pod) is { } trouble && state != ProcessStates.Failed
+        bool isInPool = pod is null && role == ProcessRoles.Storage && _status.StoragePool is not null;
+        if (!isInPool && Trouble(pod) is { } trouble && state != ProcessStates.Failed
             && !(trouble.State == ProcessStates.Starting && state == SegmentStates.Repairing))
         {
             (state, message) = (trouble.State, trouble.Message ?? message);

@@ -24,6 +24,7 @@ internal static class KubernetesOnly
         ["spec.bootstrap.import"] = "./redoubt import start",
         ["spec.export"] = "./redoubt export",
         ["spec.promote"] = "./redoubt promote",
+        ["spec.storage.pool"] = "--storage-pool",
         ["spec.storage.autoGrow"] = "grow the file system, which needs no restart",
         ["spec.objectStore.verify"] = "./redoubt archive check --restore",
         ["spec.objectStore.verifyTimeout"] = "timeout(1)",

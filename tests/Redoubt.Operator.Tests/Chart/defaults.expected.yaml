@@ -56,16 +56,16 @@ rules:
     resources: [databasesnapshots]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
-    resources: [databasebranches]
+    resources: [databasebranches, poolclaims]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
-    resources: [changestreams]
+    resources: [changestreams, storagepools]
     verbs: [get, list, watch, patch]
   - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
   - apiGroups: [redoubt.dev]
-    resources: [changestreams/status, databasebranches/status, databasesnapshots/status, snapshotschedules/status]
+    resources: [changestreams/status, databasebranches/status, databasesnapshots/status, snapshotschedules/status, storagepools/status, poolclaims/status]
     verbs: [patch]
   # Owner references that block deletion need this where the API server enforces it.
   - apiGroups: [redoubt.dev]
@@ -83,6 +83,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # A copy in a pool keeps the host name of a storage pod.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
@@ -118,7 +122,7 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
-    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev, changestreams.redoubt.dev]
+    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev, changestreams.redoubt.dev, storagepools.redoubt.dev, poolclaims.redoubt.dev]
     verbs: [get, create, patch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -138,7 +142,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status, changestreams, changestreams/status]
+    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status, changestreams, changestreams/status, storagepools, storagepools/status, poolclaims, poolclaims/status]
     verbs: [get, list, watch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -156,7 +160,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams]
+    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams, storagepools, poolclaims]
     verbs: [create, update, patch, delete, deletecollection]
 ---
 # Source: redoubt/templates/roles.yaml

@@ -219,6 +219,41 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
+  name: redoubt-dashboard-pools
+  namespace: redoubt-system
+  labels:
+    app.kubernetes.io/name: redoubt-operator
+    app.kubernetes.io/instance: redoubt
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: redoubt-0.3.0
+    grafana_dashboard: "1"
+data:
+  redoubt-pools.json: |-
+    {
+      "uid": "redoubt-pools",
+      "title": "Redoubt / Storage pool",
+      "tags": ["redoubt"],
+      "schemaVersion": 39,
+      "editable": true,
+      "refresh": "30s",
+      "time": {"from":"now-1h","to":"now"},
+      "templating": {"list":[{"name":"datasource","type":"datasource","query":"prometheus"},{"name":"namespace","type":"query","datasource":{"type":"prometheus","uid":"${datasource}"},"query":"label_values(redoubt_pool_node_up, namespace)","refresh":2,"sort":1},{"name":"pool","type":"query","datasource":{"type":"prometheus","uid":"${datasource}"},"query":"label_values(redoubt_pool_node_up{namespace=\"$namespace\"}, name)","refresh":2,"sort":1}]},
+      "panels": [
+        {"id":1,"title":"Nodes","type":"stat","datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"short","color":{"mode":"thresholds"},"thresholds":{"mode":"absolute","steps":[{"value":null,"color":"text"}]},"mappings":[{"type":"special","options":{"match":"null+nan","result":{"text":"No data","color":"gray"}}}]},"overrides":[]},"options":{"reduceOptions":{"calcs":["last"]},"colorMode":"value","graphMode":"none","textMode":"value"},"targets":[{"refId":"A","expr":"count(min by (pool_node) (redoubt_pool_node_up{namespace=\"$namespace\",name=\"$pool\"}))","legendFormat":"Nodes","instant":true,"range":false}],"gridPos":{"x":0,"y":0,"w":8,"h":4}},
+        {"id":2,"title":"Nodes down","type":"stat","datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"short","color":{"mode":"thresholds"},"thresholds":{"mode":"absolute","steps":[{"value":null,"color":"green"},{"value":1,"color":"red"}]},"mappings":[{"type":"special","options":{"match":"null+nan","result":{"text":"No data","color":"gray"}}}]},"overrides":[]},"options":{"reduceOptions":{"calcs":["last"]},"colorMode":"value","graphMode":"none","textMode":"value"},"targets":[{"refId":"A","expr":"sum(1 - min by (pool_node) (redoubt_pool_node_up{namespace=\"$namespace\",name=\"$pool\"}))","legendFormat":"Nodes down","instant":true,"range":false}],"gridPos":{"x":8,"y":0,"w":8,"h":4}},
+        {"id":3,"title":"Tenants","description":"Clusters with a copy on a node that answers.","type":"stat","datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"short","color":{"mode":"thresholds"},"thresholds":{"mode":"absolute","steps":[{"value":null,"color":"text"}]},"mappings":[{"type":"special","options":{"match":"null+nan","result":{"text":"No data","color":"gray"}}}]},"overrides":[]},"options":{"reduceOptions":{"calcs":["last"]},"colorMode":"value","graphMode":"none","textMode":"value"},"targets":[{"refId":"A","expr":"count(max by (tenant) (redoubt_pool_tenant_bytes{namespace=\"$namespace\",name=\"$pool\",kind=\"quota\"}))","legendFormat":"Tenants","instant":true,"range":false}],"gridPos":{"x":16,"y":0,"w":8,"h":4}},
+        {"id":4,"title":"Disk used by node","type":"timeseries","datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"percentunit","min":0,"color":{"mode":"palette-classic"},"custom":{"spanNulls":false,"showPoints":"auto","axisSoftMax":1}},"overrides":[]},"options":{"legend":{"showLegend":true,"displayMode":"list","placement":"bottom","calcs":[]}},"targets":[{"refId":"A","expr":"1 - max by (pool_node) (redoubt_pool_node_bytes{namespace=\"$namespace\",name=\"$pool\",kind=\"free\"}) / max by (pool_node) (redoubt_pool_node_bytes{namespace=\"$namespace\",name=\"$pool\",kind=\"size\"})","legendFormat":"{{pool_node}}","instant":false,"range":true}],"gridPos":{"x":0,"y":4,"w":12,"h":8}},
+        {"id":5,"title":"Promised by node","description":"At 100% a node takes no copy.","type":"timeseries","datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"percentunit","min":0,"color":{"mode":"palette-classic"},"custom":{"spanNulls":false,"showPoints":"auto","axisSoftMax":1}},"overrides":[]},"options":{"legend":{"showLegend":true,"displayMode":"list","placement":"bottom","calcs":[]}},"targets":[{"refId":"A","expr":"max by (pool_node) (redoubt_pool_node_bytes{namespace=\"$namespace\",name=\"$pool\",kind=\"promised\"}) / max by (pool_node) (redoubt_pool_node_bytes{namespace=\"$namespace\",name=\"$pool\",kind=\"promisable\"})","legendFormat":"{{pool_node}}","instant":false,"range":true}],"gridPos":{"x":12,"y":4,"w":12,"h":8}},
+        {"id":6,"title":"Space by tenant","description":"All its copies on nodes that answer.","type":"timeseries","datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"bytes","min":0,"color":{"mode":"palette-classic"},"custom":{"spanNulls":false,"showPoints":"auto","axisSoftMax":1}},"overrides":[]},"options":{"legend":{"showLegend":true,"displayMode":"list","placement":"bottom","calcs":[]}},"targets":[{"refId":"A","expr":"max by (tenant) (redoubt_pool_tenant_bytes{namespace=\"$namespace\",name=\"$pool\",kind=\"used\"})","legendFormat":"{{tenant}}","instant":false,"range":true}],"gridPos":{"x":0,"y":12,"w":12,"h":8}},
+        {"id":7,"title":"Quota used by tenant","type":"timeseries","datasource":{"type":"prometheus","uid":"${datasource}"},"fieldConfig":{"defaults":{"unit":"percentunit","min":0,"color":{"mode":"palette-classic"},"custom":{"spanNulls":false,"showPoints":"auto","axisSoftMax":1}},"overrides":[]},"options":{"legend":{"showLegend":true,"displayMode":"list","placement":"bottom","calcs":[]}},"targets":[{"refId":"A","expr":"max by (tenant) (redoubt_pool_tenant_bytes{namespace=\"$namespace\",name=\"$pool\",kind=\"used\"}) / max by (tenant) (redoubt_pool_tenant_bytes{namespace=\"$namespace\",name=\"$pool\",kind=\"quota\"})","legendFormat":"{{tenant}}","instant":false,"range":true}],"gridPos":{"x":12,"y":12,"w":12,"h":8}}
+      ]
+    }
+---
+# Source: redoubt/templates/monitoring.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
   name: redoubt-dashboard-storage
   namespace: redoubt-system
   labels:
@@ -275,7 +310,7 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
-    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev, changestreams.redoubt.dev]
+    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev, changestreams.redoubt.dev, storagepools.redoubt.dev, poolclaims.redoubt.dev]
     verbs: [get, create, patch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -295,7 +330,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status, changestreams, changestreams/status]
+    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status, changestreams, changestreams/status, storagepools, storagepools/status, poolclaims, poolclaims/status]
     verbs: [get, list, watch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -313,7 +348,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams]
+    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams, storagepools, poolclaims]
     verbs: [create, update, patch, delete, deletecollection]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -391,16 +426,16 @@ rules:
     resources: [databasesnapshots]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
-    resources: [databasebranches]
+    resources: [databasebranches, poolclaims]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
-    resources: [changestreams]
+    resources: [changestreams, storagepools]
     verbs: [get, list, watch, patch]
   - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
   - apiGroups: [redoubt.dev]
-    resources: [changestreams/status, databasebranches/status, databasesnapshots/status, snapshotschedules/status]
+    resources: [changestreams/status, databasebranches/status, databasesnapshots/status, snapshotschedules/status, storagepools/status, poolclaims/status]
     verbs: [patch]
   # Owner references that block deletion need this where the API server enforces it.
   - apiGroups: [redoubt.dev]
@@ -418,6 +453,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # A copy in a pool keeps the host name of a storage pod.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
@@ -1038,6 +1077,34 @@ spec:
       for: 1m
       labels:
         severity: critical
+    - alert: RedoubtPoolNodeDown
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtPoolNodeDown.md
+        summary: Node {{ $labels.pool_node }} of storage pool {{ $labels.namespace }}/{{
+          $labels.name }} does not answer
+      expr: min by (namespace, name, pool_node) (redoubt_pool_node_up) == 0
+      for: 5m
+      labels:
+        severity: warning
+    - alert: RedoubtPoolFillsUp
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtPoolFillsUp.md
+        summary: Node {{ $labels.pool_node }} of storage pool {{ $labels.namespace }}/{{
+          $labels.name }} has {{ $value | humanizePercentage }} free
+      expr: |
+        min by (namespace, name, pool_node) (redoubt_pool_node_bytes{kind="free"})
+        / max by (namespace, name, pool_node) (redoubt_pool_node_bytes{kind="size"}) < 0.15
+      for: 5m
+      labels:
+        severity: critical
+    - alert: RedoubtPoolStalled
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtPoolStalled.md
+        summary: Storage pool {{ $labels.namespace }}/{{ $labels.name }} needs attention
+      expr: max by (namespace, name) (redoubt_pool_stalled) == 1
+      for: 15m
+      labels:
+        severity: warning
 ---
 # Source: redoubt/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1

@@ -228,3 +228,20 @@ tests:
         eval_time: 2m
         exp_samples:
           - {labels: '{alertname="RedoubtCommitsWait", redoubt_cluster="lost"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'redoubt_pool_node_up{namespace="n", name="bad", pool_node="a"}', values: '0x20'}
+      - {series: 'redoubt_pool_node_bytes{namespace="n", name="bad", pool_node="b", kind="free"}', values: '1x20'}
+      - {series: 'redoubt_pool_node_bytes{namespace="n", name="bad", pool_node="b", kind="size"}', values: '10x20'}
+      - {series: 'redoubt_pool_stalled{namespace="n", name="bad"}', values: '1x20'}
+      - {series: 'redoubt_pool_node_up{namespace="n", name="well", pool_node="a"}', values: '1x20'}
+      - {series: 'redoubt_pool_node_bytes{namespace="n", name="well", pool_node="b", kind="free"}', values: '2x20'}
+      - {series: 'redoubt_pool_node_bytes{namespace="n", name="well", pool_node="b", kind="size"}', values: '10x20'}
+      - {series: 'redoubt_pool_stalled{namespace="n", name="well"}', values: '0x20'}
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing", namespace="n"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="RedoubtPoolNodeDown", name="bad"}', value: 1}
+          - {labels: '{alertname="RedoubtPoolFillsUp", name="bad"}', value: 1}
+          - {labels: '{alertname="RedoubtPoolStalled", name="bad"}', value: 1}

@@ -15,7 +15,7 @@ internal sealed class ControlPlane : IDisposable
     private static readonly ResourceType[] CustomKinds =
     [
         ResourceType.DatabaseClusters, ResourceType.DatabaseBranches, ResourceType.DatabaseSnapshots, ResourceType.SnapshotSchedules,
-        ResourceType.ChangeStreams,
+        ResourceType.ChangeStreams, ResourceType.StoragePools, ResourceType.PoolClaims,
     ];
 
     private readonly EtcdSnapshot _snapshot;

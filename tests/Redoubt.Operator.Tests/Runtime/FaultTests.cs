@@ -142,7 +142,7 @@ public sealed class FaultTests
                 rule["verbs"] = new JsonArray("get");
             }
         });
-        foreach (var kind in mayChange ? [] : (string[])["changestreams", "databasebranches", "databasesnapshots", "snapshotschedules"])
+        foreach (var kind in mayChange ? [] : (string[])["changestreams", "databasebranches", "databasesnapshots", "snapshotschedules", "storagepools", "poolclaims"])
         {
             harness.Create(await File.ReadAllTextAsync(Repository.PathOf("crds", $"{kind}.redoubt.dev.yaml")));
         }

@@ -1,0 +1,173 @@
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Pools;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>
+/// Binds claims to nodes, and has the nodes follow them. Whoever may edit a namespace can write any claim there, so only the nodes'
+/// answers and a claim's status are believed.
+/// </summary>
+internal sealed class ClaimPlan(PoolDraft draft)
+{
+    private readonly Placement _placement = new(draft.Members, draft.Pool.Spec.Overcommit);
+
+    private readonly ILookup<string, string> _namespacesOf = draft.View.Answers.Values.SelectMany(node => node.Tenants)
+        .Where(tenant => tenant.Owner.Length > 0).ToLookup(tenant => tenant.Id.Volume, tenant => tenant.Owner.Split('/')[0]);
+
+    private readonly ILookup<ObjectKey, PoolClaim> _claimsOf = draft.View.Claims.ToLookup(claim => claim.Cluster());
+
+    public static TenantId IdOf(PoolClaim claim) => new() { Volume = claim.Volume(), Placement = claim.Spec.Placement ?? "" };
+
+    public static WantedMove Arrival(PoolClaim claim, long quota) =>
+        new(claim.Volume(), claim.Copy(), null, claim.Zone(), 0, false) { QuotaBytes = quota };
+
+    public void Plan()
+    {
+        // What is promised counts before anything new is.
+        foreach (var claim in draft.View.Claims.OrderBy(claim => (claim.Spec.Node is null, claim.CreationTimestamp())))
+        {
+            if (draft.View.Released.Contains(ObjectKey.Of(claim)))
+            {
+                Delete(claim);
+            }
+            else if ((claim.Spec.Node is null ? Bind(claim) : Follow(claim)) is { } status)
+            {
+                draft.ClaimStatuses[claim] = status;
+            }
+        }
+
+        draft.Nodes.ForEach(FindUnclaimed);
+    }
+
+    private static PoolClaimStatus Waiting(string why) => new() { Phase = ClaimPhases.Pending, Message = why };
+
+    private bool IsAnothers(PoolClaim claim) => _namespacesOf[claim.Volume()].Any(ns => ns != claim.Namespace())
+        || (draft.Node(claim.Spec.Node)?.Find(IdOf(claim)) is { Owner: [_, ..] owner } && owner != ObjectKey.Of(claim).ToString());
+
+    private string? Against(PoolClaim claim) =>
+        !Guid.TryParseExact(claim.Volume(), "D", out _) ? $"it needs the label {Names.VolumeLabel}"
+        : IsAnothers(claim) ? "its volume belongs to other claims in this pool; restore a copy of a database from its archive instead"
+        : _namespacesOf.Contains(claim.Volume()) || _claimsOf[claim.Cluster()].Any(other => other.Status?.QuotaBytes is not null) ? null
+        : PoolRules.AgainstNewcomer(draft.Pool, claim.Namespace()) is { } why ? $"the pool {why}" : null;
+
+    /// <returns>Null: it is being bound.</returns>
+    private PoolClaimStatus? Bind(PoolClaim claim)
+    {
+        if (Against(claim) is { } why)
+        {
+            return Waiting(why);
+        }
+
+        var siblings = _claimsOf[claim.Cluster()].Where(other => other.Volume() == claim.Volume()).ToList();
+        var taken = siblings.Select(other => other.Spec.Node).OfType<string>().ToList();
+        string? granted = siblings.Where(other => other.Copy() == claim.Copy()).Max(other => other.Status?.MoveTo);
+        var others = draft.Members.Select(member => member.Name).Where(name => name != granted);
+        if ((Choose([.. taken, .. others]) ?? Choose(taken)) is not { } node || claim.DeletionTimestamp() is not null)
+        {
+            return Waiting($"no node{(claim.Zone().Length > 0 ? $" in zone {claim.Zone()}" : "")} that is ready and has no other copy "
+                + $"has room for {claim.Spec.Size}; raise the pool's spec.nodes, spec.size or spec.overcommit, or ask for less");
+        }
+
+        _placement.Count(new GrantedMove(Arrival(claim, claim.Bytes()), node));
+        var fields = PoolDraft.Finalizers(claim, isPresent: true);
+        fields["spec"] = new JsonObject { ["node"] = node, ["placement"] = Guid.NewGuid().ToString() };
+        draft.Steps.Add(new PlanStep.Patch(ResourceType.PoolClaims, ObjectKey.Of(claim), fields, $"it is placed on {node}"));
+        return null;
+
+        string? Choose(List<string> except) => _placement.Choose(claim.Volume(), claim.Zone(), claim.Bytes(), except);
+    }
+
+    private PoolClaimStatus Follow(PoolClaim claim)
+    {
+        var (node, old) = (draft.Node(claim.Spec.Node), claim.Status ?? new());
+        if (Against(claim) is { } why)
+        {
+            return old with { Phase = old.Phase ?? ClaimPhases.Pending, Message = why };
+        }
+
+        if (node?.Answer is null)
+        {
+            // Only an answer shows that the copy is this claim's. It may also be the operator that is cut off.
+            bool isSame = node?.Pod is { Status.PodIP: { } address } pod && pod.IsLiving() && address == old.PodAddress;
+            return isSame && node!.IsUp ? old : old with
+            {
+                Phase = ClaimPhases.Unreachable,
+                Message = $"node {claim.Spec.Node} {(node is null ? "does not exist" : "is down")}",
+                PodAddress = isSame ? old.PodAddress : null,
+            };
+        }
+
+        var tenant = node.Find(IdOf(claim));
+        long had = Math.Max((long)(tenant?.QuotaBytes ?? 0), old.QuotaBytes ?? 0), wanted = claim.Bytes();
+        long quota = wanted <= had || _placement.Fits(node.Member(), claim.Volume(), wanted) ? wanted : had;
+        string? shortage = quota == wanted ? null
+            : $"node {node.Name} has no room for {claim.Spec.Size}; raise the pool's spec.size or spec.overcommit, or ask for less";
+        if (quota == 0)
+        {
+            return Waiting(shortage!);
+        }
+
+        if (claim.DeletionTimestamp() is null && !claim.HasFinalizer(PoolNames.Finalizer))
+        {
+            draft.Steps.Add(new PlanStep.Patch(
+                ResourceType.PoolClaims, ObjectKey.Of(claim), PoolDraft.Finalizers(claim, isPresent: true), "it has a copy"));
+        }
+
+        _placement.Count(new GrantedMove(Arrival(claim, quota), node.Name));
+        draft.Orders.Add(new NodeOrder(node, IdOf(claim), claim, quota));
+        var result = draft.View.Orders.GetValueOrDefault(claim.Uid());
+        return old with
+        {
+            Phase = tenant?.Phase switch
+            {
+                null when result?.IsDeleted == true => ClaimPhases.Lost,
+                TenantPhase.Open => ClaimPhases.Open,
+                TenantPhase.Broken => ClaimPhases.Broken,
+                TenantPhase.Stopped => ClaimPhases.Stopped,
+                _ => ClaimPhases.Starting,
+            },
+            Message = result?.Error ?? (tenant is { Message: [_, ..] said } ? said : shortage),
+            Run = result?.Run ?? old.Run,
+            QuotaBytes = quota,
+            PodAddress = node.Pod?.Status.PodIP,
+            ServiceAddress = node.Service?.Spec.ClusterIP ?? old.ServiceAddress,
+            Machine = node.Pod?.Spec.NodeName,
+        };
+    }
+
+    private void Delete(PoolClaim claim)
+    {
+        var node = draft.Node(claim.Spec.Node);
+        if (node?.Find(IdOf(claim)) is not null && !IsAnothers(claim))
+        {
+            draft.Orders.Add(new NodeOrder(node, IdOf(claim)));
+        }
+        else if (node is null or { Answer: not null } && claim.HasFinalizer(PoolNames.Finalizer))
+        {
+            draft.Steps.Add(PoolDraft.Release(claim, "no node has its copy"));
+        }
+        else if (node is { Answer: null })
+        {
+            draft.ClaimStatuses[claim] = Follow(claim);
+        }
+    }
+
+    private void FindUnclaimed(PoolNode node)
+    {
+        var claimed = draft.ClaimsOn[node.Name].Select(IdOf).ToHashSet();
+        foreach (var tenant in node.Answer?.Tenants.Where(tenant => !claimed.Contains(tenant.Id)) ?? [])
+        {
+            var id = tenant.Id;
+            draft.Unclaimed.Add(new() { Node = node.Name, Volume = id.Volume, Placement = id.Placement, Owner = tenant.Owner });
+            if (draft.Pool.Spec.Discard?.Contains(id.Placement) == true)
+            {
+                draft.Orders.Add(new NodeOrder(node, id));
+            }
+        }
+    }
+}

@@ -1,0 +1,202 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Api;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>The objects of a pool. The pool owns none, so no cascading deletion passes its finalizer.</summary>
+internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
+{
+    /// <summary>On a pod: its image before any webhook has rewritten that.</summary>
+    public const string ImageAnnotation = "redoubt.dev/image";
+
+    private const string KeyFolder = "/etc/redoubt/pool", RunFolder = "/run/redoubt", SizeAnnotation = "redoubt.dev/spec-size";
+
+    public string Image => pool.Spec.Image ?? options.StorageImage;
+
+    private string Shared => PoolNames.Shared(pool.Name());
+
+    private V1LabelSelector Pods => PoolNames.Selector(pool.Name());
+
+    /// <summary>A cluster whose storage pods would be scheduled as the pool's nodes are.</summary>
+    public static DatabaseCluster AsCluster(StoragePool pool) => new()
+    {
+        Metadata = new() { Name = PoolNames.Shared(pool.Name()), NamespaceProperty = pool.Namespace() },
+        Spec = new()
+        {
+            Storage = new() { TopologyKey = pool.Spec.TopologyKey, Zones = pool.Spec.Zones },
+            Images = new() { PullSecrets = pool.Spec.PullSecrets },
+            Scheduling = new()
+            {
+                NodeSelector = pool.Spec.NodeSelector,
+                Tolerations = pool.Spec.Tolerations,
+                PriorityClassName = pool.Spec.PriorityClassName,
+            },
+        },
+    };
+
+    /// <summary>The last <c>spec.size</c> that a volume has met. One that somebody else has grown keeps its size.</summary>
+    public static decimal AskedSize(V1PersistentVolumeClaim disk) =>
+        decimal.TryParse(disk.Metadata.Annotation(SizeAnnotation), CultureInfo.InvariantCulture, out decimal bytes) ? bytes : 0;
+
+    public V1ObjectMeta Metadata(string name, string zone = "")
+    {
+        var labels = Names.Labels(pool.Name(), PoolNames.Role);
+        labels.Remove(Names.ClusterLabel);
+        labels[PoolNames.Label] = pool.Name();
+        if (zone.Length > 0)
+        {
+            labels[Names.ZoneLabel] = zone;
+        }
+
+        return new() { Name = name, NamespaceProperty = pool.Namespace(), Labels = labels, Annotations = Owners.NotPruned.ToDictionary() };
+    }
+
+    public V1ServiceAccount Account() => new() { Metadata = Metadata(Shared), AutomountServiceAccountToken = false };
+
+    /// <summary>Gives a node an address that outlasts its pod.</summary>
+    public V1Service Service(PoolNode node) => new()
+    {
+        Metadata = Metadata(node.Name, node.Zone),
+        Spec = new()
+        {
+            PublishNotReadyAddresses = true,
+            Selector = new Dictionary<string, string> { [PoolNames.Label] = pool.Name(), [Names.PodLabel] = node.Name },
+            Ports = [new() { Name = "grpc", Port = Ports.StorageGrpc, TargetPort = "grpc", Protocol = "TCP", AppProtocol = "tcp" }],
+        },
+    };
+
+    public V1PersistentVolumeClaim Disk(PoolNode node)
+    {
+        var metadata = Metadata(node.Name, node.Zone);
+        decimal wanted = Math.Ceiling(VolumeSizes.Of(pool.Spec.Size));
+        var size = new ResourceQuantity(VolumeSizes.Text(Math.Max(wanted, node.Disk?.Requested() ?? 0)));
+        metadata.Finalizers = [PoolNames.Finalizer];
+        metadata.Annotations[SizeAnnotation] = wanted.ToString(CultureInfo.InvariantCulture);
+        if ((node.Pod?.Spec.NodeName ?? node.Disk?.Metadata.Annotation(Names.NodeAnnotation)) is { } machine)
+        {
+            metadata.Annotations[Names.NodeAnnotation] = machine;
+        }
+
+        return new()
+        {
+            Metadata = metadata,
+            Spec = new()
+            {
+                AccessModes = ["ReadWriteOnce"],
+                StorageClassName = node.Disk?.Spec.StorageClassName ?? pool.Spec.StorageClassName,
+                Resources = new() { Requests = new Dictionary<string, ResourceQuantity> { ["storage"] = size } },
+            },
+        };
+    }
+
+    public V1Pod Pod(PoolNode node, string poolId)
+    {
+        var cluster = AsCluster(pool);
+        var metadata = Metadata(node.Name, node.Zone);
+        metadata.Labels[Names.PodLabel] = node.Name;
+        metadata.Annotations[ImageAnnotation] = Image;
+
+        // kubectl drain refuses a pod without a controller. A volume goes only when its node is empty.
+        metadata.OwnerReferences = [Owners.Reference(node.Disk!) with { BlockOwnerDeletion = null }];
+        var apart = new V1PodAffinityTerm { TopologyKey = "kubernetes.io/hostname", LabelSelector = Pods };
+        V1NodeSelectorRequirement[] zone =
+            node.Zone.Length == 0 ? [] : [new() { Key = pool.Spec.TopologyKey, OperatorProperty = "In", Values = [node.Zone] }];
+        var spec = PodParts.Spec(cluster, options.RunAsUser) with
+        {
+            RestartPolicy = "Always",
+            TerminationGracePeriodSeconds = 60,
+            Affinity = PodParts.Affinity(
+                cluster, PodParts.NodeAffinity(cluster, zone),
+                new() { PreferredDuringSchedulingIgnoredDuringExecution = [new() { Weight = 100, PodAffinityTerm = apart }] }),
+            Containers = [Container(cluster, node, poolId)],
+            Volumes =
+            [
+                new() { Name = "data", PersistentVolumeClaim = new() { ClaimName = node.Name } },
+                PodParts.SecretFiles(
+                    "tls", PoolNames.TlsSecret(pool.Name()), TlsIdentity.AuthoritiesFile, TlsIdentity.CertificateFile, TlsIdentity.KeyFile),
+                PodParts.SecretFiles("key", Shared, PoolSecrets.Key), PodParts.Scratch("tmp", "256Mi"),
+                PodParts.Scratch("run", "256Mi", medium: "Memory"),
+            ],
+        };
+        return PodParts.Hashed(cluster, new V1Pod { Metadata = metadata, Spec = spec }, more: null);
+    }
+
+    public V1PodDisruptionBudget Budget(int minAvailable) => new()
+    {
+        Metadata = Metadata(Shared),
+        Spec = new() { MinAvailable = minAvailable, UnhealthyPodEvictionPolicy = "AlwaysAllow", Selector = Pods },
+    };
+
+    /// <summary>Nodes of any pool are admitted, because a cluster may move between pools. Certificates decide what they may do.</summary>
+    public V1NetworkPolicy Network(IEnumerable<string> namespaces)
+    {
+        var (manager, users) = (PolicyBuilder.Operator(options.Namespace), PoolNames.Namespaces(namespaces));
+        V1NetworkPolicyPeer[] prometheus = pool.Spec.Monitoring.PodMonitor ? [new() { NamespaceSelector = new() }] : [];
+        V1NetworkPolicyPeer[] callers =
+        [
+            manager, new() { NamespaceSelector = new(), PodSelector = PoolNames.In(Names.RoleLabel, [PoolNames.Role]) },
+            new() { NamespaceSelector = users, PodSelector = PoolNames.In(Names.ManagedByLabel, [Names.ManagedBy]) },
+        ];
+        return new()
+        {
+            Metadata = Metadata(Shared),
+            Spec = new()
+            {
+                PodSelector = Pods,
+                PolicyTypes = ["Ingress"],
+                Ingress =
+                [
+                    new() { FromProperty = callers, Ports = [PolicyBuilder.Port(Ports.StorageGrpc)] },
+                    new() { FromProperty = [manager, .. prometheus], Ports = [PolicyBuilder.Port(Ports.StorageHttp)] },
+                ],
+            },
+        };
+    }
+
+    public PodMonitor Monitor()
+    {
+        var metadata = Metadata(Shared);
+        metadata.Labels = metadata.Labels.UnionBy(pool.Spec.Monitoring.Labels?.AsEnumerable() ?? [], label => label.Key).ToDictionary();
+        var name = new Dictionary<string, object> { ["targetLabel"] = "redoubt_pool", ["replacement"] = pool.Name() };
+        return new()
+        {
+            Metadata = metadata,
+            Spec = new() { Selector = Pods, PodMetricsEndpoints = [new() { Port = "http", Relabelings = [name] }] },
+        };
+    }
+
+    private V1Container Container(DatabaseCluster cluster, PoolNode node, string poolId) => StoragePodBuilder.Container(cluster, Image) with
+    {
+        Env =
+        [
+            PodParts.PodIp(),
+            .. PodParts.Env(new Dictionary<string, string>
+            {
+                [Variables.StoragePool] = poolId,
+                [Variables.StoragePoolKeyFile] = $"{KeyFolder}/{PoolSecrets.Key}",
+                [Variables.StoragePoolRunDir] = $"{RunFolder}/tenants",
+                [Variables.Name] = node.Name,
+                [Variables.Zone] = node.Zone.Length == 0 ? "none" : node.Zone,
+                [Variables.DataDir] = "/var/lib/redoubt/data",
+                [Variables.Listen] = $"$(POD_IP):{Ports.StorageGrpc}",
+                [Variables.HttpListen] = $"$(POD_IP):{Ports.StorageHttp}",
+                [Variables.TlsDir] = PodParts.TlsFolder,
+                [Variables.LogFormat] = "json",
+                ["DOTNET_EnableDiagnostics"] = "0",
+            }),
+        ],
+        Resources = PodParts.Resources(pool.Spec.Resources),
+        VolumeMounts =
+        [
+            PodParts.Mount("data", "/var/lib/redoubt"), PodParts.Mount("tls", PodParts.TlsFolder, readOnly: true),
+            PodParts.Mount("key", KeyFolder, readOnly: true), PodParts.Mount("tmp", "/tmp"), PodParts.Mount("run", RunFolder),
+        ],
+    };
+}

@@ -1,0 +1,63 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Pools;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>When a node may stop: for a new pod, by <see cref="NodeRoll"/>, or for an eviction.</summary>
+internal sealed class NodeRestartPlan(PoolDraft draft, string poolId)
+{
+    /// <summary>A copy that has just started believes itself complete until its writer's report says otherwise.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10);
+
+    public void Plan()
+    {
+        // A pod cannot start on a volume that is being deleted.
+        var nodes = draft.Nodes.FindAll(node => node.Disk is { Metadata.DeletionTimestamp: null }
+            && (node.LeavesBecause is null || node.IsUp));
+        var volumes = draft.View.Volumes.Where(volume => volume.Runs).Select(Describe).ToList();
+        bool isWhole = draft.Nodes.TrueForAll(HasSettled)
+            && volumes.TrueForAll(volume => !volume.IsMoving && (volume.Copies.Count == 1 || volume.Copies.All(copy => copy.IsComplete)));
+        var next = NodeRoll.Next(nodes.ConvertAll(Describe), volumes);
+
+        // A deletion does not ask the budget, so no eviction may meet a roll.
+        bool mayEvict = isWhole && next is (null, null);
+        draft.Apply(draft.Builder.Budget(draft.View.Machines.Count == 1 ? 0 : draft.Nodes.Count - (mayEvict ? 1 : 0)));
+        if (draft.Node(next.Restart) is { } due)
+        {
+            string why = $"{due.Name} is replaced to match the spec";
+            draft.Steps.Add(new PlanStep.CheckPod(draft.Builder.Pod(due, poolId), due.Pod!));
+            draft.Delete(due.Pod, why, new PlannedEvent(false, "NodeUpgrading", why));
+            draft.Steps[^1] = draft.Steps[^1] with { IfPreviousDone = true };
+        }
+
+        if (next is not (null, null))
+        {
+            draft.Activities.Add(next.WaitsFor is null ? $"Restarting {next.Restart}" : $"Upgrading nodes: waiting for {next.WaitsFor}");
+        }
+    }
+
+    private bool HasSettled(PoolNode node) => node is { IsUp: true, Answer: not null } && draft.View.Now - node.Since >= Settling;
+
+    private NodeRoll.Node Describe(PoolNode node)
+    {
+        bool isOutdated = node.Pod?.IsLiving() == true && !PlanDraft.IsCurrent(node.Pod, draft.Builder.Pod(node, poolId));
+
+        // Kubernetes calls every pod of a machine unready that it cannot reach, and such a node may serve.
+        bool isInDoubt = draft.View.Machines.Any(machine => machine.Name() == node.Pod?.Spec.NodeName && !machine.IsReady());
+        return new(node.Name, isOutdated, isOutdated ? node.IsUp || isInDoubt : HasSettled(node));
+    }
+
+    private NodeRoll.Volume Describe(PoolVolume volume)
+    {
+        var copies = volume.Disks.SelectMany((disks, index) => new[] { disks.Holder, disks.Successor }.OfType<string>().Select(disk =>
+        {
+            var claim = draft.Claim(volume, disk);
+            bool isServed = claim is null || (draft.Node(claim.Spec.Node) is { } node && HasSettled(node)
+                && draft.ClaimStatuses.GetValueOrDefault(claim)?.Phase == ClaimPhases.Open);
+            return new NodeRoll.Copy(index, claim?.Spec.Node, isServed && volume.Complete.Contains(disk));
+        }));
+        return new(ObjectKey.Of(volume.Cluster).ToString(), [.. copies], volume.Disks.Any(disks => disks.Successor is not null));
+    }
+}

@@ -1,0 +1,77 @@
+using System.Text.Json.Nodes;
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Pools;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>The plan of a pool: the observation sorted by node, and what is to be done.</summary>
+internal sealed class PoolDraft
+{
+    private readonly Dictionary<string, PoolNode> _nodes;
+    private readonly Dictionary<ObjectKey, PoolClaim> _claims;
+
+    public PoolDraft(PoolView view)
+    {
+        (View, Builder) = (view, new NodeBuilder(view.Pool, view.Options));
+        _claims = view.Claims.ToDictionary(ObjectKey.Of);
+        ClaimsOn = view.Claims.Where(claim => claim.Spec.Node is not null).ToLookup(claim => claim.Spec.Node!);
+        IsEnding = Pool.DeletionTimestamp() is not null && ClaimsOn.Count == 0 && view.Answers.Values.All(one => one.Tenants.Count == 0);
+        Nodes = new NodeSet(view).Read(IsEnding);
+        _nodes = Nodes.ToDictionary(node => node.Name);
+        Members = [.. Nodes.Where(node => node is { LeavesBecause: null, Answer: not null }).Select(node => node.Member())];
+    }
+
+    public PoolView View { get; }
+    public StoragePool Pool => View.Pool;
+    public NodeBuilder Builder { get; }
+
+    /// <summary>It is deleted, and holds nothing. Until then a deleted pool serves and repairs as before.</summary>
+    public bool IsEnding { get; }
+
+    public List<PoolNode> Nodes { get; }
+
+    /// <summary>The nodes that may get copies.</summary>
+    public List<PoolMember> Members { get; }
+
+    public ILookup<string, PoolClaim> ClaimsOn { get; }
+    public List<PlanStep> Steps { get; } = [];
+    public List<NodeOrder> Orders { get; } = [];
+    public Dictionary<PoolClaim, PoolClaimStatus> ClaimStatuses { get; } = [];
+    public List<UnclaimedCopy> Unclaimed { get; } = [];
+    public List<Problem> Problems { get; } = [];
+    public List<string> Activities { get; } = [];
+
+    /// <summary>Null: the pool is about to vanish.</summary>
+    public StoragePoolStatus? Status { get; set; }
+
+    /// <summary>Takes the pool's finalizer off an object. The version guards the finalizers of others.</summary>
+    public static PlanStep.Patch Release(IKubernetesObject<V1ObjectMeta> value, string why) =>
+        new(ResourceType.Of(value), ObjectKey.Of(value), Finalizers(value, isPresent: false), why);
+
+    /// <summary>A merge patch that sets or removes the pool's finalizer, unless the object has changed.</summary>
+    public static JsonObject Finalizers(IMetadata<V1ObjectMeta> value, bool isPresent)
+    {
+        var all = (value.Metadata.Finalizers ?? []).Except([PoolNames.Finalizer]).Concat(isPresent ? [PoolNames.Finalizer] : []);
+        var names = new JsonArray([.. all.Select(name => (JsonNode)name)]);
+        return new() { ["metadata"] = new JsonObject { ["resourceVersion"] = value.ResourceVersion(), ["finalizers"] = names } };
+    }
+
+    public PoolNode? Node(string? name) => name is null ? null : _nodes.GetValueOrDefault(name);
+
+    public PoolClaim? Claim(PoolVolume volume, string? disk) => _claims.GetValueOrDefault(new(volume.Cluster.Namespace(), disk ?? ""));
+
+    public void Apply(IKubernetesObject<V1ObjectMeta> value) => Steps.Add(new PlanStep.Apply(value));
+
+    /// <summary>Deletes this very object, unless there is none or that is under way.</summary>
+    public void Delete(IKubernetesObject<V1ObjectMeta>? value, string why, params PlannedEvent[] told)
+    {
+        if (value is { Metadata.DeletionTimestamp: null })
+        {
+            Steps.Add(new PlanStep.Delete(ResourceType.Of(value), ObjectKey.Of(value), value.Uid(), null, why) { Told = told });
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using k8s.Models;
+using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Orchestration.Pools;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>One node of a pool. Its Service and its volume are the whole record of it.</summary>
+/// <param name="Name">Also that of its objects.</param>
+/// <param name="Zone">Empty when zones are unknown.</param>
+internal sealed record PoolNode(string Name, string Zone)
+{
+    public V1Service? Service { get; init; }
+    public V1PersistentVolumeClaim? Disk { get; init; }
+    public V1Pod? Pod { get; init; }
+
+    /// <summary>Null: it is silent.</summary>
+    public NodeStatus? Answer { get; init; }
+
+    /// <summary>Why it is emptied and removed; null: it stays.</summary>
+    public string? LeavesBecause { get; init; }
+
+    /// <summary>Kubernetes has lost its disk, or the machine to which that is bound.</summary>
+    public bool IsStranded { get; init; }
+
+    /// <summary>By the kubelet's word or its own.</summary>
+    public bool IsUp => Pod?.IsLiving() == true && (Answer is not null || Pod.IsReady());
+
+    /// <summary>When its pod last became ready or ceased to be, UTC.</summary>
+    public DateTime? Since => Pod?.Status?.Conditions?.FirstOrDefault(c => c.Type == "Ready")?.LastTransitionTime
+        ?? Pod?.CreationTimestamp();
+
+    public TenantStatus? Find(TenantId id) => Answer?.Tenants.FirstOrDefault(tenant => tenant.Id.Equals(id));
+
+    /// <summary>A folder on a machine's disk reports that whole disk, so the volume's size counts too.</summary>
+    public PoolMember Member() => new(Name, Zone, new NodeStatus
+    {
+        TotalBytes = (ulong)Math.Min(Answer!.TotalBytes, Disk?.Capacity() ?? decimal.MaxValue),
+        DiskMessage = Answer.DiskMessage,
+        Tenants = { Answer.Tenants },
+    });
+}

@@ -1,0 +1,88 @@
+using k8s.Models;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>The operator's judgement about a pool, free of input and output.</summary>
+internal static class PoolPlanner
+{
+    public static PoolDraft Plan(PoolView view)
+    {
+        var (draft, pool) = (new PoolDraft(view), view.Pool);
+        if (pool.DeletionTimestamp() is not null && !pool.HasFinalizer(PoolNames.Finalizer))
+        {
+            return draft;
+        }
+
+        if (draft is { IsEnding: true, Nodes.Count: 0 })
+        {
+            End(draft);
+            return draft;
+        }
+
+        if (!pool.HasFinalizer(PoolNames.Finalizer) || OperatorClaim.IsDue(pool, view.Options.Name, view.Now))
+        {
+            draft.Steps.Add(new PlanStep.SetFinalizer(true, new OperatorClaim(view.Options.Name, view.Now).ToString()));
+        }
+
+        draft.Problems.AddRange(view.Refusals.Where(r => r.IsTold).Select(r => new Problem("ApplyFailed", r.Error.Message)));
+        Surround(draft);
+        new ClaimPlan(draft).Plan();
+        new MoveRequestPlan(draft).Plan();
+        if (PoolSecrets.Plan(draft) is { } id)
+        {
+            new NodePlan(draft, id).Plan();
+            new NodeRestartPlan(draft, id).Plan();
+        }
+
+        draft.Status = PoolStatusPlan.Tell(draft);
+        return draft;
+    }
+
+    private static void Surround(PoolDraft draft)
+    {
+        var pool = draft.Pool;
+        var inside = draft.View.Claims.Where(claim => claim.Status?.QuotaBytes is not null).Select(claim => claim.Namespace());
+        draft.Apply(draft.Builder.Account());
+        draft.Apply(draft.Builder.Network([pool.Namespace(), .. pool.Spec.Namespaces ?? [], .. inside]));
+        if (pool.Spec.Monitoring.PodMonitor)
+        {
+            draft.Steps.Add(new PlanStep.Apply(draft.Builder.Monitor(), Optional: true));
+        }
+        else if (pool.Status?.ObservedGeneration != pool.Generation())
+        {
+            DeleteShared(draft, ResourceType.PodMonitors);
+        }
+
+        if (pool.Spec.Drain?.FirstOrDefault(name => name != PoolNames.Node(pool.Name(), PoolNames.NumberOf(name))) is { } foreign)
+        {
+            draft.Problems.Add(new Problem("DrainStalled", $"{foreign} in spec.drain is no node of this pool: write one of status.nodes"));
+        }
+
+        if (pool.Spec.StorageClassName is { } named && draft.View.StorageClasses.All(known => known.Name() != named))
+        {
+            draft.Problems.Add(new Problem("StorageClassMissing", $"StorageClass {named} does not exist: create it, or name another"));
+        }
+    }
+
+    private static void DeleteShared(PoolDraft draft, params ResourceType[] types) => draft.Steps.AddRange(types.Select(
+        type => new PlanStep.Delete(type, new(draft.Pool.Namespace(), PoolNames.Shared(draft.Pool.Name())), null, null, "")));
+
+    private static void End(PoolDraft draft)
+    {
+        const string Why = "the pool is deleted";
+        DeleteShared(
+            draft, ResourceType.PodMonitors, ResourceType.DisruptionBudgets, ResourceType.NetworkPolicies, ResourceType.ServiceAccounts);
+        foreach (var secret in draft.View.Secrets)
+        {
+            draft.Steps.Add(PoolDraft.Release(secret, Why));
+            draft.Delete(secret, Why);
+        }
+
+        if (draft.View is { Secrets.Count: 0, Disks.Count: 0 })
+        {
+            draft.Steps.Add(new PlanStep.SetFinalizer(false));
+        }
+    }
+}

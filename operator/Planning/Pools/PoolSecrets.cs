@@ -1,0 +1,75 @@
+using System.Security.Cryptography;
+using System.Text;
+using k8s.Models;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>A pool's id and key, which last as long as its disks, and the certificates by which the operator manages its nodes.</summary>
+internal static class PoolSecrets
+{
+    public const string Key = "key", Id = "id", ManagerCertificate = "manager.crt", ManagerKey = "manager.key";
+
+    public static string? Text(V1Secret? secret, string key) =>
+        secret?.Data?.TryGetValue(key, out byte[]? value) == true && value.Length > 0 ? Encoding.UTF8.GetString(value) : null;
+
+    /// <returns>The pool's id; null: it has none yet.</returns>
+    public static string? Plan(PoolDraft draft)
+    {
+        string name = PoolNames.Shared(draft.Pool.Name());
+        var existing = draft.View.Secrets.FirstOrDefault(secret => secret.Name() == name);
+        if (Text(existing, Id) is { } id)
+        {
+            Certify(draft, id);
+            return id;
+        }
+
+        if (draft.View.Disks.Count > 0 || existing is not null)
+        {
+            draft.Problems.Add(new Problem("KeyLost", $"Secret {name} is missing or damaged, and the nodes need it: restore it"));
+            return null;
+        }
+
+        var made = Secret(draft, name, new() { [Id] = Guid.NewGuid().ToString(), [Key] = RandomNumberGenerator.GetHexString(64) });
+        (made.Immutable, made.Metadata.Finalizers) = (true, [PoolNames.Finalizer]);
+        draft.Steps.Add(new PlanStep.Create(made, "the pool needs a key"));
+        return null;
+    }
+
+    /// <summary>No tenant depends on these, so they are replaced as a whole, and the authority's key is not kept.</summary>
+    private static void Certify(PoolDraft draft, string id)
+    {
+        var (name, now, life) = (PoolNames.TlsSecret(draft.Pool.Name()), draft.View.Now, CertificateAuthority.AuthorityLifetime);
+        if (draft.View.Secrets.FirstOrDefault(secret => secret.Name() == name) is { } old)
+        {
+            if (now - old.CreationTimestamp() > life / 2 || Text(old, Id) != id)
+            {
+                draft.Delete(old, "it is renewed");
+            }
+
+            return;
+        }
+
+        var authority = CertificateAuthority.Create(draft.Pool.Name(), now, life);
+        using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
+        var node = signer.Issue(Names.Storage, id, serves: true, now, life * 0.9);
+        var manager = signer.Issue(Names.Compute, id, serves: false, now, life * 0.9);
+        var values = new Dictionary<string, string>
+        {
+            [Id] = id,
+            [TlsIdentity.AuthoritiesFile] = authority.Certificate,
+            [TlsIdentity.CertificateFile] = node.Certificate,
+            [TlsIdentity.KeyFile] = node.Key,
+            [ManagerCertificate] = manager.Certificate,
+            [ManagerKey] = manager.Key,
+        };
+        draft.Steps.Add(new PlanStep.Create(Secret(draft, name, values), "the pool needs certificates"));
+    }
+
+    private static V1Secret Secret(PoolDraft draft, string name, Dictionary<string, string> values) => new()
+    {
+        Metadata = draft.Builder.Metadata(name),
+        Data = values.ToDictionary(each => each.Key, each => Encoding.UTF8.GetBytes(each.Value)),
+    };
+}

@@ -1,0 +1,73 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Health;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Runtime;
+using Redoubt.Processes;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>What a pool's status says.</summary>
+internal static class PoolStatusPlan
+{
+    private const int ListedUnclaimed = 100;
+
+    public static StoragePoolStatus Tell(PoolDraft draft)
+    {
+        var (pool, nodes) = (draft.Pool, draft.Nodes);
+        var clusters = draft.ClaimsOn.SelectMany(claims => claims).Select(claim => claim.Cluster()).Distinct().ToList();
+        TellOfCopies(draft, clusters);
+        var staying = nodes.FindAll(node => node.LeavesBecause is null);
+        bool isReady = staying.Count > 0 && draft.Members.Count == staying.Count;
+        bool isNew = pool.Status?.Phase is null or "Creating" && !isReady;
+        var shortfall = Shortfall.Worst(draft.Problems.Select(problem => Shortfall.Of(problem.Reason, problem.Message)))
+            ?? (draft.Activities.Count == 0 && isReady ? null
+                : Shortfall.Reconciling("Changing", string.Join("; ", draft.Activities.Take(3).DefaultIfEmpty("Starting nodes"))));
+        string ready = $"{draft.Members.Count} of {staying.Count} nodes take copies";
+        var conditions = new ConditionBuilder(pool.Status?.Conditions, pool.Generation(), draft.View.Now);
+        var images = nodes.Where(node => node.IsUp).Select(node => node.Pod!.GetAnnotation(NodeBuilder.ImageAnnotation)).Distinct();
+        return new StoragePoolStatus
+        {
+            Phase = pool.DeletionTimestamp() is not null ? "Deleting" : isNew ? "Creating" : draft.Problems.Count > 0 ? "Degraded"
+                : shortfall is null ? "Ready" : "Changing",
+            Message = shortfall?.Message ?? ready,
+            NodesReady = $"{nodes.Count(node => node.Answer is not null)}/{nodes.Count}",
+            Clusters = clusters.Count,
+            Zones = [.. staying.CountBy(node => node.Zone).OrderByDescending(zone => zone.Value).Select(zone => zone.Key).Except([""])],
+            Image = images.ToList() is [var only] ? only : null,
+            Nodes = nodes.ConvertAll(node => new PoolNodeStatus
+            {
+                Name = node.Name,
+                Zone = node.Zone.Length == 0 ? null : node.Zone,
+                State = node.LeavesBecause is not null ? "Draining" : node.Answer is null ? "Down" : "Ready",
+                Copies = draft.ClaimsOn[node.Name].Count(),
+            }),
+            Unclaimed = draft.Unclaimed.Count == 0 ? null
+                : [.. draft.Unclaimed.OrderBy(copy => copy.Placement, StringComparer.Ordinal).Take(ListedUnclaimed)],
+            ObservedGeneration = pool.Generation(),
+            Conditions =
+            [
+                conditions.Build(ConditionTypes.Ready, isReady, isReady ? "NodesReady" : "NodesDown", ready),
+                .. conditions.Build(shortfall),
+            ],
+        };
+    }
+
+    private static void TellOfCopies(PoolDraft draft, List<ObjectKey> clusters)
+    {
+        if (draft.Pool.DeletionTimestamp() is not null && clusters.Count > 0)
+        {
+            string some = string.Join(", ", clusters.Take(3)) + (clusters.Count > 3 ? $" and {clusters.Count - 3} more" : "");
+            draft.Problems.Insert(0, new Problem(
+                "InUse", $"The pool serves on while it has copies of {some}: move them out, or delete them and their PoolClaims"));
+        }
+
+        if (draft.Unclaimed is [var first, ..] all)
+        {
+            draft.Problems.Add(new Problem(
+                "UnclaimedCopies",
+                $"No PoolClaim names {Plural.Of(all.Count, "copy", "copies")}, such as {first.Owner} on {first.Node}: "
+                + "restore the claims, or copy the placements from status.unclaimed to spec.discard"));
+        }
+    }
+}

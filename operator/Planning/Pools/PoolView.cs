@@ -1,0 +1,38 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>All that the plan of a pool looks at.</summary>
+/// <param name="Pool">The object.</param>
+/// <param name="Options">The operator's.</param>
+/// <param name="Now">UTC.</param>
+internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateTime Now)
+{
+    public IReadOnlyList<V1Pod> Pods { get; init; } = [];
+    public IReadOnlyList<V1PersistentVolumeClaim> Disks { get; init; } = [];
+    public IReadOnlyList<V1Service> Services { get; init; } = [];
+    public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
+
+    /// <summary>The nodes of Kubernetes.</summary>
+    public IReadOnlyList<V1Node> Machines { get; init; } = [];
+
+    public IReadOnlyList<V1StorageClass> StorageClasses { get; init; } = [];
+    public IReadOnlyList<PoolClaim> Claims { get; init; } = [];
+
+    /// <summary>Claims that are being deleted, and that no cluster uses.</summary>
+    public IReadOnlySet<ObjectKey> Released { get; init; } = new HashSet<ObjectKey>();
+
+    /// <summary>The volumes of its claims whose cluster exists and has had a database.</summary>
+    public IReadOnlyList<PoolVolume> Volumes { get; init; } = [];
+
+    /// <summary>By node. One that is silent has none.</summary>
+    public IReadOnlyDictionary<string, NodeStatus> Answers { get; init; } = new Dictionary<string, NodeStatus>();
+
+    /// <summary>By the claim's uid. A new operator sends all orders again.</summary>
+    public IReadOnlyDictionary<string, OrderResult> Orders { get; init; } = new Dictionary<string, OrderResult>();
+
+    public IReadOnlyList<Refusal> Refusals { get; init; } = [];
+}

@@ -1,0 +1,40 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Tenants;
+
+/// <summary>Questions about claims of both kinds.</summary>
+internal static class ClaimExtensions
+{
+    /// <summary>Null: the cluster wants dedicated storage.</summary>
+    public static ObjectKey? WantedPool(this DatabaseCluster cluster) =>
+        cluster.Spec.Storage.Pool is { } pool ? KeyOf(pool, cluster.Namespace()) : null;
+
+    public static ObjectKey Pool(this PoolClaim claim) => KeyOf(claim.Spec.Pool, claim.Namespace());
+
+    /// <summary>Null: it is a PersistentVolumeClaim.</summary>
+    public static ObjectKey? InPool(this V1PersistentVolumeClaim? claim) => (claim as PooledClaim)?.Pool;
+
+    public static ResourceType StoredType(this V1PersistentVolumeClaim claim) =>
+        claim is PooledClaim ? ResourceType.PoolClaims : ResourceType.Claims;
+
+    /// <summary>What <c>kubectl</c> calls them.</summary>
+    public static string Kinds(this IEnumerable<V1PersistentVolumeClaim> claims) =>
+        string.Join(',', claims.Select(claim => claim is PooledClaim ? "poolclaim" : "pvc").DefaultIfEmpty("pvc").Distinct());
+
+    public static string Volume(this PoolClaim claim) => claim.Metadata.Label(Names.VolumeLabel) ?? "";
+
+    public static string Zone(this PoolClaim claim) => claim.Metadata.Label(Names.ZoneLabel) ?? "";
+
+    public static int Copy(this PoolClaim claim) =>
+        int.TryParse(claim.Metadata.Label(Names.IndexLabel), CultureInfo.InvariantCulture, out int index) ? index : 0;
+
+    public static long Bytes(this PoolClaim claim) => (long)VolumeSizes.Of(claim.Spec.Size);
+
+    public static ObjectKey Cluster(this PoolClaim claim) => new(claim.Namespace(), claim.Metadata.Label(Names.ClusterLabel) ?? "");
+
+    private static ObjectKey KeyOf(string pool, string own) => pool.Split('/') is [var ns, var name] ? new(ns, name) : new(own, pool);
+}

@@ -1,0 +1,42 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Tenants;
+
+/// <summary>Names and labels of what the operator makes for a pool.</summary>
+internal static class PoolNames
+{
+    public const string Label = "redoubt.dev/pool", Role = "pool";
+
+    /// <summary>On a pool, on its key and its nodes' volumes, and on each bound claim.</summary>
+    public const string Finalizer = "redoubt.dev/pool";
+
+    public const int MostZones = 3;
+
+    /// <summary>Its key's Secret, its ServiceAccount and its policies.</summary>
+    public static string Shared(string pool) => pool + "-pool";
+
+    public static string TlsSecret(string pool) => pool + "-pool-certificates";
+
+    public static string Node(string pool, int number) => string.Create(CultureInfo.InvariantCulture, $"{pool}-node-{number}");
+
+    public static int NumberOf(string node) =>
+        int.TryParse(node.AsSpan(node.LastIndexOf('-') + 1), CultureInfo.InvariantCulture, out int number) ? number : 0;
+
+    /// <summary>What a cluster has because some of its copies are in a pool.</summary>
+    public static string Routes(string cluster) => cluster + "-pooled";
+
+    public static V1LabelSelector Selector(string pool) => new() { MatchLabels = new Dictionary<string, string> { [Label] = pool } };
+
+    public static V1LabelSelector In(string label, IEnumerable<string> values) => new()
+    {
+        MatchExpressions = [new() { Key = label, OperatorProperty = "In", Values = [.. values.Distinct().Order(StringComparer.Ordinal)] }],
+    };
+
+    public static V1LabelSelector Namespaces(IEnumerable<string> names) => In("kubernetes.io/metadata.name", names);
+
+    /// <summary>The nodes of a pool, in a NetworkPolicy.</summary>
+    public static V1NetworkPolicyPeer Peer(ObjectKey pool) =>
+        new() { NamespaceSelector = Namespaces([pool.Namespace]), PodSelector = Selector(pool.Name) };
+}

@@ -1,0 +1,24 @@
+using k8s.Models;
+using Redoubt.Control.Pools;
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Operator.Planning.Tenants;
+
+/// <summary>Whom a pool serves. A cluster asks beforehand, and the pool again for each claim. The answers follow the pool's name.</summary>
+internal static class PoolRules
+{
+    public static string? AgainstNewcomer(StoragePool pool, string ns) =>
+        pool.DeletionTimestamp() is not null ? "is being deleted: choose another pool"
+        : ns == pool.Namespace() || pool.Spec.Namespaces?.Contains(ns) == true ? null
+        : $"is not open to namespace {ns}: add that to its spec.namespaces";
+
+    /// <summary>A node calls the store from the pool's namespace, and has no identity to lend.</summary>
+    public static string? AgainstStore(StoragePool pool, string url)
+    {
+        var endpoints = url.Split('?', '&').Skip(1).Select(part => part.Split('=', 2).Select(Uri.UnescapeDataString).ToArray())
+            .Where(pair => pair is ["endpoint", _]).Select(pair => pair[1].TrimEnd('/'));
+        return !TenantPaths.Has(url, "credentials") ? "needs keys for an object store: give the store a secretName"
+            : endpoints.Except(pool.Spec.Endpoints?.Select(allowed => allowed.TrimEnd('/')) ?? []).FirstOrDefault() is { } other
+                ? $"may not call {other}: add that to its spec.endpoints" : null;
+    }
+}

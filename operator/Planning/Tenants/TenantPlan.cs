@@ -1,0 +1,129 @@
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Pools;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Moves;
+using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Tenants;
+
+/// <summary>Whether a cluster may use the pool that it asks for, and in which zones.</summary>
+internal sealed class TenantPlan(PlanDraft draft)
+{
+    /// <summary>Reasons: the pool does not take the cluster; it does not serve one of its copies as asked.</summary>
+    public const string Refused = "PoolRefused", Unserved = "PoolCopyFailing";
+
+    public ObjectKey? Wanted => draft.Cluster.WantedPool();
+
+    /// <summary>Where new disks go. A pool that refuses the cluster does not keep a lost copy from getting a dedicated one.</summary>
+    public ObjectKey? Target => Obstacle is null || IsInside ? Wanted : null;
+
+    /// <summary>Null: it has no pool to go to. Copy 0 archives, so the first zone differs between clusters.</summary>
+    public IReadOnlyList<string>? Zones => Pool?.Status?.Zones switch
+    {
+        null => null,
+        { Count: PoolNames.MostZones } all => [.. all.OrderBy(zone => PodParts.Hash(draft.Cluster.Uid() + zone), StringComparer.Ordinal)],
+        var few => [.. few],
+    };
+
+    /// <summary>Why no copy is put into the wanted pool; null: nothing is against it.</summary>
+    public Problem? Obstacle => Wanted is null || Against() is not { } why ? null
+        : new Problem(Refused, $"StoragePool {Wanted} {why}", Blocks: !draft.WasOpened) { IsTransient = Pool?.Status?.Nodes is null };
+
+    /// <summary>A compute of a new release must not come before its storage.</summary>
+    public bool AreNodesCurrent => draft.Snapshot.Pools.Where(pool => draft.Claims.Any(claim => claim.InPool() == ObjectKey.Of(pool)))
+        .All(pool => pool.Status?.Image == (pool.Spec.Image ?? draft.Snapshot.Options.StorageImage));
+
+    private StoragePool? Pool => Find(Wanted);
+
+    private bool IsInside => draft.Snapshot.Claims.Any(claim => claim.InPool() == Wanted && claim.Capacity() is not null);
+
+    /// <summary>The pool of a disk, or of the one that is about to be made; null: it has none.</summary>
+    public ObjectKey? PoolOf(CopyState disk) => disk.Claim is null ? Target : disk.Claim.InPool();
+
+    /// <summary>Whether a copy shall move into the pool, and may.</summary>
+    public bool Enters(CopyState copy) => Wanted is { } pool && copy.Claim.InPool() != pool && Obstacle is null;
+
+    /// <summary>The zone of a copy that enters the pool: its own, unless the pool lacks that or has its share there.</summary>
+    public string? ZoneFor(CopyState copy)
+    {
+        var (zones, own) = (Zones ?? [], draft.ZoneOf(copy));
+        return own is not null && zones.Contains(own) && (zones.Count == PoolNames.MostZones || Inside(own) == 0)
+            && Inside(own) * zones.Count < draft.Shape.Copies ? own : zones.MinBy(Inside);
+
+        int Inside(string zone) => draft.Copies.Count(other => other.Claim.InPool() == Wanted && other.Zone == zone);
+    }
+
+    /// <summary>Whether its pool would start a tenant with the present spec. One that serves does not stop otherwise.</summary>
+    public bool WouldRestart(TenantPod pod) => Find(pod.Stored!.Pool()) is { } pool && AgainstStores(pool) is null;
+
+    /// <summary>The quota to ask for. It is not lowered so far that the copy would be short of space.</summary>
+    public string QuotaOf(CopyState copy)
+    {
+        var storage = draft.Spec.Storage;
+        decimal has = copy.Claim!.Requested(), wanted = VolumeSizes.Of(storage.Size);
+        decimal? needed = copy.Claim!.IsBound() ? MovePlan.Headroom * Used(copy) : 0;
+        if (wanted < has && storage.AutoGrow is null && needed > wanted)
+        {
+            draft.Problems.Add(new Problem(
+                MovePlan.TooSmall, $"{storage.Size} would leave {copy.Name} too little free space: raise spec.storage.size"));
+        }
+
+        bool lowers = storage.AutoGrow is null && needed <= wanted && draft.Restore is not { Copied: false };
+        return wanted >= has || lowers ? storage.Size : VolumeSizes.Text(has);
+
+        static long? Used(CopyState copy) => copy.Report?.Storage?.Disk is { } disk ? disk.Total - disk.Free : null;
+    }
+
+    public void Plan()
+    {
+        TenantRoutes.Plan(draft);
+        if (Obstacle is { } obstacle)
+        {
+            draft.Problems.Add(obstacle);
+        }
+
+        if (Wanted is not null && draft.OldStatus.ObservedGeneration != draft.Cluster.Generation()
+            && string.Join(", ", Unused()) is [_, ..] unused)
+        {
+            draft.Event("NoEffectInPool", $"StoragePool {Wanted} decides this for the copies that it holds: {unused}", warning: true);
+        }
+    }
+
+    private StoragePool? Find(ObjectKey? key) => draft.Snapshot.Pools.FirstOrDefault(pool => ObjectKey.Of(pool) == key);
+
+    private string? Against() => Pool switch
+    {
+        null => "does not exist, or belongs to another operator: create it, or correct spec.storage.pool",
+        var pool when !IsInside && PoolRules.AgainstNewcomer(pool, draft.Cluster.Namespace()) is { } why => why,
+        { Spec: var spec } when spec.TopologyKey != draft.Spec.Storage.TopologyKey =>
+            $"has its zones in {spec.TopologyKey}: create the cluster with that as spec.storage.topologyKey",
+        { Spec: var spec } when !IsInside && spec.Nodes < draft.Shape.Copies =>
+            $"has {spec.Nodes} nodes for {draft.Shape.Copies} copies: raise its spec.nodes, or create the cluster with 3 copies",
+        { Status: null or { Nodes: null } } => "has no nodes yet",
+        var pool => AgainstStores(pool),
+    };
+
+    private string? AgainstStores(StoragePool pool) => new[] { draft.Spec.ObjectStore, draft.Origin.Store }
+        .Select(store => store is null ? null : PoolRules.AgainstStore(pool, store.Locator(ObjectStoreParts.SourceFolder)))
+        .FirstOrDefault(why => why is not null);
+
+    private IEnumerable<string> Unused()
+    {
+        var (spec, storage) = (draft.Spec, draft.Spec.Storage);
+        (string Field, bool IsSet)[] fields =
+        [
+            ("storage.resources", storage.Resources is not null), ("storage.podTemplate", storage.PodTemplate is not null),
+            ("storage.zones", storage.Zones is not null), ("storage.storageClassName", storage.StorageClassName is not null),
+            ("storage.antiAffinity", storage.AntiAffinity == "Required"), ("images.storage", spec.Images.Storage is not null),
+            ("scheduling", spec.Scheduling is not null),
+            ("monitoring.podMonitor", spec.Monitoring.PodMonitor && Pool?.Spec.Monitoring.PodMonitor == false),
+            .. TuningVariables.For(ProcessRoles.Storage, spec.Settings)
+                .Select(setting => ($"settings.{setting.Key}", !TenantVariables.All.Contains(setting.Key))),
+        ];
+        return fields.Where(field => field.IsSet).Select(field => $"spec.{field.Field}");
+    }
+}

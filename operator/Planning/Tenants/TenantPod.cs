@@ -1,0 +1,101 @@
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Pools;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+
+namespace Redoubt.Operator.Planning.Tenants;
+
+/// <summary>A <see cref="TenantRun"/> as the plans of a cluster see it: a storage pod (docs/decisions/0282).</summary>
+internal sealed record TenantPod : V1Pod
+{
+    private TenantPod(V1Pod pod)
+        : base(pod)
+    {
+    }
+
+    /// <summary>Null while it is only wanted.</summary>
+    public PoolClaim? Stored { get; private init; }
+
+    /// <summary>In place of a storage pod. Its hash covers only what a tenant has, so a new image restarts none.</summary>
+    public static TenantPod For(V1Pod pod, DateTime now)
+    {
+        var tenant = new TenantPod(pod);
+        pod.Metadata.CreationTimestamp = now;
+        var run = tenant.ToRun(0);
+        pod.Metadata.Annotations[Names.SpecHashAnnotation] = PodParts.Hash(KubernetesJson.Serialize(new { run.Variables, run.Files }));
+        return tenant;
+    }
+
+    /// <summary>Null: the copy is stopped.</summary>
+    public static TenantPod? Of(PoolClaim claim)
+    {
+        if (claim.Spec.Run is not { } run)
+        {
+            return null;
+        }
+
+        // Until the node has accepted this run, its answers are those of the one before.
+        var started = claim.Status is { PodAddress: not null } status && status.Run == run.Id ? status : null;
+        var container = new V1Container { Name = Names.Storage, Env = [.. PodParts.Env(run.Variables?.AsEnumerable() ?? [])] };
+        var pod = new V1Pod
+        {
+            Metadata = new()
+            {
+                Name = claim.Name(),
+                NamespaceProperty = claim.Namespace(),
+                Uid = $"{claim.Uid()}/{run.Id}",
+                ResourceVersion = claim.ResourceVersion(),
+                CreationTimestamp = run.StartedAt,
+                Labels = run.Labels,
+                Annotations = run.Annotations,
+            },
+            Spec = new() { NodeName = started?.Machine, Containers = [container], Volumes = [] },
+            Status = started is null ? new() { Phase = "Pending" } : new()
+            {
+                Phase = "Running",
+                PodIP = started.PodAddress,
+                Conditions = [new() { Type = "Ready", Status = started.Phase == ClaimPhases.Open ? "True" : "False" }],
+                ContainerStatuses = [new() { Name = Names.Storage, State = new() { Running = new() { StartedAt = run.StartedAt } } }],
+            },
+        };
+        return new TenantPod(pod) { Stored = claim };
+    }
+
+    /// <summary>What comes before the routes of a storage pod's status port.</summary>
+    public static string PathOf(V1Pod pod) => pod is TenantPod { Stored: { } claim } ? $"/tenants/{claim.Volume()}" : "";
+
+    public TenantRun ToRun(long id)
+    {
+        var container = this.Container(Names.Storage);
+        return new TenantRun
+        {
+            Id = id,
+            StartedAt = Metadata.CreationTimestamp!.Value,
+            Labels = Metadata.Labels,
+            Annotations = Metadata.Annotations,
+            Variables = container.Env.Where(each => each.Value is not null && TenantVariables.All.Contains(each.Name))
+                .GroupBy(each => each.Name).ToDictionary(same => same.Key, same => same.Last().Value),
+            Files =
+            [
+                .. container.VolumeMounts.Where(mount => mount.MountPath.StartsWith("/etc/redoubt/", StringComparison.Ordinal))
+                    .SelectMany(mount => FilesOf(Spec.Volumes.FirstOrDefault(volume => volume.Name == mount.Name), mount.MountPath)),
+            ],
+        };
+    }
+
+    private static IEnumerable<TenantFile> FilesOf(V1Volume? volume, string folder)
+    {
+        const string Restore = ObjectStoreParts.RestoreFile;
+        return volume switch
+        {
+            { Name: "restore", ConfigMap: { } map } => [new() { Path = $"{folder}/{Restore}", ConfigMap = map.Name, Key = Restore }],
+            { Secret: { } secret } => Keys(secret.SecretName, secret.Items, secret.Optional),
+            { Projected.Sources: { } all } => all.SelectMany(one => Keys(one.Secret?.Name, one.Secret?.Items, one.Secret?.Optional)),
+            _ => [],
+        };
+
+        IEnumerable<TenantFile> Keys(string? secret, IList<V1KeyToPath>? items, bool? optional) => (items ?? []).Select(
+            item => new TenantFile { Path = $"{folder}/{item.Path}", Secret = secret, Key = item.Key, Optional = optional == true });
+    }
+}

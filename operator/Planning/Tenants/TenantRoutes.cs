@@ -1,0 +1,115 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Api;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Moves;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Tenants;
+
+/// <summary>Lets a cluster's processes, and Prometheus, find its copies in a pool under the names that storage pods would have.</summary>
+internal static class TenantRoutes
+{
+    public static void Plan(PlanDraft draft)
+    {
+        string name = PoolNames.Routes(draft.Name);
+        var claims = draft.Snapshot.Claims.OfType<PooledClaim>().Select(claim => claim.Stored!).ToList();
+        if (claims.Count == 0)
+        {
+            ResourceType[] left = [ResourceType.PodMonitors, ResourceType.EndpointSlices, ResourceType.NetworkPolicies];
+            draft.Steps.AddRange(left.Where(_ => draft.Snapshot.HadPool)
+                .Select(type => new PlanStep.Delete(type, draft.Key(name), null, null, "no copy is in a pool")));
+            return;
+        }
+
+        draft.Apply(Network(draft, name, claims));
+        if (claims.FindAll(claim => claim.Status?.ServiceAddress is not null) is [_, ..] placed)
+        {
+            draft.Apply(Hosts(draft, name, placed));
+        }
+
+        if (draft.Spec.Monitoring.PodMonitor)
+        {
+            draft.Apply(Monitor(draft, name, claims), optional: true);
+        }
+        else
+        {
+            UpkeepPlan.Remove(draft, ResourceType.PodMonitors, name);
+        }
+    }
+
+    /// <summary>The addresses are those of the nodes' Services, which outlast their pods. So a restart needs no operator.</summary>
+    private static V1EndpointSlice Hosts(PlanDraft draft, string name, List<PoolClaim> claims)
+    {
+        var holders = draft.KeptVolumes.Append(draft).SelectMany(volume => volume.Disks).Select(copy => copy.Holder).ToHashSet();
+        var metadata = Owners.Owned(draft.Cluster, name, Names.Storage);
+        metadata.Labels["kubernetes.io/service-name"] = Names.StorageService(draft.Name);
+        metadata.Labels["endpointslice.kubernetes.io/managed-by"] = Names.ManagedBy;
+        return new V1EndpointSlice
+        {
+            Metadata = metadata,
+            AddressType = claims[0].Status!.ServiceAddress!.Contains(':', StringComparison.Ordinal) ? "IPv6" : "IPv4",
+            Ports = [new() { Name = "grpc", Port = Ports.StorageGrpc, Protocol = "TCP" }],
+            Endpoints =
+            [
+                .. claims.Where(claim => holders.Contains(claim.Name()) || claim.Metadata.Label(Names.ReservedLabel) is not null)
+                    .Select(claim => new V1Endpoint
+                    {
+                        Hostname = CopyDisks.FirstName(claim.Name()),
+                        Addresses = [claim.Status!.ServiceAddress],
+                        Conditions = new() { Ready = true },
+                    }),
+            ],
+        };
+    }
+
+    /// <summary>Its tenants call the storage pods that it still has, and those of the cluster whose pages it copies.</summary>
+    private static V1NetworkPolicy Network(PlanDraft draft, string name, List<PoolClaim> claims)
+    {
+        var pods = PoolNames.In(Names.ClusterLabel, [draft.Name, draft.OldStatus.Restore?.Cluster ?? draft.Name]);
+        pods.MatchLabels = new Dictionary<string, string> { [Names.ComponentLabel] = Names.Storage };
+        var nodes = claims.Select(claim => claim.Pool()).Distinct().Select(PoolNames.Peer);
+        return new V1NetworkPolicy
+        {
+            Metadata = Owners.Owned(draft.Cluster, name, Names.Storage),
+            Spec = new()
+            {
+                PodSelector = pods,
+                PolicyTypes = ["Ingress"],
+                Ingress = [new() { FromProperty = [.. nodes], Ports = [PolicyBuilder.Port(Ports.StorageGrpc)] }],
+            },
+        };
+    }
+
+    private static PodMonitor Monitor(PlanDraft draft, string name, List<PoolClaim> claims)
+    {
+        var monitor = PolicyBuilder.PodMonitor(draft.Cluster);
+        var usual = monitor.Spec.PodMetricsEndpoints[0];
+        monitor.Metadata.Name = name;
+        monitor.Spec = new PodMonitorSpec
+        {
+            Selector = PoolNames.In(PoolNames.Label, claims.Select(claim => claim.Pool().Name)),
+            NamespaceSelector = new() { ["matchNames"] = [.. claims.Select(claim => claim.Pool().Namespace).Distinct()] },
+            PodMetricsEndpoints = [.. claims.Where(claim => claim.Spec is { Node: not null, Run: not null }).Select(EndpointOf)],
+        };
+        return monitor;
+
+        PodMetricsEndpoint EndpointOf(PoolClaim claim) => new()
+        {
+            Port = usual.Port,
+            Path = $"/tenants/{claim.Volume()}/metrics",
+            Relabelings =
+            [
+                new Dictionary<string, object>
+                {
+                    ["action"] = "keep",
+                    ["sourceLabels"] = (string[])["namespace", "pod"],
+                    ["regex"] = $"{claim.Pool().Namespace};{claim.Spec.Node}",
+                },
+                Set("namespace", claim.Namespace()), Set("pod", claim.Name()), .. usual.Relabelings,
+            ],
+        };
+
+        static Dictionary<string, object> Set(string label, string value) => new() { ["targetLabel"] = label, ["replacement"] = value };
+    }
+}

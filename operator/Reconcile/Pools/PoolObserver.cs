@@ -1,0 +1,55 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Adoption;
+using Redoubt.Operator.Planning.Pools;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Reconcile.Pools;
+
+/// <summary>Reads what Kubernetes and the clusters' processes say about a pool.</summary>
+internal sealed class PoolObserver(OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, TimeProvider time)
+{
+    public bool IsForeign(StoragePool pool) => options.ExcludeNamespaces.Contains(pool.Namespace())
+        || OperatorClaim.OfAnother(pool, options.Name, time.GetUtcNow().UtcDateTime) is not null;
+
+    /// <summary>All but the nodes' answers.</summary>
+    public async Task<PoolView> ObserveAsync(StoragePool pool, CancellationToken cancel)
+    {
+        var (parts, claims) = (ObjectCaches.PoolPartsKey(ObjectKey.Of(pool)), caches.PoolClaims.OwnedBy(ObjectKey.Of(pool)));
+        return new PoolView(pool, options, DateTimeOffset.FromUnixTimeSeconds(time.GetUtcNow().ToUnixTimeSeconds()).UtcDateTime)
+        {
+            Released = (await ReleasedAsync(claims, cancel)).Select(ObjectKey.Of).ToHashSet(),
+            Pods = [.. caches.Pods.OwnedBy(parts).Where(pod => pod is not TenantPod)],
+            Disks = [.. caches.Claims.OwnedBy(parts).Where(disk => disk is not PooledClaim)],
+            Services = caches.Services.OwnedBy(parts),
+            Secrets = caches.Secrets.OwnedBy(parts),
+            Machines = [.. caches.Nodes.All],
+            StorageClasses = [.. caches.StorageClasses.All],
+            Claims = claims,
+            Volumes = [.. claims.GroupBy(claim => claim.Cluster(), claim => claim.Volume()).SelectMany(VolumesOf)],
+        };
+    }
+
+    /// <summary>A run holds its claim as a pod holds a volume: the cluster stops it only when the other copies have everything.</summary>
+    public async Task<List<PoolClaim>> ReleasedAsync(IEnumerable<PoolClaim> claims, CancellationToken cancel)
+    {
+        List<PoolClaim> released = [];
+        foreach (var claim in claims.Where(claim => claim.DeletionTimestamp() is not null))
+        {
+            if (claim.Spec.Run is null || claim.Cluster().Name.Length == 0 || (caches.Clusters.Get(claim.Cluster()) is null
+                && await api.GetMetadataAsync(ResourceType.DatabaseClusters, claim.Cluster(), cancel) is null))
+            {
+                released.Add(claim);
+            }
+        }
+
+        return released;
+    }
+
+    private IEnumerable<PoolVolume> VolumesOf(IGrouping<ObjectKey, string> ids) =>
+        caches.Clusters.Get(ids.Key) is not { Metadata.DeletionTimestamp: null } cluster ? []
+        : VolumeLedger.Of(ids.Key.Name, caches.Claims.OwnedBy(ids.Key)).Where(volume => ids.Contains(volume.Id))
+            .Select(volume => PoolVolume.Of(cluster, volume, caches.Pods.OwnedBy(ids.Key), monitor.Reports(ids.Key))).OfType<PoolVolume>();
+}

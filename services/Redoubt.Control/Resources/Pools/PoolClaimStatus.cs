@@ -1,0 +1,17 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>What the pool says about a copy.</summary>
+internal sealed record PoolClaimStatus
+{
+    [JsonPropertyName("phase")] public string? Phase { get; init; }
+    [JsonPropertyName("message")] public string? Message { get; init; }
+    [JsonPropertyName("run")] public long? Run { get; init; }
+    [JsonPropertyName("quotaBytes")] public long? QuotaBytes { get; init; }
+    [JsonPropertyName("podAddress")] public string? PodAddress { get; init; }
+    [JsonPropertyName("serviceAddress")] public string? ServiceAddress { get; init; }
+    [JsonPropertyName("machine")] public string? Machine { get; init; }
+    [JsonPropertyName("moveTo")] public string? MoveTo { get; init; }
+    [JsonPropertyName("moveReason")] public string? MoveReason { get; init; }
+}

@@ -1,0 +1,153 @@
+using k8s.Models;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Pools;
+using Redoubt.Operator.Planning.Tenants;
+
+namespace Redoubt.Operator.Tests.Pools;
+
+public sealed class PoolPlannerTests
+{
+    private static string NewVolume => Guid.NewGuid().ToString();
+
+    [Fact]
+    public void Claims_of_one_pass_get_different_nodes_and_no_more_than_fits()
+    {
+        var (world, volume) = (new PoolWorld(6), NewVolume);
+        Enumerable.Range(0, 6).ToList().ForEach(copy => world.Ask("team", "a", volume, copy, "6Gi"));
+        var late = world.Ask("team", "b", NewVolume, 0, "6Gi");
+        var plan = world.Plan();
+        Assert.Equal(world.Answers.Keys, plan.Steps.OfType<PlanStep.Patch>().Select(step => (string)step.Fields["spec"]!["node"]!).Order());
+        Assert.Contains("has room for 6Gi", plan.ClaimStatuses[late].Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("stranger", "1Gi", "is not open to namespace stranger")]
+    [InlineData("team", "11Gi", "has no room")]
+    public void A_claim_that_its_writer_has_bound_passes_no_check(string ns, string size, string said)
+    {
+        var world = new PoolWorld(3);
+        var claim = world.Ask(ns, "a", NewVolume, 0, size);
+        claim.Spec = claim.Spec with { Node = PoolWorld.Node(0), Placement = NewVolume };
+        Assert.Empty(world.Plan().Orders);
+        Assert.Contains(said, world.Plan().ClaimStatuses[claim].Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("storage", "shop")]
+    [InlineData("team", "other")]
+    public void A_copied_claim_neither_runs_nor_deletes_the_copy_of_the_original(string ns, string cluster)
+    {
+        var world = new PoolWorld(3);
+        var own = world.Add("shop");
+        var copied = world.Ask(ns, cluster, own[0].Volume(), 0);
+        copied.Spec = own[0].Spec;
+        Assert.Equal(own, world.Plan().Orders.Select(order => order.Claim));
+        Assert.Null(world.Plan().ClaimStatuses[copied].ServiceAddress);
+        PoolWorld.Delete(copied);
+        Assert.Equal(own, world.Plan().Orders.Select(order => order.Claim));
+    }
+
+    [Fact]
+    public void A_copy_without_a_claim_holds_a_deleted_pool_until_an_order_names_it()
+    {
+        var world = new PoolWorld(3);
+        var claims = world.Add("shop");
+        world.Claims.Clear();
+        PoolWorld.Delete(world.Pool);
+        Assert.Empty(world.Plan().Orders);
+        Assert.Empty(Deleted(world));
+        Assert.Equal(3, world.Plan().Status!.Unclaimed!.Count);
+
+        world.Claims.Add(claims[1]);
+        world.Pool.Spec = world.Pool.Spec with { Discard = [claims[0].Spec.Placement!, claims[1].Spec.Placement!] };
+        Assert.Equal(ClaimPlan.IdOf(claims[0]), Assert.Single(world.Plan().Orders, order => order.Claim is null).Id);
+    }
+
+    [Fact]
+    public void Neither_silence_nor_a_lost_key_nor_deleted_volumes_give_up_a_disk()
+    {
+        var world = new PoolWorld(3);
+        world.Pool.Spec = world.Pool.Spec with { Drain = [PoolWorld.Node(0)] };
+        world.Stop(0, minutesAgo: 600);
+        Assert.Empty(Deleted(world));
+
+        world = new PoolWorld(3);
+        world.Add("shop");
+        world.Disks.ForEach(PoolWorld.Delete);
+        world.Answers.Clear();
+        world.Pods.Clear();
+        Assert.Empty(world.Plan().Steps.OfType<PlanStep.Patch>());
+
+        world.Secrets.Clear();
+        Assert.Empty(world.Plan().Steps.OfType<PlanStep.Create>());
+        Assert.Contains(world.Plan().Problems, problem => problem.Reason == "KeyLost");
+    }
+
+    [Fact]
+    public void A_quota_grows_only_into_room_and_a_removed_namespace_keeps_its_copies()
+    {
+        var world = new PoolWorld(3);
+        var (a, b) = (world.Add("a")[0], world.Add("b")[0]);
+        world.Pool.Spec = world.Pool.Spec with { Namespaces = null };
+        (a.Spec, b.Spec) = (a.Spec with { Size = "6Gi" }, b.Spec with { Size = "6Gi" });
+        var orders = world.Plan().Orders.Where(order => order.Node.Name == PoolWorld.Node(0));
+        Assert.Equal([6, 1], orders.Select(order => order.QuotaBytes / PoolWorld.Gibibyte));
+    }
+
+    [Fact]
+    public void The_copies_of_a_lost_node_go_to_many_nodes_and_the_weakest_first()
+    {
+        var world = new PoolWorld(12);
+        var clusters = Enumerable.Range(0, 8).Select(number => world.Add($"db{number}", copies: 6)).ToList();
+        world.Weaken(clusters[^1][1]);
+        world.Stop(0, minutesAgo: 1);
+        Assert.DoesNotContain(world.Plan().ClaimStatuses.Values, status => status.MoveTo is not null);
+
+        world.Stop(0, minutesAgo: 11);
+        var statuses = world.Plan().ClaimStatuses;
+        Assert.Equal(["p-node-6", "p-node-6", "p-node-9", "p-node-9"], statuses.Values.Select(s => s.MoveTo).OfType<string>().Order());
+        Assert.NotNull(statuses[clusters[^1][0]].MoveTo);
+    }
+
+    [Fact]
+    public void A_drained_node_gets_a_replacement_in_its_zone_and_a_smaller_pool_stays_even()
+    {
+        var world = new PoolWorld(6);
+        world.Pool.Spec = world.Pool.Spec with { Drain = [PoolWorld.Node(1)] };
+        Assert.Equal(new PoolNode("p-node-6", "b"), world.Plan().Nodes[^1]);
+        Assert.Empty(Deleted(world));
+        world.Pool.Spec = world.Pool.Spec with { Nodes = 3 };
+        Assert.Equal(((int[])[1, 3, 5]).Select(number => $"PersistentVolumeClaim {PoolWorld.Node(number)}"), Deleted(world));
+    }
+
+    [Fact]
+    public void A_node_restarts_or_is_evicted_only_while_its_tenants_are_complete_elsewhere()
+    {
+        var world = new PoolWorld(3);
+        var shop = world.Add("shop");
+        Assert.Equal("2", Budget());
+        world.Weaken(shop[2]);
+        Assert.Equal("3", Budget());
+        world.Pool.Spec = world.Pool.Spec with { Image = "redoubt:2" };
+        Assert.Equal(["Pod p-node-2"], Deleted(world));
+        world.Weaken(shop[1]);
+        Assert.Empty(Deleted(world));
+        world.Answers.Clear();
+        Assert.Empty(Deleted(world));
+
+        string Budget() => world.Plan().Steps.OfType<PlanStep.Apply>().Select(step => step.Object).OfType<V1PodDisruptionBudget>()
+            .Single().Spec.MinAvailable.Value;
+    }
+
+    [Theory]
+    [InlineData("s3://b?credentials=/k", true)]
+    [InlineData("s3://b?endpoint=https%3A%2F%2Fs3.test%2F&credentials=/k", true)]
+    [InlineData("s3://b", false)]
+    [InlineData("s3://b?endpoint=https://s3.test.other&credentials=/k", false)]
+    [InlineData("s3://b?endpoint=https://s3.test&%65ndpoint=https://other&credentials=/k", false)]
+    public void An_object_store_needs_keys_and_a_listed_endpoint(string url, bool isAllowed) =>
+        Assert.Equal(isAllowed, PoolRules.AgainstStore(new() { Spec = new() { Endpoints = ["https://s3.test"] } }, url) is null);
+
+    private static IEnumerable<string> Deleted(PoolWorld world) =>
+        world.Plan().Steps.OfType<PlanStep.Delete>().Select(step => $"{step.Type.Kind} {step.Key.Name}");
+}
