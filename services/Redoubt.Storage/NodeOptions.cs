@@ -88,6 +88,12 @@ public record NodeOptions
     /// <summary>From one round of maintenance to the next while the process is idle.</summary>
     public TimeSpan IdleUpkeepEvery { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Tenants that nobody uses close their files (docs/decisions/0280). A shared node does so.</summary>
+    internal bool ParksTenants { get; init; }
+
+    /// <summary>The longest pause of a parked tenant's scrub.</summary>
+    internal TimeSpan ParkedScrubEvery { get; init; } = TimeSpan.FromHours(1);
+
     /// <summary>Memory goes back to the system after a load. Only for a server that has its process to itself.</summary>
     internal bool ReturnsMemory { get; init; }
 

@@ -36,6 +36,7 @@ public sealed class StorageMetrics
     private readonly Gauge _certificateExpires;
     private readonly Gauge _pageStoreBytes;
     private readonly Gauge _repairing;
+    private readonly Gauge _parked;
     private readonly Gauge _quarantined;
     private readonly Counter _scrubbed;
     private readonly Counter _cacheHits;
@@ -127,6 +128,7 @@ public sealed class StorageMetrics
         _restorableTime = factory.CreateGauge("redoubt_storage_archive_window_timestamp_seconds", "Bounds (from, to) of the point-in-time recovery window (Unix time), or 0 if unknown.", "group", "bound");
         _archiveLosses = factory.CreateCounter("redoubt_storage_archive_losses_total", "Audits that found objects missing from the archive.", group);
         _branches = factory.CreateGauge("redoubt_storage_branches", "Branches known to this copy, including deleted ones that still have children.");
+        _parked = factory.CreateGauge("redoubt_storage_parked", "1 while this copy, a tenant of a pool, has closed its files.");
         _branchesOpen = factory.CreateGauge("redoubt_storage_branches_open", "Branches whose segments are open in this process.");
         _branchesIncomplete = factory.CreateGauge("redoubt_storage_branches_incomplete", "Branches in whose quorums this copy does not count yet, or that it has to repair.");
         _branchBytes = factory.CreateGauge("redoubt_storage_branch_bytes", "Disk space used by all branches on this copy.");
@@ -150,6 +152,9 @@ public sealed class StorageMetrics
         _branchesIncomplete.Set(now?.Incomplete ?? 0);
         _branchBytes.Set(now?.Bytes ?? 0);
     });
+
+    /// <summary>Every look at the metrics asks whether the tenant is parked.</summary>
+    internal void Parked(Func<bool> isParked) => Registry.AddBeforeCollectCallback(() => _parked.Set(isParked() ? 1 : 0));
 
     /// <summary>Every look at the metrics asks which shards are current here. A volume of full copies has no such series.</summary>
     internal void Shards(Func<(ShardsReport? Report, bool LacksData)> look) => Registry.AddBeforeCollectCallback(() =>

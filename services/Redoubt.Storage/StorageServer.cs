@@ -61,7 +61,8 @@ public sealed class StorageServer : IAsyncDisposable
         StartAsync(options.Node, options.Tenant, cancellation);
 
     /// <summary>Starts a server whose tenants come and go. With <see cref="PoolOptions"/>, stored and new orders say which.</summary>
-    internal static Task<StorageServer> StartSharedAsync(NodeOptions options) => StartAsync(options, dedicatedTo: null, default);
+    internal static Task<StorageServer> StartSharedAsync(NodeOptions options) =>
+        StartAsync(options with { ParksTenants = true }, dedicatedTo: null, default);
 
     /// <summary>Completes when the process is asked to stop.</summary>
     public Task WaitForShutdownAsync() => _app.WaitForShutdownAsync();

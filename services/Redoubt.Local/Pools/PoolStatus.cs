@@ -48,9 +48,11 @@ internal sealed record PoolStatus(
 
     private static Tenant Describe(PoolNodeSpec node, TenantStatus tenant) => new(
         tenant.Cluster, tenant.Owner, tenant.Id.Volume, (int)tenant.Index, node.Name, $"{tenant.Phase}".ToLowerInvariant(),
-        tenant.Message is [_, ..] message ? message : null, (long)tenant.UsedBytes, tenant.QuotaBytes > 0 ? (long)tenant.QuotaBytes : null);
+        tenant.Message is [_, ..] message ? message : null, (long)tenant.UsedBytes, tenant.QuotaBytes > 0 ? (long)tenant.QuotaBytes : null,
+        tenant.IsParked);
 
     /// <summary>One copy of one volume. Its state is <c>stopped</c>, <c>starting</c>, <c>open</c> or <c>broken</c>.</summary>
     internal sealed record Tenant(
-        string Cluster, string Dir, string Volume, int Copy, string Node, string State, string? Message, long UsedBytes, long? QuotaBytes);
+        string Cluster, string Dir, string Volume, int Copy, string Node, string State, string? Message, long UsedBytes, long? QuotaBytes,
+        bool Parked);
 }

@@ -29,6 +29,7 @@ internal class DiskSpace
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Volume, int Group), long> _stores = [];
     private long _storeBytes;
+    private long _mergedBytes;
     private DiskRoom _room;
     private long _measuredAt = long.MinValue / 2;
 
@@ -53,6 +54,9 @@ internal class DiskSpace
 
     /// <summary>Null: the reserve is a threshold only.</summary>
     internal Ballast? Ballast { get; init; }
+
+    /// <summary>The ballast has space for merges in so many page stores, the largest ones; null: in all.</summary>
+    internal int? MergedStores { get; init; }
 
     /// <summary>The room now, or a tenth of a second ago. A disk that does not say how large it is has room.</summary>
     public virtual DiskRoom Room
@@ -124,6 +128,10 @@ internal class DiskSpace
             }
 
             Interlocked.Add(ref _storeBytes, bytes - before);
+            if (bytes != before)
+            {
+                Volatile.Write(ref _mergedBytes, MergedStores is { } most ? _stores.Values.OrderDescending().Take(most).Sum() : StoreBytes);
+            }
         }
     }
 
@@ -163,7 +171,7 @@ internal class DiskSpace
 
     private long BallastSize(long total)
     {
-        long needed = _logFile + (2L * NodeOptions.WriteBufferBytes) + (StoreBytes / BallastStep * BallastStep);
+        long needed = _logFile + (2L * NodeOptions.WriteBufferBytes) + (Volatile.Read(ref _mergedBytes) / BallastStep * BallastStep);
         return Math.Min(Math.Min(needed, LargestBallast), Reserve(total) / 2);
     }
 

@@ -12,6 +12,9 @@ internal interface IDiskFile : IDisposable
     /// <summary>Gives an empty file a length and its space without writing it. It reads as zeros. False: that cannot be done.</summary>
     bool TryAllocate(long length) => false;
 
+    /// <summary>Frees its space from an offset on, which then reads as zeros. Its length stays. False: that cannot be done.</summary>
+    bool TryDeallocate(long from) => false;
+
     /// <summary>Reads what is there, perhaps less than asked for; 0 at the end.</summary>
     int Read(Span<byte> buffer, long at);
 

@@ -12,6 +12,8 @@ internal sealed class RealFile(SafeFileHandle handle) : IDiskFile
 
     public bool TryAllocate(long length) => NativeFile.Allocate(handle, 0, length);
 
+    public bool TryDeallocate(long from) => NativeFile.PunchHole(handle, from, Length - from);
+
     public int Read(Span<byte> buffer, long at) => RandomAccess.Read(handle, buffer, at);
 
     public void Write(ReadOnlySpan<byte> bytes, long at) => RandomAccess.Write(handle, bytes, at);

@@ -40,7 +40,7 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
             Begin(file);
         }
 
-        int need = RoundUp(_kept + length);
+        int need = Math.Max(RoundUp(_kept + length), UsualLength);
         if (need > _length)
         {
             Resize(Math.Max(need, 2 * _length));
@@ -93,6 +93,13 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
         _file = null;
     }
 
+    /// <summary>Closes the file and frees the buffer until the next write.</summary>
+    public void Park()
+    {
+        Forget();
+        Resize(BlockLength);
+    }
+
     /// <summary>A simulated process that is killed disposes of nothing.</summary>
     ~DirectWriter() => NativeMemory.AlignedFree(_buffer);
 
@@ -131,5 +138,6 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
         _length = length;
     }
 
-    private static int RoundUp(int length) => (length + BlockLength - 1) / BlockLength * BlockLength;
+    /// <summary>To whole blocks.</summary>
+    public static int RoundUp(int length) => (length + BlockLength - 1) / BlockLength * BlockLength;
 }

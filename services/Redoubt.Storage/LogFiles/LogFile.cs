@@ -25,7 +25,7 @@ internal sealed class LogFile : IDisposable
         _disk = disk;
         Path = path;
         Sequence = sequence;
-        Handle = handle;
+        Handle = new ParkableFile(handle, () => disk.Open(Path, create: false));
         Size = WrittenTo = size;
     }
 
@@ -33,9 +33,9 @@ internal sealed class LogFile : IDisposable
 
     public ulong Sequence { get; private set; }
 
-    public IDiskFile Handle { get; }
+    public ParkableFile Handle { get; }
 
-    /// <summary>Bytes, all of them allocated.</summary>
+    /// <summary>Bytes, all of them allocated until <see cref="FreeTail"/>.</summary>
     public int Size { get; }
 
     /// <summary>Where the next envelope goes.</summary>
@@ -205,6 +205,16 @@ internal sealed class LogFile : IDisposable
         Handle.Write(wanted, 0);
         Handle.DataSync();
         return false;
+    }
+
+    /// <summary>Gives back the blocks behind its end. Not beside a write.</summary>
+    public void FreeTail()
+    {
+        int from = DirectWriter.RoundUp(End);
+        if (!IsSuspect && from < Size && Handle.TryDeallocate(from))
+        {
+            WrittenTo = Math.Min(WrittenTo, from);
+        }
     }
 
     public void Dispose() => Handle.Dispose();

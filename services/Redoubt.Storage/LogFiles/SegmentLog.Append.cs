@@ -12,6 +12,7 @@ internal sealed partial class SegmentLog
     private readonly DirectWriter _writer;
     private readonly List<LogFileEnd> _ends = [];  // of earlier files, that the log does not say yet
     private volatile bool _givesUp;
+    private volatile bool _isWriterParked;
     private bool _failing;
     private long _writtenAt;
 
@@ -103,6 +104,37 @@ internal sealed partial class SegmentLog
         }
     }
 
+    /// <summary>Closes its files until their next use, and gives back the space and the memory that wait for more WAL.</summary>
+    public void Park()
+    {
+        lock (_appendLock)
+        {
+            if (_stopping.IsSet || _next is { IsCompleted: false })
+            {
+                return;
+            }
+
+            if (Interlocked.Exchange(ref _next, null) is { IsCompletedSuccessfully: true } prepared)
+            {
+                Remove(prepared.Result);
+            }
+
+            KeepSpares(0);
+            _writer.Park();
+            _current?.FreeTail();
+            ReleaseMemory();
+            lock (_filesLock)
+            {
+                foreach (var file in _files.Values)
+                {
+                    file.Handle.Park();
+                }
+
+                _isWriterParked = true;
+            }
+        }
+    }
+
     public void Dispose()
     {
         _stopping.Set();
@@ -133,6 +165,7 @@ internal sealed partial class SegmentLog
 
     private void Write(IReadOnlyList<PendingAppend> batch)
     {
+        _isWriterParked = false;
         int next = 0;
         while (next < batch.Count)
         {

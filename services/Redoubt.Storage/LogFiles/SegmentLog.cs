@@ -58,6 +58,18 @@ internal sealed partial class SegmentLog : IDisposable
     /// <remarks>Takes no lock: the ledger asks under its gate, and files are indexed and renamed under the lock of the files.</remarks>
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>True while none of its files is open.</summary>
+    public bool IsParked
+    {
+        get
+        {
+            lock (_filesLock)
+            {
+                return _isWriterParked && _files.Values.All(static file => file.Handle.IsParked);
+            }
+        }
+    }
+
     /// <summary>Sequence of the newest file; 0: there is none.</summary>
     public ulong Newest
     {

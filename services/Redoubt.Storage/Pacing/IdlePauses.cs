@@ -13,12 +13,23 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
     private readonly object _gate = new();
     private readonly List<(WakeUp Wanted, TimeSpan Usual)> _waiters = [];
     private long _activeAt = time.GetTimestamp();
+    private long _usedAt = time.GetTimestamp();
     private volatile bool _isIdle;
 
     public bool IsIdle => _isIdle;
 
+    /// <summary>True when nothing but <see cref="KeepPace"/> has happened for long enough.</summary>
+    public bool IsUnused => time.GetElapsedTime(Volatile.Read(ref _usedAt)) >= after;
+
     /// <summary>Something has happened, or there is work: the usual pace holds from now on.</summary>
     public void End()
+    {
+        Volatile.Write(ref _usedAt, time.GetTimestamp());
+        KeepPace();
+    }
+
+    /// <summary>There is no work, but a reason to look for it at the usual pace.</summary>
+    public void KeepPace()
     {
         lock (_gate)
         {

@@ -53,6 +53,9 @@ internal sealed class WorkBudget
     /// <summary>True when no volume of the tenant has had a writer, a request or work for a while.</summary>
     public bool IsIdle => _pauses.IsIdle;
 
+    /// <inheritdoc cref="IdlePauses.IsUnused"/>
+    public bool IsUnused => _pauses.IsUnused;
+
     /// <summary>True while work that frees space goes at full pace.</summary>
     public bool MustFreeSpace => _space.Room.State >= DiskState.Low;
 
@@ -92,6 +95,9 @@ internal sealed class WorkBudget
 
     /// <summary>Something has happened, or there is work: the usual pace holds from now on.</summary>
     public void Wake() => _pauses.End();
+
+    /// <inheritdoc cref="IdlePauses.KeepPace"/>
+    public void KeepPace() => _pauses.KeepPace();
 
     /// <summary>There is no work now: the tenant is idle if nothing has happened for long enough.</summary>
     public void BeginIdleIfDue() => _pauses.BeginIfDue();

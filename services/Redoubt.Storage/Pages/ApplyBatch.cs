@@ -27,12 +27,12 @@ internal sealed partial class ApplyBatch : IDisposable
     private readonly GroupRouter _router;
     private readonly int _group;
     private readonly PgVersion _version;
-    private readonly RecordAssembler _records = new();
     private readonly Dictionary<(RelFileLocator Rel, byte Fork), uint?> _sizes = [];
     private readonly Dictionary<HeapStripe, StaleBlocks> _marks = [];
     private readonly Dictionary<PageKey, ChangeRun> _runs = [];
     private readonly List<PageKey> _keys = [];
     private readonly Stack<ChangeRun> _spareRuns = [];
+    private RecordAssembler _records = new();
     private WriteBatch _batch = new();
     private int _spareBytes;
     private Partitions _taken;
@@ -183,6 +183,20 @@ internal sealed partial class ApplyBatch : IDisposable
             _spareBytes = 0;
             _batch.Dispose();
             _batch = new WriteBatch();
+        }
+    }
+
+    /// <summary>Also frees what only makes the next batch faster, unless a batch or a record is under way.</summary>
+    public void ReleaseCaches()
+    {
+        ReleaseMemory();
+        if (Position == Applied)
+        {
+            _records = new RecordAssembler();
+            _sizes.Clear();
+            _sizes.TrimExcess();
+            _runs.TrimExcess();
+            _keys.TrimExcess();
         }
     }
 

@@ -9,13 +9,22 @@ namespace Redoubt.Storage.Pages;
 internal sealed class ChangeStamps
 {
     private const int SlotBits = 15;
-    private readonly ulong[] _slots = new ulong[1 << SlotBits];
+    /// <summary>After <see cref="ReleaseMemory"/>, all pages share one.</summary>
+    private volatile ulong[] _slots = new ulong[1 << SlotBits];
 
     /// <summary>Any page may have changed up to here.</summary>
     public void StampAll(ulong lsn) => Array.Fill(_slots, lsn);
 
+    /// <summary>For the thread that writes. All pages look as new as the newest.</summary>
+    public void ReleaseMemory() => _slots = [_slots.Max()];
+
     public void Stamp(in PageKey key, ulong lsn)
     {
+        if (_slots is [var all])
+        {
+            _slots = [.. Enumerable.Repeat(all, 1 << SlotBits)];
+        }
+
         ref ulong slot = ref SlotOf(key);
         Volatile.Write(ref slot, Math.Max(slot, lsn));
     }
@@ -25,6 +34,7 @@ internal sealed class ChangeStamps
     private ref ulong SlotOf(in PageKey key)
     {
         ulong mixed = (((ulong)(key.Rel.RelNumber + key.Rel.DbOid) << 32) | key.Block) + ((ulong)key.Fork << 27);
-        return ref _slots[(mixed * 0x9E3779B97F4A7C15) >> (64 - SlotBits)];
+        ulong[] slots = _slots;
+        return ref slots[(int)((mixed * 0x9E3779B97F4A7C15) >> (64 - SlotBits)) & (slots.Length - 1)];
     }
 }

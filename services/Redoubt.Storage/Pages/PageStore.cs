@@ -24,6 +24,8 @@ internal sealed class PageStore : IDisposable
     private CutTable _cuts = CutTable.Empty;
     private (ulong Hits, ulong Misses) _cacheCounts;
     private int _users = 1;
+    private long _writes;
+    private ulong _parkedApplied;
     private long _era = Interlocked.Increment(ref _eras);
     private Action? _closed;
 
@@ -77,6 +79,12 @@ internal sealed class PageStore : IDisposable
 
     /// <summary>LSN that a crash now would come back to, at least.</summary>
     public ulong FlushedApplied { get; private set; }
+
+    /// <summary>True while its files are closed. Any read or write of a row opens them.</summary>
+    public bool IsParked => _rows is RocksDb { IsParked: true };
+
+    /// <summary>Grows after each write.</summary>
+    public long Writes => Volatile.Read(ref _writes);
 
     /// <summary>Bytes on disk.</summary>
     public long Bytes => Files.Sizes.All;
@@ -183,22 +191,28 @@ internal sealed class PageStore : IDisposable
     }
 
     /// <summary>The applied LSN as of the last write.</summary>
-    public ulong ReadApplied() => Get(StoreKeys.Applied) is { Length: 8 } value ? BinaryPrimitives.ReadUInt64LittleEndian(value) : 0;
+    public ulong ReadApplied() => IsParked ? _parkedApplied
+        : Get(StoreKeys.Applied) is { Length: 8 } value ? BinaryPrimitives.ReadUInt64LittleEndian(value) : 0;
 
     public byte[]? Get(byte[] key) => _rows.Get(key);
 
     public void Write(WriteBatch batch)
     {
-        _rows.Write(batch);
+        Rewrite(batch);
         Extents.Note(batch);
     }
 
     /// <summary>Writes what changes no read and leaves no garbage to find.</summary>
-    public void Rewrite(WriteBatch batch) => _rows.Write(batch);
+    public void Rewrite(WriteBatch batch)
+    {
+        _rows.Write(batch);
+        Interlocked.Increment(ref _writes);
+    }
 
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         _rows.Put(key, value);
+        Interlocked.Increment(ref _writes);
         Extents.Note(key);
     }
 
@@ -257,6 +271,21 @@ internal sealed class PageStore : IDisposable
         _rows.Flush();
         FlushedApplied = applied;
     }
+
+    /// <summary>Flushes it and closes its files. What it knows in memory stays true. No WAL may be applied meanwhile.</summary>
+    /// <param name="holders">So many hold it without using it now. With any other it stays open.</param>
+    /// <param name="opening">Runs before the files open again.</param>
+    public bool TryPark(int holders, Action opening)
+    {
+        Flush();
+        _parkedApplied = ReadApplied();
+        Stamps.ReleaseMemory();
+        return IsParked || (!_isFilled && !HasFilesToWrite && Files.TryPark(() => Volatile.Read(ref _users) == holders, opening));
+    }
+
+    /// <summary>Opens its files if it is parked. They stay open while the caller holds it.</summary>
+    /// <exception cref="RocksDbException">They do not open.</exception>
+    public void Unpark() => _ = (_rows as RocksDb)?.Handle;
 
     /// <summary>Makes a store of hard links in a new folder: of all that was written, or, where the disk has no room for that, of what was durable before.</summary>
     /// <exception cref="RocksDbException">It cannot be made.</exception>

@@ -43,6 +43,7 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
                 Owner = order.Owner,
                 Cluster = order.Variables.GetValueOrDefault(Variables.Cluster, ""),
                 Index = uint.TryParse(order.Variables.GetValueOrDefault(Variables.Index), CultureInfo.InvariantCulture, out uint i) ? i : 0,
+                IsParked = open?.Open?.IsParked == true,
                 QuotaBytes = order.QuotaBytes,
                 UsedBytes = (ulong)((open?.Open?.Disk as TenantSpace)?.Used ?? ClosedBytes(order.Id)),
             };

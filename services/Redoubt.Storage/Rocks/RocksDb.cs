@@ -36,8 +36,9 @@ internal sealed unsafe class RocksDb : IRowStore
     private readonly string _folder;
     private readonly BranchStoreOptions? _branch;
     private readonly IdleIterators _idle = new();
-    private nint _handle;
+    private readonly RocksHandle _handle;
     private volatile bool _hasTakenFiles;
+    private FileSizes? _sizes;
     private bool _collectsBlobs;
     private bool _mergesAtOnce;
     private double _blobShare = 1;
@@ -68,13 +69,7 @@ internal sealed unsafe class RocksDb : IRowStore
                 RocksNative.rocksdb_options_set_cf_allow_ingest_behind(options, 1);
             }
 
-            byte* error = null;
-            fixed (byte* path = Encoding.UTF8.GetBytes(folder + '\0'))
-            {
-                _handle = RocksNative.rocksdb_open(options, path, &error);
-            }
-
-            RocksNative.Check(error);
+            _handle = new RocksHandle(folder, options);
         }
         catch
         {
@@ -90,9 +85,12 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <summary>True while RocksDB empties all blob files in turn (<see cref="CollectBlobs"/>).</summary>
     public bool CollectsBlobs => _collectsBlobs;
 
-    public FileSizes Sizes => field = FileSizes.Of(this, field);
+    public FileSizes Sizes => _sizes = IsParked ? _sizes! : FileSizes.Of(this, _sizes);
 
-    public nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(RocksDb));
+    /// <summary>True while it is closed until its next use.</summary>
+    public bool IsParked => _handle.IsParked;
+
+    public nint Handle => _handle.Value;
 
     /// <summary>A numeric property (rocksdb/db.h); null when there is none of this name.</summary>
     public long? GetNumber(string property) =>
@@ -117,7 +115,8 @@ internal sealed unsafe class RocksDb : IRowStore
 
     /// <summary>Blocks that were found in the cache, and that were not, since it was opened.</summary>
     public (ulong Hits, ulong Misses) CacheCounts =>
-        _handle == 0 ? default : (RocksNative.rocksdb_options_statistics_get_ticker_count(_options, CacheHit), RocksNative.rocksdb_options_statistics_get_ticker_count(_options, CacheMiss));
+        (RocksNative.rocksdb_options_statistics_get_ticker_count(_options, CacheHit),
+            RocksNative.rocksdb_options_statistics_get_ticker_count(_options, CacheMiss));
 
     /// <summary>The value of a key; null when there is none.</summary>
     /// <exception cref="RocksDbException">It cannot be read.</exception>
@@ -167,9 +166,35 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <exception cref="RocksDbException">It cannot be written.</exception>
     public void Flush()
     {
-        byte* error = null;
-        RocksNative.rocksdb_flush(Handle, _flush, &error);
-        RocksNative.Check(error);
+        if (!IsParked)
+        {
+            Flush(Handle);
+        }
+    }
+
+    /// <summary>Flushes and closes it until its next use.</summary>
+    /// <param name="isUnused">Asked while new uses wait. True promises that no earlier use goes on.</param>
+    /// <param name="opening">Runs before it opens again.</param>
+    /// <exception cref="RocksDbException">The flush has failed, and it stays open.</exception>
+    public bool TryPark(Func<bool> isUnused, Action opening)
+    {
+        var sizes = Sizes;
+        return _handle.TryPark(Prepare, opening);
+
+        bool Prepare(nint handle)
+        {
+            if (!isUnused())
+            {
+                return false;
+            }
+
+            Flush(handle);
+            _idle.Clear();
+
+            // It opens with its first options, and counts its versions anew.
+            (_collectsBlobs, _blobShare, _newTables, _sizes) = (false, 1, MostNewTables, sizes with { Stamp = default });
+            return true;
+        }
     }
 
     /// <summary>Makes a database of what is flushed in a folder that is not there yet; its large files are hard links.</summary>
@@ -345,13 +370,8 @@ internal sealed unsafe class RocksDb : IRowStore
 
     public void Dispose()
     {
-        if (_handle != 0)
-        {
-            _idle.Clear();
-            RocksNative.rocksdb_close(_handle);
-            _handle = 0;
-        }
-
+        _idle.Clear();
+        _handle?.Dispose();
         RocksNative.rocksdb_options_destroy(_options);
         RocksNative.rocksdb_readoptions_destroy(_reads);
         RocksNative.rocksdb_readoptions_destroy(_scans);
@@ -369,6 +389,13 @@ internal sealed unsafe class RocksDb : IRowStore
             RocksNative.rocksdb_set_options(Handle, 1, &n, &v, &error);
         }
 
+        RocksNative.Check(error);
+    }
+
+    private void Flush(nint handle)
+    {
+        byte* error = null;
+        RocksNative.rocksdb_flush(handle, _flush, &error);
         RocksNative.Check(error);
     }
 

@@ -112,7 +112,7 @@ internal sealed class Applier : IDisposable
             }
 
             var runs = TakeRuns(out ulong limit);
-            if (runs.Count == 0)
+            if (runs.Count == 0 || !TryUnpark())
             {
                 return false;
             }
@@ -191,6 +191,22 @@ internal sealed class Applier : IDisposable
                 _apply.ReleaseMemory();
                 _buffer = [];
             }
+        }
+    }
+
+    /// <summary>Flushes the page store and closes its files until their next use. False: it is in use.</summary>
+    public bool TryPark()
+    {
+        lock (_applyGate)
+        {
+            if (_disposed || !_isOpen)
+            {
+                return false;
+            }
+
+            _apply.ReleaseCaches();
+            _buffer = [];
+            return _slot.TryPark(_lease, _context.ExpectStore);
         }
     }
 
@@ -277,6 +293,22 @@ internal sealed class Applier : IDisposable
 
             _apply.Dispose();
             _lease.Dispose();
+        }
+    }
+
+    /// <summary>Before the batch takes an entry: one that fails halfway is replaced, and its successor needs the store.</summary>
+    private bool TryUnpark()
+    {
+        try
+        {
+            _ledger.Store.Unpark(_lease.Store);
+            return true;
+        }
+        catch (SegmentNotReadyException e)
+        {
+            _retryAt = Environment.TickCount64 + 1_000;
+            _ledger.Store.ApplyFailure = e.Message;
+            return false;
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Wal;
@@ -11,7 +12,6 @@ internal sealed class CommitCursor(SegmentLedger ledger)
     /// <summary>Under load, one frame in so much WAL is read.</summary>
     private const ulong Stride = 64 << 10;
     private const long BytesPerCall = 32 << 20;
-    private byte[] _frame = [];
     private ulong _position;
 
     /// <summary>The last one that was passed; null: none in the WAL that is kept.</summary>
@@ -66,13 +66,22 @@ internal sealed class CommitCursor(SegmentLedger ledger)
 
     private Ending? FirstIn(LogRun run, ulong after, ulong end)
     {
-        if (!ledger.Log.TryRead(run.At, ref _frame, fromMemory: true))
+        // A buffer of its own would stay with every parked tenant.
+        byte[] frame = ArrayPool<byte>.Shared.Rent(run.At.Length);
+        try
         {
-            return null;
+            bool isRead = ledger.Log.TryRead(run.At, ref frame, fromMemory: true);
+            return isRead ? FirstIn(frame, Math.Max(after, run.From), Math.Min(end, run.To)) : null;
         }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(frame);
+        }
+    }
 
-        (after, end) = (Math.Max(after, run.From), Math.Min(end, run.To));
-        foreach (var entry in LogFrame.Checked(_frame).Entries)
+    private static Ending? FirstIn(byte[] frame, ulong after, ulong end)
+    {
+        foreach (var entry in LogFrame.Checked(frame).Entries)
         {
             if (entry.End.Value > after && entry.End.Value <= end && entry.Kind != LogEntryKind.Import && !entry.Kind.IsPart()
                 && TimeOf(entry) is { } time)

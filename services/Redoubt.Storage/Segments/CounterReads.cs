@@ -1,6 +1,7 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
@@ -11,17 +12,29 @@ namespace Redoubt.Storage.Segments;
 /// </summary>
 internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger, StoreSlot slot)
 {
+    private readonly ParkedAnswer<ulong?> _earliest = new(VersionFrom);
+
+    /// <summary>The first stored version at or above an LSN. It ends a batch, so it is never inside a record.</summary>
+    public static ulong? VersionFrom(PageStore store, ulong lsn)
+    {
+        using var versions = store.NewIterator();
+        versions.Seek(StoreKeys.Versioned(StoreKeys.Control, [], lsn));
+        return versions.Valid() && versions.GetKeySpan()[0] == StoreKeys.Control ? StoreKeys.LsnOf(versions.GetKeySpan()) : null;
+    }
+
+    /// <summary>From where the counters at an LSN need the WAL.</summary>
+    public static ulong LogNeededAt(PageStore store, ulong lsn) =>
+        store.Newest(StoreKeys.Control, [], lsn, out ulong version) is null ? lsn : version;
+
     /// <summary>The first stored version behind which all WAL is kept; 0: there is none, or the store cannot be read now.</summary>
     public ulong Earliest()
     {
         try
         {
             using var lease = slot.Acquire();
-            using var versions = lease.Store.NewIterator();
-            versions.Seek(StoreKeys.Versioned(StoreKeys.Control, [], ledger.Chain.LogStart));
-            return versions.Valid() && versions.GetKeySpan()[0] == StoreKeys.Control ? StoreKeys.LsnOf(versions.GetKeySpan()) : 0;
+            return _earliest.Of(lease.Store, ledger.Chain.LogStart) ?? 0;
         }
-        catch (Exception e) when (e is StoreCorruptException or SegmentNotReadyException)
+        catch (Exception e) when (e is StoreCorruptException or SegmentNotReadyException or RocksDbException)
         {
             // The log still tells where an LSN is, and another copy makes the counters.
             return 0;
@@ -36,6 +49,7 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
     {
         using var lease = slot.Acquire();
         var store = lease.Store;
+        ledger.Store.Unpark(store);
         return At(store, lsn, groupEnd)
             ?? (store.ReadApplied() >= groupEnd && store.Newest(StoreKeys.Control, [], ulong.MaxValue, out _) is null
                 ? null

@@ -47,7 +47,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
     {
         long now = Environment.TickCount64;
         long due = now - _freeSpaceAt, cost = HeapStripe.Blocks * 1_000L * context.Budget.Slowdown;
-        if (due * context.Options.Node.FreeSpacePagesPerSecond < cost || now < _freeSpacePassAt)
+        if (due * context.Options.Node.FreeSpacePagesPerSecond < cost || now < _freeSpacePassAt || slot.IsParked)
         {
             return false;
         }

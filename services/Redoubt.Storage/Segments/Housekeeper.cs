@@ -4,6 +4,7 @@ using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Window;
 using Redoubt.Wal;
 
@@ -30,6 +31,9 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private readonly Lock _upkeepGate = new();
     private readonly Collector _collector = new();
     private readonly ReleasedDrops _released = new(context.Time);
+    private readonly ParkedAnswer<ulong> _slotsNeed = new(SlotRetention.NeededFrom);
+    private readonly ParkedAnswer<ulong> _countersNeed = new(CounterReads.LogNeededAt);
+    private (IReadOnlyList<SnapshotPin>? Pins, long Writes) _orphansSought;
     private bool _isReclaiming;
     private long _collectRows;
     private long _rowsSeen;
@@ -46,6 +50,11 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Makes images of some pages with long chains. False: there are none.</summary>
     public bool CoalesceSome(int pages)
     {
+        if (context.Heat.HotCount == 0)
+        {
+            return false;
+        }
+
         bool any = false;
         var reader = new PageReader(context.Options.PgVersion);
         var page = new byte[PageRedo.PageSize];
@@ -126,20 +135,31 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
 
         TrimLog(store);
-        if (SlotRetention.Orphans(store, ledger.Pins.All) is [_, ..] orphans)
+        DeleteOrphanedPins(store);
+        if (!store.IsParked)
         {
-            ledger.Pins.Merge(orphans.Select(pin => pin.Deleted(ledger.Pins.NowUnixMs())));
+            // What was merged since the last time may have left garbage; perhaps nothing is written, and so flushed, any more.
+            store.CollectBlobs(context.Space.Room.Free);
+            store.FitMerges(context.Space.Room.Free);
         }
 
-        // What was merged since the last time may have left garbage; perhaps nothing is written, and so flushed, any more.
-        store.CollectBlobs(context.Space.Room.Free);
-        store.FitMerges(context.Space.Room.Free);
         if (horizon > 0 || context.Window is not null)
         {
             Collect(lease, horizon, applier.Rows);
         }
 
         Reclaim(store, horizon, applied);
+    }
+
+    private void DeleteOrphanedPins(PageStore store)
+    {
+        var now = (Pins: ledger.Pins.All, store.Writes);
+        if (!(store.IsParked && now == _orphansSought) && SlotRetention.Orphans(store, now.Pins) is [_, ..] orphans)
+        {
+            ledger.Pins.Merge(orphans.Select(pin => pin.Deleted(ledger.Pins.NowUnixMs())));
+        }
+
+        _orphansSought = now;
     }
 
     private void Reclaim(PageStore store, ulong horizon, ulong applied)
@@ -178,6 +198,13 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
 
         using var lease = slot.Acquire();
+        if (lease.Store.IsParked)
+        {
+            // It has nothing to merge, and all tenants of a full node would open their stores at once.
+            TrimLog(lease.Store);
+            return;
+        }
+
         if (lease.Store.HasFilesToWrite)
         {
             context.Space.ReleaseForStore();
@@ -263,6 +290,28 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
     });
 
+    /// <summary>Flushes, gives back the log that nobody needs, and closes all files until their next use. A failure is logged.</summary>
+    /// <param name="beforeClosing">Runs when the log has its new start.</param>
+    public void Park(Action beforeClosing) => Safely(() =>
+    {
+        lock (_upkeepGate)
+        {
+            using (var lease = slot.Acquire())
+            {
+                Flush(lease.Store);
+                TrimLog(lease.Store, parks: true);
+                _ = _slotsNeed.Of(lease.Store, ledger.Chain.LogStart);
+            }
+
+            beforeClosing();
+            if (applier.TryPark())
+            {
+                ledger.MarkLog(TimeSpan.Zero);
+                ledger.Log.Park();
+            }
+        }
+    });
+
     private void Safely(Action work)
     {
         try
@@ -278,7 +327,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     }
 
     /// <summary>Removes files from the front of the log that are applied, flushed, and wanted by no other copy, or beyond the budget.</summary>
-    private void TrimLog(PageStore store)
+    private void TrimLog(PageStore store, bool parks = false)
     {
         if (ledger.Status.Need() == PeerNeed.Pages)
         {
@@ -287,8 +336,11 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
 
         ledger.Log.KeepSpares(retention.Spares);
-        SlotsNeed = SlotRetention.NeededFrom(store, ledger.Chain.LogStart);
-        if (ledger.Trimming.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(SlotsNeed)) is var (last, begins))
+        SlotsNeed = _slotsNeed.Of(store, ledger.Chain.LogStart);
+        var limits = (parks || store.IsParked) && store.FlushedApplied >= SegmentCore.FirstRecordLsn
+            ? retention.Limits(SlotsNeed, (ledger.Positions().Horizon, _countersNeed.Of(store, SegmentCore.FirstRecordLsn)))
+            : retention.Limits(SlotsNeed);
+        if (ledger.Trimming.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, limits) is var (last, begins))
         {
             // Its pages count against a branch's limit before the log stops counting.
             context.Space.NoteStore(context.Options.Volume, context.Group, store.Bytes);

@@ -71,12 +71,13 @@ internal sealed class LogRetention(VolumeOptions options, DiskSpace disk, Func<u
 
     /// <summary>Judges the oldest log that is kept.</summary>
     /// <param name="slots">Log after this LSN is needed by replication slots.</param>
+    /// <param name="parked">Of a parked copy, which keeps no log in reserve: its horizon, and the end of initdb's pages in its log.</param>
     /// <returns>From how many bytes of kept log on a file that ends at an LSN may go.</returns>
-    public Func<ulong, long> Limits(ulong slots = ulong.MaxValue)
+    public Func<ulong, long> Limits(ulong slots = ulong.MaxValue, (ulong Horizon, ulong ImportEnd)? parked = null)
     {
         long budget = Budget, usual = Math.Min((long)UsualFiles * options.LogFileBytes, budget);
         long ofSlots = OfSlots;
-        ulong wanted = peersHave(), kept = Math.Min(Unarchived(), Window?.LogFrom ?? ulong.MaxValue);
+        ulong wanted = peersHave(), kept = Math.Min(Unarchived(), Math.Max(Window?.LogFrom ?? ulong.MaxValue, parked?.ImportEnd ?? 0));
         lock (_gate)
         {
             foreach (var (from, at) in _promises)
@@ -97,7 +98,8 @@ internal sealed class LogRetention(VolumeOptions options, DiskSpace disk, Func<u
         {
             var (_, two) when end > Math.Min(two, kept) => long.MaxValue,
             var (all, _) when end > Math.Min(slots, all) => ofSlots,
-            _ => end > wanted ? budget : usual,
+            _ when end > wanted => budget,
+            _ => end <= parked?.Horizon || end <= parked?.ImportEnd ? 0 : usual,
         };
     }
 

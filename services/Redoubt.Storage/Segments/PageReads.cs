@@ -151,14 +151,18 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
     public StoreLease Acquire(ulong completeAt)
     {
         var lease = slot.Acquire();
-        if (ledger.Store.Applied >= completeAt)
+        try
         {
-            return lease;
+            ledger.Store.Unpark(lease.Store);
+            ulong applied = ledger.Store.Applied;
+            return applied >= completeAt ? lease : throw new SegmentNotReadyException(NotReadyReason.NotApplied,
+                $"{context.Name} has opened another page store, applied to {new Lsn(applied)}; the read needs {new Lsn(completeAt)}");
         }
-
-        lease.Dispose();
-        throw new SegmentNotReadyException(NotReadyReason.NotApplied,
-            $"{context.Name} has opened another page store, applied to {new Lsn(ledger.Store.Applied)}; the read needs {new Lsn(completeAt)}");
+        catch
+        {
+            lease.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Reads pages whose rows are known to be bad the usual way, which reports them, and repairs them from a peer, also at pins.</summary>

@@ -78,6 +78,8 @@ internal sealed class ParentSegment(
 
         try
         {
+            ledger.Store.Unpark(lease.Store);
+
             // After the store is taken: what an earlier one had applied is withdrawn before the next can be.
             var pin = RequirePin();
             var taken = new ParentLease(lease.Store, lease.Generation, pin.At);

@@ -184,7 +184,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         if (answer?.Scl != ledger.Scl)
         {
             // This copy may be the one that is cut off.
-            context.Budget.Wake();
+            context.Budget.KeepPace();
         }
 
         if (answer is not { } state)

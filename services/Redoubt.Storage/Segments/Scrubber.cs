@@ -14,6 +14,9 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     /// <summary>While the process is idle, a pass takes a day at most.</summary>
     private const long IdlePassSeconds = 86_400;
     private const long IdleMinBytes = 256 << 10;
+
+    /// <summary>Opening a parked segment costs as much as reading some MiB, so it is read seldom, and this much at least.</summary>
+    private const long ParkedMinBytes = 8 << 20;
     private readonly RowScrub _rows = new();
     private ulong? _lastAtStart;
     private long _rowBytes;
@@ -23,6 +26,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     private bool _readAllOnce;
     private long _logRounds;
     private long _rowRounds;
+    private long _readAt;
 
     /// <summary>Whole rounds over log and rows that have ended.</summary>
     public long Rounds => Math.Min(_logRounds, _rowRounds);
@@ -31,21 +35,28 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     public bool IsUrgent => context.Options.Node.ScrubBytesPerSecond > 0
         && (!_readAllOnce || context.Metrics.CorruptionFound > 0 || (context.Options.Node.ScrubsAtStart && Rounds == 0));
 
+    private TimeSpan ParkedPause => TimeSpan.FromSeconds(Math.Min(
+        context.Options.Node.ParkedScrubEvery.TotalSeconds,
+        IdlePassSeconds * ParkedMinBytes / (1.0 + Math.Max(ledger.Log.Bytes, Math.Max(_rowBytes, slot.Bytes)))));
+
     /// <summary>In each round of upkeep: reads some log and some rows.</summary>
     public void RunSafely()
     {
         long rate = context.Options.Node.ScrubBytesPerSecond;
-        if (rate == 0)
+        bool isParked = slot.IsParked;
+        if (rate == 0 || (isParked && !IsUrgent && context.Time.GetElapsedTime(_readAt) < ParkedPause))
         {
             return;
         }
 
         try
         {
-            ReadLog(rate);
+            _readAt = context.Time.GetTimestamp();
+            long least = isParked ? ParkedMinBytes : 0;
+            ReadLog(rate, least);
 
             // Before a round has counted the rows, and after a load, their files say more.
-            ReadRows(PerRound(rate, Math.Max(_rowBytes, slot.Bytes)));
+            ReadRows(Math.Max(least, PerRound(rate, Math.Max(_rowBytes, slot.Bytes))));
         }
         catch (Exception e)
         {
@@ -59,13 +70,14 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
         ? Math.Max(IdleMinBytes, (long)(Math.Min(rate, all / IdlePassSeconds) * context.Options.Node.IdleUpkeepEvery.TotalSeconds))
         : Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds) / (context.Metrics.CorruptionFound > 0 ? 1 : context.Budget.Slowdown));
 
-    private void ReadLog(long rate)
+    private void ReadLog(long rate, long least)
     {
         // What the start took from indexes has not been read yet; what came since was checked when it came.
         _lastAtStart ??= ledger.Log.Newest;
 
         // No less is read at once than a frame may have: what was too much is owed.
-        _logBudget = Math.Min(_logBudget, 0) + (_readAllOnce ? PerRound(rate, ledger.Log.Bytes) : Math.Max(rate, FirstLogBytesPerSecond));
+        _logBudget = Math.Min(_logBudget, 0)
+            + Math.Max(least, _readAllOnce ? PerRound(rate, ledger.Log.Bytes) : Math.Max(rate, FirstLogBytesPerSecond));
         for (bool ended = false; _logBudget > 0 && !ended;)
         {
             (_logAt, long bytes, _) = ledger.Damage.Scrub(_logAt, _logBudget);

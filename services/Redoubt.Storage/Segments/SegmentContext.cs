@@ -70,6 +70,13 @@ internal sealed record SegmentContext(
     /// <summary>Chance, where peers are chosen and waits are spread.</summary>
     public Random Random { get; init; } = Random.Shared;
 
+    /// <summary>Makes space for a page store that opens: RocksDB writes a new manifest, and may merge at once.</summary>
+    public void ExpectStore()
+    {
+        Disk.ExpectFile(bytes: 0);
+        Space.ReleaseForStore();
+    }
+
     /// <summary>Counts damage.</summary>
     public void FoundCorruption()
     {

@@ -49,6 +49,9 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
         }
     }
 
+    /// <inheritdoc cref="PageStore.IsParked"/>
+    public bool IsParked => Volatile.Read(ref _held)?.Store.IsParked == true;
+
     /// <summary>Null while the store that counts is not open. It takes no lock and no lease.</summary>
     public OpenPages? Peek() => Volatile.Read(ref _held) is { Store: var store } held && held.Generation == generation()
         ? new OpenPages(store.Held.Now & (Parent?.Held ?? Partitions.All), store.FlushedApplied, store.Held.HasLeftovers)
@@ -94,6 +97,17 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
                 var closed = _closing = new ManualResetEventSlim();
                 store.Retire(closed.Set);
             }
+        }
+    }
+
+    /// <summary>Parks the store of a lease, if nobody else has one.</summary>
+    /// <param name="lease">Its holder does not use it meanwhile.</param>
+    /// <param name="opening">Runs before the store opens again.</param>
+    public bool TryPark(StoreLease lease, Action opening)
+    {
+        lock (_swapping)
+        {
+            return !_disposed && _held?.Store == lease.Store && lease.Store.TryPark(holders: 2, opening);
         }
     }
 

@@ -16,6 +16,7 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     private const int CountDropsParts = 200;
     private readonly WindowClock _clock = new(context.Time, window.Length);
     private readonly CommitCursor _aged = new(ledger);
+    private readonly ParkedAnswer<ulong> _countersNeed = new(CounterReads.LogNeededAt);
     private List<(ulong Lsn, long Bytes)> _drops = [];
     private (long At, TimeSpan Pause, ulong Applied, ulong Flushed) _dropsCounted;
     private ulong _logFrom;
@@ -39,12 +40,11 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
 
         var (cutoff, seen) = (_clock.Cutoff, _clock.See(ledger.Store.Applied));
         _aged.Advance(commit => commit.Time <= cutoff || commit.End <= seen);
-        window.Advance(_aged.Last?.End ?? 0, lsn => BatchEndFrom(store, lsn));
+        window.Advance(_aged.Last?.End ?? 0, lsn => CounterReads.VersionFrom(store, lsn));
 
         // A time is found by the commit before it, and the counters at an LSN are made from the version before it.
         ulong start = window.Start, from = _aged.Last is { } last && last.End == start ? last.After : start;
-        bool hasCounters = store.Newest(StoreKeys.Control, [], start, out ulong version) is not null;
-        Volatile.Write(ref _logFrom, hasCounters ? Math.Min(from, version) : from);
+        Volatile.Write(ref _logFrom, Math.Min(from, _countersNeed.Of(store, start)));
         if (context.Seat is null)
         {
             var report = Describe(reach.Report(reach.Earliest, ledger.Members.HasJoined));
@@ -60,14 +60,6 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
         MaxBytes = window.Budget.MaxBytes,
         LimitedBy = earliest.FromTime <= _clock.Cutoff && !window.IsSuspended ? null : window.Limit,
     };
-
-    /// <summary>The end of a batch is never inside a record, and has its counters without earlier WAL.</summary>
-    private static ulong? BatchEndFrom(PageStore store, ulong lsn)
-    {
-        using var versions = store.NewIterator();
-        versions.Seek(StoreKeys.Versioned(StoreKeys.Control, [], lsn));
-        return versions.Valid() && versions.GetKeySpan()[0] == StoreKeys.Control ? StoreKeys.LsnOf(versions.GetKeySpan()) : null;
-    }
 
     private void CountDrops(PageStore store)
     {

@@ -22,6 +22,7 @@ internal sealed class OpenTenant : IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<Task> _tasks = [];
     private readonly IObjectStore? _archive;
+    private long? _parkedAt;
 
     /// <summary>Opens the root. It blocks. Nothing runs before <see cref="Start"/>.</summary>
     /// <exception cref="LogFormatException">The tenant's folder is foreign, damaged or of a newer format.</exception>
@@ -51,6 +52,12 @@ internal sealed class OpenTenant : IDisposable
 
         LoadKeeper = new LoadKeeper(Load, Branches.Catalog, Root.Peers, Budget, options.Time, logger);
         Root.Maintained += EndRound;
+        if (options.Node.ParksTenants)
+        {
+            Root.Maintained += ParkIfUnused;
+        }
+
+        metrics.Parked(() => IsParked);
         metrics.Branches(() => Branches.Report);
         metrics.Shards(() => (Segments[0].Core.Ledger.Status.ReportShards(), LacksData));
         Disk.RefillBallast();
@@ -95,6 +102,11 @@ internal sealed class OpenTenant : IDisposable
     public string Zone => _options.Node.Zone;
 
     public int Index => _options.Index;
+
+    /// <summary>True while it has no open file (docs/decisions/0280). It serves all the same.</summary>
+    public bool IsParked => Segments.TrueForAll(static segment => segment.IsParked) && Branches.Open.All.Count == 0;
+
+    private bool HasWork => Budget.MustFreeSpace || Segments.Exists(static s => s.HasWork) || Branches.HasWork;
 
     private bool LacksData =>
         Segments[0].State().Hydrating || Branches.Members.Incomplete > 0 || Segments[0].Core.Ledger.PinIndex.Lacking.Count > 0;
@@ -186,10 +198,24 @@ internal sealed class OpenTenant : IDisposable
         _archive?.Dispose();
     }
 
+    private void ParkIfUnused()
+    {
+        // A poll that needs rows does not count as a use, and would otherwise open the store in every round.
+        bool isTooSoon = _parkedAt is { } at && _options.Time.GetElapsedTime(at) < _options.Node.IdleAfter;
+        if (!Budget.IsUnused || isTooSoon || IsParked || HasWork || Branches.Open.All.Count > 0
+            || Segments.Exists(static segment => segment.AwaitsArchive))
+        {
+            return;
+        }
+
+        _parkedAt = _options.Time.GetTimestamp();
+        Segments.ForEach(static segment => segment.Park());
+    }
+
     private void EndRound()
     {
         Branches.ShortenWindows();
-        if (Budget.MustFreeSpace || Segments.Exists(static s => s.HasWork) || Branches.HasWork)
+        if (HasWork)
         {
             Budget.Wake();
         }

@@ -94,6 +94,13 @@ internal sealed partial class Segment : IDisposable
     public bool HasWork => _ledger.Status.HasWork || _parts.Slot.Base.Remote is not null || _parts.Housekeeper.IsCollecting
         || Window?.IsBehind == true || (_parts.Scrubber.IsUrgent && _context.Seat is null);
 
+    /// <summary>True while it has no open file.</summary>
+    public bool IsParked => _parts.Slot.IsParked && Log.IsParked;
+
+    /// <summary>True while the volume's archive lacks durable WAL, or a base backup is under way.</summary>
+    public bool AwaitsArchive => _archive is not null && (_ledger.Archive.Archived < _ledger.Chain.Durable().GroupEnd
+        || _ledger.Pins.All.Any(static pin => pin.IsInForce() && pin.NeededBy == BaseArchiver.NeededBy));
+
     /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
     public ParentSegment AsParent(string branch, ulong logEnd = 0) =>
         new(branch, _context, _ledger, _parts.Slot, _parts.Applier, _parts.PinRepair) { LogEnd = logEnd };
@@ -326,6 +333,9 @@ internal sealed partial class Segment : IDisposable
 
     /// <inheritdoc cref="Housekeeper.ReleaseMemory"/>
     public void ReleaseMemory() => _parts.Housekeeper.ReleaseMemory();
+
+    /// <summary>Closes its files until their next use. The reach is read first, so that the status finds it in memory.</summary>
+    public void Park() => _parts.Housekeeper.Park(beforeClosing: () => Reach.Report(Reach.Earliest, counts: true));
 
     /// <inheritdoc cref="Scrubber.RunSafely"/>
     public void ScrubSafely() => _parts.Scrubber.RunSafely();

@@ -115,10 +115,7 @@ internal sealed record VolumeParts
             Source = Source?.Of(context.Group),
         };
         StoreFolders.RemoveOthers(context.Folder, ledger.Store.Generation);
-
-        // RocksDB writes a new manifest when it opens, and may merge at once.
-        context.Disk.ExpectFile(bytes: 0);
-        Space.ReleaseForStore();
+        context.ExpectStore();
         try
         {
             slot.Acquire().Dispose();

@@ -22,7 +22,8 @@ internal static class PoolText
 
     private static string?[] Row(IGrouping<string, PoolStatus.Tenant> copies) =>
     [
-        copies.Last().Cluster, copies.Key, string.Join(", ", copies.Select(copy => State(copy.State, copy.Message)).Distinct()),
+        copies.Last().Cluster, copies.Key,
+        string.Join(", ", copies.Select(copy => State(copy.Parked ? "parked" : copy.State, copy.Message)).Distinct()),
         string.Join(", ", copies.Select(copy => copy.Node)), ListCommand.Size(copies.Max(copy => copy.UsedBytes)),
         copies.Max(copy => copy.QuotaBytes) is { } quota ? ListCommand.Size(quota) : null,
     ];

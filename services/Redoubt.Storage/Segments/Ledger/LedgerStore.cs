@@ -1,5 +1,6 @@
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Segments.Ledger;
@@ -214,6 +215,22 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         {
             context.FoundCorruption();
             context.Logger.CorruptionFound(context.Group, "page store", e.Message);
+        }
+    }
+
+    /// <summary>Opens a page store's files if it is parked, and notes their damage.</summary>
+    /// <exception cref="SegmentNotReadyException">They do not open.</exception>
+    public void Unpark(PageStore store)
+    {
+        try
+        {
+            store.Unpark();
+        }
+        catch (RocksDbException e)
+        {
+            SuspectStoreAfter(e);
+            context.BackgroundFailed(e.Message);
+            throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{context.Name} cannot open its page store: {e.Message}");
         }
     }
 
