@@ -4,6 +4,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Orchestration.Branches;
+using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 

@@ -3,6 +3,7 @@ using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;

@@ -5,6 +5,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 

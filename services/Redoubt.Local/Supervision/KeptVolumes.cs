@@ -8,6 +8,7 @@ using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Kept;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Orchestration.Storage;
+using Redoubt.Processes;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Supervision;

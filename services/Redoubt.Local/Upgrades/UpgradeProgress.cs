@@ -1,6 +1,7 @@
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Branches;
 using Redoubt.Local.Requests;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Upgrades;
 

@@ -20,15 +20,7 @@ public sealed class ConfigurationFile(string path, string volume) : IConfigurati
             return Task.FromResult(false);
         }
 
-        string temporary = path + ".new";
-        using (var file = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
-        {
-            RandomAccess.Write(file, Encoding.UTF8.GetBytes(IssuerRecord.Encode(volume, configuration)), 0);
-            NativeIo.Sync(file);
-        }
-
-        File.Move(temporary, path, overwrite: true);
-        NativeIo.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        DurableFile.Replace(path, Encoding.UTF8.GetBytes(IssuerRecord.Encode(volume, configuration)));
         return Task.FromResult(true);
     }
 

@@ -34,7 +34,7 @@ internal sealed partial class OrderStore
         Directory.CreateDirectory(Folders.Tombstones);
         if (!File.Exists(path))
         {
-            Replace(path, JsonSerializer.SerializeToUtf8Bytes(own, Json.Default.NodeFile));
+            DurableFile.Replace(path, JsonSerializer.SerializeToUtf8Bytes(own, Json.Default.NodeFile));
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed partial class OrderStore
     {
         Directory.CreateDirectory(Folders.DataOf(order.Id));
         var file = new TenantFile(Format, _seal.Seal(NameOf(order.Id), order.ToByteArray()));
-        Replace(Folders.OrderOf(order.Id), JsonSerializer.SerializeToUtf8Bytes(file, Json.Default.TenantFile));
+        DurableFile.Replace(Folders.OrderOf(order.Id), JsonSerializer.SerializeToUtf8Bytes(file, Json.Default.TenantFile));
         NativeIo.SyncDirectory(Folders.Tenants);
     }
 
@@ -116,18 +116,6 @@ internal sealed partial class OrderStore
         {
             return $"its node.json is damaged ({e.Message}); delete that file if the folder is this node's";
         }
-    }
-
-    private static void Replace(string path, byte[] contents)
-    {
-        using (var file = File.OpenHandle(path + ".new", FileMode.Create, FileAccess.Write))
-        {
-            RandomAccess.Write(file, contents, 0);
-            NativeIo.Sync(file);
-        }
-
-        File.Move(path + ".new", path, overwrite: true);
-        NativeIo.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 
     private void Empty(string tombstone)

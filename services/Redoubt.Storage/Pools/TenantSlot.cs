@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Grpc.Core;
 using Redoubt.Control.Environments;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
@@ -17,7 +18,7 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
 
     private readonly SemaphoreSlim _changing = new(1);
     private readonly Lock _writing = new();
-    private TaskCompletionSource _nextChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changes = new();
     private volatile TenantOrder? _order;
     private volatile Tenant? _open;
     private volatile string? _failure;
@@ -26,7 +27,7 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
     private bool _isClosed;
 
     /// <summary>Completes when <see cref="Status"/> may have changed.</summary>
-    public Task NextChange => Volatile.Read(ref _nextChange).Task;
+    public Task NextChange => _changes.Next;
 
     public TenantStatus Status
     {
@@ -213,6 +214,6 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
     private void Announce()
     {
         _closedBytes = null;
-        Interlocked.Exchange(ref _nextChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        _changes.Raise();
     }
 }

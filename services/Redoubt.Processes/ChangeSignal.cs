@@ -1,4 +1,4 @@
-namespace Redoubt.Local.Branches;
+namespace Redoubt.Processes;
 
 /// <summary>Wakes loops. A loop takes <see cref="Next"/> before it looks at the state, so it misses no change.</summary>
 internal sealed class ChangeSignal
