@@ -88,8 +88,8 @@ public record NodeOptions
     /// <summary>From one round of maintenance to the next while the process is idle.</summary>
     public TimeSpan IdleUpkeepEvery { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Tenants that nobody uses close their files (docs/decisions/0280). A shared node does so.</summary>
-    internal bool ParksTenants { get; init; }
+    /// <summary>It has many tenants: unused ones park (docs/decisions/0280), and none may occupy all applying threads.</summary>
+    internal bool IsShared { get; init; }
 
     /// <summary>The longest pause of a parked tenant's scrub.</summary>
     internal TimeSpan ParkedScrubEvery { get; init; } = TimeSpan.FromHours(1);

@@ -62,7 +62,7 @@ public sealed class StorageServer : IAsyncDisposable
 
     /// <summary>Starts a server whose tenants come and go. With <see cref="PoolOptions"/>, stored and new orders say which.</summary>
     internal static Task<StorageServer> StartSharedAsync(NodeOptions options) =>
-        StartAsync(options with { ParksTenants = true }, dedicatedTo: null, default);
+        StartAsync(options with { IsShared = true }, dedicatedTo: null, default);
 
     /// <summary>Completes when the process is asked to stop.</summary>
     public Task WaitForShutdownAsync() => _app.WaitForShutdownAsync();

@@ -23,7 +23,7 @@ internal sealed class StorageNode : IDisposable
         _lockFile = Lock(options.DataDir);
         Ballast = new Ballast(options.DataDir, options.Time);
         Ballast.Open();
-        Space = new DiskSpace(options) { Ballast = Ballast, MergedStores = options.ParksTenants ? options.ActiveSegments : null };
+        Space = new DiskSpace(options) { Ballast = Ballast, MergedStores = options.IsShared ? options.ActiveSegments : null };
         RocksThreads.Start(Scheduler.BackgroundNice);
 
         // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.

@@ -52,7 +52,7 @@ internal sealed class OpenTenant : IDisposable
 
         LoadKeeper = new LoadKeeper(Load, Branches.Catalog, Root.Peers, Budget, options.Time, logger);
         Root.Maintained += EndRound;
-        if (options.Node.ParksTenants)
+        if (options.Node.IsShared)
         {
             Root.Maintained += ParkIfUnused;
         }

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Volumes;
 
 /// <summary>
 /// Three threads that serve volumes in turn: one applies WAL, one applies what reads wait for, and one maintains and scrubs. They start
-/// with the first volume.
+/// with the first volume. A shared node has several for reads, of which a volume occupies one at most.
 /// </summary>
 /// <param name="options">The node's settings.</param>
 /// <param name="pauses">The node's idleness.</param>
@@ -17,6 +17,10 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     private const int BranchNice = 5;
     private const ulong GatherBytes = 4 << 20;
     private const int ManyHotPages = 1000;
+
+    /// <summary>A turn of the applying thread that takes longer is no usual batch: a database is copied, or a store stalls.</summary>
+    private const int LongTurnMs = 250;
+
     private static readonly TimeSpan UpkeepEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan UpkeepWhenUrgent = TimeSpan.FromMilliseconds(100);
 
@@ -27,6 +31,8 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     private readonly AutoResetEvent _hurried = new(false);
     private volatile Entry[] _entries = [];
     private Thread[] _threads = [];
+    private volatile Entry? _applying;
+    private long _applyingSince;
 
     private enum Job { Apply, ApplyAwaited, Upkeep }
 
@@ -54,7 +60,8 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
                 _threads =
                 [
                     Start("apply", Scheduler.BackgroundNice, Apply),
-                    Start("apply-awaited", nice: 0, ApplyAwaited),
+                    .. Enumerable.Range(0, options.IsShared ? options.ActiveSegments + 1 : 1)
+                        .Select(_ => Start("apply-awaited", nice: 0, ApplyAwaited)),
                     Start("upkeep", Scheduler.BackgroundNice, Upkeep),
                 ];
             }
@@ -143,12 +150,42 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         return more;
     }
 
-    private static bool ApplyForReads(Entry entry, bool othersHaveMore)
+    private bool ApplyTimed(Entry entry, bool othersHaveMore)
     {
-        bool more = false;
-        foreach (var segment in entry.Volume.Segments)
+        Volatile.Write(ref _applyingSince, Environment.TickCount64);
+        _applying = entry;
+        try
         {
-            more |= segment.IsApplyAwaited && segment.ApplySome();
+            return ApplyInBackground(entry, othersHaveMore);
+        }
+        finally
+        {
+            _applying = null;
+        }
+    }
+
+    private bool ApplyForReads(Entry entry, bool othersHaveMore)
+    {
+        if (Interlocked.Increment(ref entry.Visits) > 1)
+        {
+            return false;
+        }
+
+        // A writer is slowed down while its WAL waits, so that must not wait for a neighbour's long turn.
+        bool standsIn = options.IsShared && _applying is { } other && other != entry
+            && Environment.TickCount64 - Volatile.Read(ref _applyingSince) > LongTurnMs;
+        bool more = false;
+        try
+        {
+            foreach (var segment in entry.Volume.Segments)
+            {
+                more |= (segment.IsApplyAwaited || (standsIn && segment.ApplyLag >= GatherBytes)) && segment.ApplySome();
+            }
+        }
+        finally
+        {
+            // A thread that has passed by may have been woken for this volume.
+            more |= Interlocked.Exchange(ref entry.Visits, 0) > 1;
         }
 
         return more;
@@ -229,7 +266,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
                 _awaited.WaitOne(options.GatherFor);
             }
 
-            while (!_stopping.IsCancellationRequested && InTurn(Job.Apply, ApplyInBackground))
+            while (!_stopping.IsCancellationRequested && InTurn(Job.Apply, ApplyTimed))
             {
             }
         }
@@ -245,6 +282,9 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
             {
             }
         }
+
+        // A signal wakes one thread, and all must end.
+        _hurried.Set();
     }
 
     /// <summary>Behind everything else, as <see cref="Apply"/> is: a writer never waits for it.</summary>
@@ -294,6 +334,9 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     /// <summary>A volume with the times of its turns, in ms of <see cref="Environment.TickCount64"/>.</summary>
     private sealed class Entry(VolumeHost volume)
     {
+        /// <summary>Threads that have come to apply for reads. The first one does it.</summary>
+        public int Visits;
+
         public VolumeHost Volume => volume;
 
         /// <summary>By <see cref="Job"/>.</summary>

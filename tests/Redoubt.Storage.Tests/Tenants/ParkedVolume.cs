@@ -13,7 +13,7 @@ internal static class ParkedVolume
     public static Task<TestVolume> StartAsync(int copies, Func<StorageOptions, StorageOptions>? change = null) =>
         TestVolume.StartAsync(copies, change: options => (change ?? (same => same))(options with
         {
-            ParksTenants = true,
+            IsShared = true,
             IdleAfter = Soon,
             IdleUpkeepEvery = TimeSpan.FromSeconds(1),
             BranchLinger = Soon,

@@ -77,6 +77,42 @@ public sealed class SharedNodeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_apply_that_does_not_end_holds_up_neither_the_reads_nor_the_WAL_of_a_neighbour()
+    {
+        var tenants = await AddAsync(2);
+        var (slow, other) = (tenants[0].Tenant.Open!.Segments[0], tenants[1].Tenant.Open!.Segments[0]);
+        using var writer = tenants[0].OpenLog();
+        using var goOn = new ManualResetEventSlim();
+        using (var lease = slow.Store.Acquire())
+        {
+            lease.Store.Unpark();
+            await Wait.UntilAsync("a store that hangs when it opens", () => lease.Store.TryPark(holders: 3, opening: goOn.Wait));
+        }
+
+        Task? waiting = null;
+        try
+        {
+            using var stream = tenants[0].Append(1);
+            await Wait.UntilAsync("its WAL to be durable", () => slow.ApplyLag > 0);
+            using var load = tenants[1].Append(600);
+            await Wait.UntilAsync("the neighbour's WAL to be applied", () => other.State().Applied + (4 << 20) > tenants[1].End);
+
+            waiting = tenants[0].VerifyAsync();
+            await Wait.UntilAsync("its read to wait", () => slow.IsApplyAwaited || waiting.IsCompleted);
+            await tenants[1].CommitAsync();
+            Assert.True(slow.ApplyLag > 0);
+        }
+        finally
+        {
+            goOn.Set();
+            await (waiting ?? Task.CompletedTask).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        await tenants[0].VerifyAsync();
+    }
+
+    [Fact]
     public async Task No_call_and_no_stream_takes_the_certificate_of_another_tenant()
     {
         var tenants = await AddAsync(2);
@@ -140,8 +176,8 @@ public sealed class SharedNodeTests : IAsyncLifetime
     }
 
     private static Task UntilIdleAsync(List<TestTenant> tenants) => Wait.UntilAsync(
-        "all tenants to be archived and idle",
-        () => tenants.TrueForAll(t => t.Archive.End == t.End && t.Archive.Base > 0 && t.Tenant.Open!.Budget.IsIdle),
+        "all tenants to be archived and parked",
+        () => tenants.TrueForAll(t => t.Archive.End == t.End && t.Archive.Base > 0 && t.Tenant.Open!.IsParked),
         patience: TestVolume.BackgroundPatience);
 
     private async Task<List<TestTenant>> AddAsync(int count)

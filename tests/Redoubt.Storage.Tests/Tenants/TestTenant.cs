@@ -105,21 +105,31 @@ internal sealed class TestTenant
     /// <summary>Overwrites the page, and reads it back. All tenants use the same key and the same LSNs.</summary>
     public async Task CommitAsync()
     {
-        byte[] page = TestRecords.Page(0);
-        RandomNumberGenerator.Fill(page.AsSpan(24));
-        byte[] record = TestRecords.FullPage(Key, page), heartbeat = new byte[LogStream.BatchHeaderLength];
-        var frames = new LogFrameWriter();
-        frames.Begin(1, new Lsn(End));
-        ulong start = Math.Max(End, FirstRecord);
-        (End, Contents) = (start + WalAddress.Align8((ulong)record.Length), page[24..]);
-        frames.Add(LogEntryKind.WalRecord, new Lsn(start), new Lsn(End), 1, record);
+        using var stream = Append(1);
+        await VerifyAsync();
+    }
 
-        using var stream = OpenLog();
-        stream.Stream.Write(RawStream.Batch(frames.Finish().ToArray()));
+    /// <summary>Overwrites the page so many times, and says that this is durable.</summary>
+    public TlsStream Append(int records)
+    {
+        var (stream, frames) = (OpenLog(), new LogFrameWriter());
+        for (int i = 0; i < records; i++)
+        {
+            byte[] page = TestRecords.Page(0);
+            RandomNumberGenerator.Fill(page.AsSpan(24));
+            byte[] record = TestRecords.FullPage(Key, page);
+            frames.Begin(1, new Lsn(End));
+            ulong start = Math.Max(End, FirstRecord);
+            (End, Contents) = (start + WalAddress.Align8((ulong)record.Length), page[24..]);
+            frames.Add(LogEntryKind.WalRecord, new Lsn(start), new Lsn(End), 1, record);
+            stream.Stream.Write(RawStream.Batch(frames.Finish().ToArray()));
+        }
+
         stream.Acked(End);
+        byte[] heartbeat = new byte[LogStream.BatchHeaderLength];
         LogStream.WriteBatchHeader(heartbeat, End, End, 0, 0, 0);
         stream.Stream.Write(heartbeat);
-        await VerifyAsync();
+        return stream;
     }
 
     public async Task VerifyAsync()
