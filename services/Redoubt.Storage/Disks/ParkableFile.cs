@@ -54,7 +54,7 @@ internal sealed class ParkableFile(IDiskFile file, Func<IDiskFile> reopen) : IDi
         use.File.DropCache();
     }
 
-    /// <summary>Closes it, unless a call is under way. All writes must be durable: another descriptor may not report their errors.</summary>
+    /// <summary>Closes it, unless a call is under way. All writes must be durable: another descriptor may miss their errors.</summary>
     public void Park()
     {
         lock (_gate)

@@ -11,9 +11,13 @@ namespace Redoubt.Storage.Nodes;
 /// <summary>What all tenants of a storage process share: the disk, the caches and the scheduler (docs/decisions/0260).</summary>
 internal sealed class StorageNode : IDisposable
 {
+    /// <summary>What parking frees of an idle segment, roughly.</summary>
+    private const long ParkedBytes = 2 << 20;
+
     private readonly FileStream _lockFile;
     private readonly MemoryReturn? _memory;
     private DiskState _loggedState;
+    private int _parked;
 
     /// <exception cref="LogFormatException">Another process uses the data directory.</exception>
     public StorageNode(NodeOptions options, NodeMetrics metrics, ILogger logger)
@@ -106,6 +110,9 @@ internal sealed class StorageNode : IDisposable
             Scheduler.Pauses.BeginIfDue();
         }
 
+        int parked = roots.Volumes.Sum(static root => root.Segments.Count(static segment => segment.Store.IsParked));
+        _memory?.NoteFreed(Math.Max(0, parked - _parked) * ParkedBytes);
+        _parked = parked;
         _memory?.Round(
             isBusy: roots.Volumes.Any(static root => root.Budget.Slowdown > 1 || root.Budget.MustFreeSpace),
             () => roots.ForEach(static root => root.Segments.ForEach(static segment => segment.ReleaseMemory())),

@@ -20,6 +20,9 @@ internal sealed class MemoryReturn(TimeProvider time, Func<TimeSpan> cpuTime, Fu
     private long? _least;
     private bool _hasFreed;
 
+    /// <summary>About so many bytes are no longer in use, though the process has not grown.</summary>
+    public void NoteFreed(long bytes) => _least -= bytes;
+
     /// <summary>Once in each round of maintenance.</summary>
     /// <param name="isBusy">The process has work that its CPU time may not show.</param>
     /// <param name="free">Frees buffers.</param>

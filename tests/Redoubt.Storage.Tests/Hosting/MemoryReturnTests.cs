@@ -18,6 +18,14 @@ public sealed class MemoryReturnTests
     }
 
     [Fact]
+    public void Memory_that_parked_tenants_have_freed_goes_back_without_growth()
+    {
+        _memory.NoteFreed(2 * MemoryReturn.Growth);
+        Run(seconds: 60);
+        Assert.Equal(["free", "release"], _steps);
+    }
+
+    [Fact]
     public void Memory_goes_back_once_after_a_load_and_never_during_it()
     {
         _resident = 3 * Usual;

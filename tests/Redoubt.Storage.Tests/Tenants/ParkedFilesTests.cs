@@ -26,10 +26,10 @@ public sealed class ParkedFilesTests : IDisposable
     [Fact]
     public void A_store_parks_flushed_and_never_under_a_reader()
     {
-        _store.Put(StoreKeys.Applied, BitConverter.GetBytes(7UL));
         Assert.True(_store.TryAcquire());
         Assert.False(TryPark());
         _store.Release();
+        _store.Put(StoreKeys.Applied, BitConverter.GetBytes(7UL));
 
         Park();
 

@@ -69,7 +69,7 @@ public sealed class SharedNodeTests : IAsyncLifetime
         await UntilIdleAsync(tenants);
         var many = await Wait.ForAsync("the threads of jobs to end", () => Task.FromResult(Usage()), now => now.Threads <= few.Threads + 8);
         Console.WriteLine($"4 idle tenants: {few}; 100: {many} (threads, KiB)");
-        Assert.InRange((many.Kib - few.Kib) / 96, long.MinValue, 2048);
+        Assert.InRange((many.Kib - few.Kib) / 96, long.MinValue, 1536);
         foreach (var tenant in tenants)
         {
             await tenant.VerifyAsync();
