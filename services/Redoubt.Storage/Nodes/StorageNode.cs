@@ -11,9 +11,13 @@ namespace Redoubt.Storage.Nodes;
 /// <summary>What all tenants of a storage process share: the disk, the caches and the scheduler (docs/decisions/0260).</summary>
 internal sealed class StorageNode : IDisposable
 {
+    /// <summary>What parking frees of an idle segment, roughly.</summary>
+    private const long ParkedBytes = 2 << 20;
+
     private readonly FileStream _lockFile;
     private readonly MemoryReturn? _memory;
     private DiskState _loggedState;
+    private int _parked;
 
     /// <exception cref="LogFormatException">Another process uses the data directory.</exception>
     public StorageNode(NodeOptions options, NodeMetrics metrics, ILogger logger)
@@ -23,7 +27,7 @@ internal sealed class StorageNode : IDisposable
         _lockFile = Lock(options.DataDir);
         Ballast = new Ballast(options.DataDir, options.Time);
         Ballast.Open();
-        Space = new DiskSpace(options) { Ballast = Ballast };
+        Space = new DiskSpace(options) { Ballast = Ballast, MergedStores = options.IsShared ? options.ActiveSegments : null };
         RocksThreads.Start(Scheduler.BackgroundNice);
 
         // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.
@@ -106,6 +110,9 @@ internal sealed class StorageNode : IDisposable
             Scheduler.Pauses.BeginIfDue();
         }
 
+        int parked = roots.Volumes.Sum(static root => root.Segments.Count(static segment => segment.Store.IsParked));
+        _memory?.NoteFreed(Math.Max(0, parked - _parked) * ParkedBytes);
+        _parked = parked;
         _memory?.Round(
             isBusy: roots.Volumes.Any(static root => root.Budget.Slowdown > 1 || root.Budget.MustFreeSpace),
             () => roots.ForEach(static root => root.Segments.ForEach(static segment => segment.ReleaseMemory())),
