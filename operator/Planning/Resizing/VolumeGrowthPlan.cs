@@ -98,7 +98,8 @@ internal sealed class VolumeGrowthPlan
 
     /// <summary>What the provider or the kubelet has against the resize of a claim; null: nothing.</summary>
     private static string? ErrorOf(V1PersistentVolumeClaim claim) => (claim as PooledClaim)?.Stored!.Status?.Message
-        ?? claim.Status.Conditions?.FirstOrDefault(c => c is { Type: "ControllerResizeError" or "NodeResizeError", Status: "True" })?.Message
+        ?? claim.Status.Conditions?.FirstOrDefault(
+            c => c is { Type: "ControllerResizeError" or "NodeResizeError", Status: "True" })?.Message
         ?? claim.Status.AllocatedResourceStatuses?.Values.FirstOrDefault(
             s => s.EndsWith("Infeasible", StringComparison.Ordinal) || s.EndsWith("Failed", StringComparison.Ordinal));
 
