@@ -4,7 +4,6 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Resizing;
-using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning;
 

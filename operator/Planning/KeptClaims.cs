@@ -1,7 +1,6 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Environments;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Kept;
 using Redoubt.Orchestration.Storage;

@@ -4,7 +4,6 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 

@@ -1,5 +1,3 @@
-using Redoubt.Operator.Planning.Tenants;
-
 namespace Redoubt.Operator.Planning;
 
 /// <summary>

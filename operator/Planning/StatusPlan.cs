@@ -9,7 +9,6 @@ using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Health;
 using Redoubt.Operator.Planning.Imports;
 using Redoubt.Operator.Planning.Sleep;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;

@@ -2,7 +2,6 @@ using k8s.Models;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Resizing;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;

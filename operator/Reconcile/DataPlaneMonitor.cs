@@ -7,7 +7,6 @@ using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Resizing;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;

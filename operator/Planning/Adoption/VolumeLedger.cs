@@ -2,7 +2,6 @@ using System.Text.Json;
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Planning.Adoption;

@@ -1,5 +1,4 @@
 using k8s.Models;
-using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Disruptions;
 

@@ -1,7 +1,6 @@
 using k8s.Models;
 using Redoubt.Operator.Planning.Disruptions;
 using Redoubt.Operator.Planning.Resizing;
-using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Moves;
 

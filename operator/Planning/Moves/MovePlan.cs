@@ -3,7 +3,6 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Disruptions;
 using Redoubt.Operator.Planning.Resizing;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Moves;

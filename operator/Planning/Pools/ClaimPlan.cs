@@ -8,18 +8,10 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>
-/// Binds claims to nodes, and has the nodes follow them. Whoever may edit a namespace can write any claim there, so only the nodes'
-/// answers and a claim's status are believed.
-/// </summary>
+/// <summary>Binds claims to nodes, and has the nodes follow them.</summary>
 internal sealed class ClaimPlan(PoolDraft draft)
 {
     private readonly Placement _placement = new(draft.Members, draft.Pool.Spec.Overcommit);
-
-    private readonly ILookup<string, string> _namespacesOf = draft.View.Answers.Values.SelectMany(node => node.Tenants)
-        .Where(tenant => tenant.Owner.Length > 0).ToLookup(tenant => tenant.Id.Volume, tenant => tenant.Owner.Split('/')[0]);
-
-    private readonly ILookup<ObjectKey, PoolClaim> _claimsOf = draft.View.Claims.ToLookup(claim => claim.Cluster());
 
     public static TenantId IdOf(PoolClaim claim) => new() { Volume = claim.Volume(), Placement = claim.Spec.Placement ?? "" };
 
@@ -46,24 +38,15 @@ internal sealed class ClaimPlan(PoolDraft draft)
 
     private static PoolClaimStatus Waiting(string why) => new() { Phase = ClaimPhases.Pending, Message = why };
 
-    private bool IsAnothers(PoolClaim claim) => _namespacesOf[claim.Volume()].Any(ns => ns != claim.Namespace())
-        || (draft.Node(claim.Spec.Node)?.Find(IdOf(claim)) is { Owner: [_, ..] owner } && owner != ObjectKey.Of(claim).ToString());
-
-    private string? Against(PoolClaim claim) =>
-        !Guid.TryParseExact(claim.Volume(), "D", out _) ? $"it needs the label {Names.VolumeLabel}"
-        : IsAnothers(claim) ? "its volume belongs to other claims in this pool; restore a copy of a database from its archive instead"
-        : _namespacesOf.Contains(claim.Volume()) || _claimsOf[claim.Cluster()].Any(other => other.Status?.QuotaBytes is not null) ? null
-        : PoolRules.AgainstNewcomer(draft.Pool, claim.Namespace()) is { } why ? $"the pool {why}" : null;
-
     /// <returns>Null: it is being bound.</returns>
     private PoolClaimStatus? Bind(PoolClaim claim)
     {
-        if (Against(claim) is { } why)
+        if (draft.Admission.Against(claim) is { } why)
         {
             return Waiting(why);
         }
 
-        var siblings = _claimsOf[claim.Cluster()].Where(other => other.Volume() == claim.Volume()).ToList();
+        var siblings = draft.Admission.OfSameCluster(claim).Where(other => other.Volume() == claim.Volume()).ToList();
         var taken = siblings.Select(other => other.Spec.Node).OfType<string>().ToList();
         string? granted = siblings.Where(other => other.Copy() == claim.Copy()).Max(other => other.Status?.MoveTo);
         var others = draft.Members.Select(member => member.Name).Where(name => name != granted);
@@ -85,7 +68,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
     private PoolClaimStatus Follow(PoolClaim claim)
     {
         var (node, old) = (draft.Node(claim.Spec.Node), claim.Status ?? new());
-        if (Against(claim) is { } why)
+        if (draft.Admission.Against(claim) is { } why)
         {
             return old with { Phase = old.Phase ?? ClaimPhases.Pending, Message = why };
         }
@@ -143,7 +126,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
     private void Delete(PoolClaim claim)
     {
         var node = draft.Node(claim.Spec.Node);
-        if (node?.Find(IdOf(claim)) is not null && !IsAnothers(claim))
+        if (node?.Find(IdOf(claim)) is not null && !draft.Admission.IsAnothers(claim))
         {
             draft.Orders.Add(new NodeOrder(node, IdOf(claim)));
         }

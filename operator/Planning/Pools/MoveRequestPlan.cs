@@ -1,7 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Moves;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Pools;
 using Redoubt.Processes;
@@ -25,7 +24,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
 
         // Room is compared only while no node comes or goes, and no copy that has moved still counts twice.
         bool isCalm = draft.Members.Count == draft.Nodes.Count && draft.View.Released.Count == 0
-            && !draft.View.Volumes.Any(volume => volume.Disks.Any(disks => disks.Leaving.Count > 0));
+            && !draft.Volumes.Any(volume => volume.Disks.Any(disks => disks.Leaving.Count > 0));
         var wanted = candidates.Where(each => each.Reason is not null || (isCalm && each.IsIdle))
             .ToDictionary<Candidate, WantedMove>(each => each.Move, ReferenceEqualityComparer.Instance);
         var underWay = requests.Select(request => new GrantedMove(request.Key.Move, request.Value)).ToList();
@@ -59,7 +58,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
 
     /// <summary>The copies whose cluster would follow a request.</summary>
     private IEnumerable<Candidate> Candidates() =>
-        from volume in draft.View.Volumes
+        from volume in draft.Volumes
         where volume.Disks.Count > 1 && !volume.Cluster.Spec.Paused && volume.Cluster.WantedPool() == ObjectKey.Of(draft.Pool)
         let taken = volume.Disks.SelectMany(disks => disks.Leaving.Append(disks.Holder).Append(disks.Successor))
             .Select(disk => draft.Claim(volume, disk)?.Spec.Node).OfType<string>().ToList()
@@ -86,7 +85,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
         }
 
         // A copy that has moved stays until its successor has everything.
-        var left = draft.View.Volumes
+        var left = draft.Volumes
             .SelectMany(volume => volume.Disks.SelectMany(disks => disks.Leaving).Select(disk => draft.Claim(volume, disk)));
         var stuck = draft.Nodes.Where(node => node.LeavesBecause is not null).SelectMany(node => draft.ClaimsOn[node.Name]).Except(left);
         if (stuck.FirstOrDefault(claim => claim!.DeletionTimestamp() is null) is { } first

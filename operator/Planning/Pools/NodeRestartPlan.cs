@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Moves;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Pools;
 
@@ -16,7 +17,7 @@ internal sealed class NodeRestartPlan(PoolDraft draft, string poolId)
         // A pod cannot start on a volume that is being deleted.
         var nodes = draft.Nodes.FindAll(node => node.Disk is { Metadata.DeletionTimestamp: null }
             && (node.LeavesBecause is null || node.IsUp));
-        var volumes = draft.View.Volumes.Where(volume => volume.Runs).Select(Describe).ToList();
+        var volumes = draft.Volumes.Where(volume => volume.Runs).Select(Describe).ToList();
         bool isWhole = draft.Nodes.TrueForAll(HasSettled)
             && volumes.TrueForAll(volume => !volume.IsMoving && (volume.Copies.Count == 1 || volume.Copies.All(copy => copy.IsComplete)));
         var next = NodeRoll.Next(nodes.ConvertAll(Describe), volumes);
@@ -51,13 +52,15 @@ internal sealed class NodeRestartPlan(PoolDraft draft, string poolId)
 
     private NodeRoll.Volume Describe(PoolVolume volume)
     {
-        var copies = volume.Disks.SelectMany((disks, index) => new[] { disks.Holder, disks.Successor }.OfType<string>().Select(disk =>
+        var copies = volume.Disks.SelectMany((disks, index) => PlacesOf(disks).Select(disk =>
         {
             var claim = draft.Claim(volume, disk);
             bool isServed = claim is null || (draft.Node(claim.Spec.Node) is { } node && HasSettled(node)
                 && draft.ClaimStatuses.GetValueOrDefault(claim)?.Phase == ClaimPhases.Open);
             return new NodeRoll.Copy(index, claim?.Spec.Node, isServed && volume.Complete.Contains(disk));
         }));
-        return new(ObjectKey.Of(volume.Cluster).ToString(), [.. copies], volume.Disks.Any(disks => disks.Successor is not null));
+        return new(ObjectKey.Of(volume.Cluster).ToString(), [.. copies], volume.IsMoving);
+
+        string[] PlacesOf(CopyDisks disks) => volume.IsMoving && disks.Successor is { } next ? [disks.Holder, next] : [disks.Holder];
     }
 }

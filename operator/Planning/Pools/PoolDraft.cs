@@ -17,8 +17,11 @@ internal sealed class PoolDraft
     public PoolDraft(PoolView view)
     {
         (View, Builder) = (view, new NodeBuilder(view.Pool, view.Options));
-        _claims = view.Claims.ToDictionary(ObjectKey.Of);
-        ClaimsOn = view.Claims.Where(claim => claim.Spec.Node is not null).ToLookup(claim => claim.Spec.Node!);
+        Admission = new ClaimAdmission(view);
+        _claims = view.Claims.Where(Admission.Counts).ToDictionary(ObjectKey.Of);
+        ClaimsOn = _claims.Values.ToLookup(claim => claim.Spec.Node!);
+        var inside = _claims.Values.Select(claim => (claim.Cluster(), claim.Volume())).ToHashSet();
+        Volumes = [.. view.Volumes.Where(volume => inside.Contains((ObjectKey.Of(volume.Cluster), volume.Id)))];
         IsEnding = Pool.DeletionTimestamp() is not null && ClaimsOn.Count == 0 && view.Answers.Values.All(one => one.Tenants.Count == 0);
         Nodes = new NodeSet(view).Read(IsEnding);
         _nodes = Nodes.ToDictionary(node => node.Name);
@@ -37,7 +40,14 @@ internal sealed class PoolDraft
     /// <summary>The nodes that may get copies.</summary>
     public List<PoolMember> Members { get; }
 
+    public ClaimAdmission Admission { get; }
+
+    /// <summary>The claims that count, by node.</summary>
     public ILookup<string, PoolClaim> ClaimsOn { get; }
+
+    /// <summary>The volumes of those.</summary>
+    public List<PoolVolume> Volumes { get; }
+
     public List<PlanStep> Steps { get; } = [];
     public List<NodeOrder> Orders { get; } = [];
     public Dictionary<PoolClaim, PoolClaimStatus> ClaimStatuses { get; } = [];

@@ -19,6 +19,9 @@ internal sealed record PoolVolume(DatabaseCluster Cluster, string Id, IReadOnlyL
     /// <summary>False for a kept volume that is stopped.</summary>
     public bool Runs { get; init; } = true;
 
+    /// <summary>A successor runs, so a joint configuration may begin at any time. One that finds no place does not count.</summary>
+    public bool IsMoving { get; init; }
+
     public int Spare => (Runs ? Complete.Count : Disks.Count) - VolumeShape.ForCopies(Disks.Count).WriteQuorum;
 
     /// <summary>Null: it has never had a database.</summary>
@@ -45,6 +48,7 @@ internal sealed record PoolVolume(DatabaseCluster Cluster, string Id, IReadOnlyL
             && copy.Segment(0)?.Shards?.IsCopying != true);
         return new PoolVolume(cluster, volume.Id, disks, complete.Select(copy => copy.Name).ToHashSet())
         {
+            IsMoving = pods.Any(pod => pod.Status?.Phase == "Running" && disks.Exists(disk => disk.Successor == pod.Name())),
             Runs = copies.Exists(copy => copy.Pod is not null),
         };
     }

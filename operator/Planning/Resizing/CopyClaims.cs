@@ -1,7 +1,6 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Operator.Planning.Builders;
-using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Resizing;
 

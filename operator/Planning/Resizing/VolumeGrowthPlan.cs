@@ -3,7 +3,6 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Health;
-using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Resizing;
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Adoption;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Adoption;

@@ -3,7 +3,6 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Pools;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Pools;

@@ -1,6 +1,6 @@
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Pools;
-using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Pools;
 

@@ -78,6 +78,6 @@ internal static partial class CustomResourceReference
         (Child(node, key) as YamlSequenceNode)?.Select(item => item.ToString()) ?? [];
 
     /// <summary>Fields whose members Kubernetes or PostgreSQL documents.</summary>
-    [GeneratedRegex(@"\.(podTemplate\.\w+|scheduling\.(tolerations|\w+Affinity|topologySpreadConstraints)|conditions|parameters)$")]
+    [GeneratedRegex(@"\.(podTemplate\.\w+|tolerations|scheduling\.(\w+Affinity|topologySpreadConstraints)|conditions|parameters)$")]
     private static partial Regex Opaque();
 }

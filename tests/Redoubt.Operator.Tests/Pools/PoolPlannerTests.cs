@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Pools;
 using Redoubt.Operator.Planning.Tenants;
@@ -137,6 +138,22 @@ public sealed class PoolPlannerTests
 
         string Budget() => world.Plan().Steps.OfType<PlanStep.Apply>().Select(step => step.Object).OfType<V1PodDisruptionBudget>()
             .Single().Spec.MinAvailable.Value;
+    }
+
+    [Fact]
+    public void Neither_a_refused_cluster_nor_a_move_without_a_place_holds_up_a_roll()
+    {
+        var world = new PoolWorld(3);
+        world.Add("shop").ForEach(own => world.Ask("storage", "shop", own.Volume(), own.Copy()).Spec = own.Spec);
+        var shop = world.Volumes[0];
+        var twin = new DatabaseCluster { Metadata = new() { NamespaceProperty = "storage", Name = "shop" } };
+        world.Volumes.Add(shop with { Cluster = twin, Complete = new HashSet<string>() });
+        world.Volumes[0] = shop with { Disks = [shop.Disks[0] with { Successor = "shop-storage-0-m1" }, .. shop.Disks.Skip(1)] };
+        world.Pool.Spec = world.Pool.Spec with { Image = "redoubt:2" };
+        Assert.Equal(["Pod p-node-0"], Deleted(world));
+        Assert.Equal(1, world.Plan().Status!.Clusters);
+        world.Volumes[0] = world.Volumes[0] with { IsMoving = true };
+        Assert.Empty(Deleted(world));
     }
 
     [Theory]

@@ -3,7 +3,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Operator.Runtime;
 
-namespace Redoubt.Operator.Planning.Tenants;
+namespace Redoubt.Operator.Planning;
 
 /// <summary>A <see cref="PoolClaim"/> as the plans of a cluster see it: a claim like any other (docs/decisions/0282).</summary>
 internal sealed record PooledClaim : V1PersistentVolumeClaim

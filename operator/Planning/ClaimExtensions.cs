@@ -4,7 +4,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Operator.Runtime;
 
-namespace Redoubt.Operator.Planning.Tenants;
+namespace Redoubt.Operator.Planning;
 
 /// <summary>Questions about claims of both kinds.</summary>
 internal static class ClaimExtensions

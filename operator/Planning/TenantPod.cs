@@ -4,7 +4,7 @@ using Redoubt.Control.Pools;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 
-namespace Redoubt.Operator.Planning.Tenants;
+namespace Redoubt.Operator.Planning;
 
 /// <summary>A <see cref="TenantRun"/> as the plans of a cluster see it: a storage pod (docs/decisions/0282).</summary>
 internal sealed record TenantPod : V1Pod

@@ -1,0 +1,34 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Operator.Planning.Pools;
+
+/// <summary>
+/// Which claims a pool serves. Whoever may edit a namespace can write any claim there, so only the nodes' answers and a claim's status
+/// are believed.
+/// </summary>
+internal sealed class ClaimAdmission(PoolView view)
+{
+    private readonly ILookup<string, TenantStatus> _copiesOf = view.Answers.Values.SelectMany(node => node.Tenants)
+        .Where(tenant => tenant.Owner.Length > 0).ToLookup(tenant => tenant.Id.Volume);
+
+    private readonly ILookup<ObjectKey, PoolClaim> _claimsOf = view.Claims.ToLookup(claim => claim.Cluster());
+
+    public IEnumerable<PoolClaim> OfSameCluster(PoolClaim claim) => _claimsOf[claim.Cluster()];
+
+    /// <summary>Whether a claim has a copy here, or is about to. No other may hold up a drain, a roll or a deletion.</summary>
+    public bool Counts(PoolClaim claim) => claim.Spec.Node is not null && (claim.Status?.QuotaBytes is not null || Against(claim) is null);
+
+    public bool IsAnothers(PoolClaim claim) => _copiesOf[claim.Volume()].Any(copy => copy.Owner.Split('/')[0] != claim.Namespace()
+        || (copy.Id.Placement == claim.Spec.Placement && copy.Owner != ObjectKey.Of(claim).ToString()));
+
+    /// <summary>Why it is not served; null: it is.</summary>
+    public string? Against(PoolClaim claim) =>
+        !Guid.TryParseExact(claim.Volume(), "D", out _) ? $"it needs the label {Names.VolumeLabel}"
+        : IsAnothers(claim) ? "its volume belongs to other claims in this pool; restore a copy of a database from its archive instead"
+        : _copiesOf.Contains(claim.Volume()) || OfSameCluster(claim).Any(other => other.Status?.QuotaBytes is not null) ? null
+        : PoolRules.AgainstNewcomer(view.Pool, claim.Namespace()) is { } why ? $"the pool {why}" : null;
+}
