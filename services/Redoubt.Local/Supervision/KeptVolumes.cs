@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Snapshots;

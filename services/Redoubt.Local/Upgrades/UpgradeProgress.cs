@@ -1,5 +1,4 @@
 using Redoubt.Control.Upgrades;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Requests;
 using Redoubt.Processes;
 

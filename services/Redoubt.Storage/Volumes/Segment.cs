@@ -335,7 +335,14 @@ internal sealed partial class Segment : IDisposable
     public void ReleaseMemory() => _parts.Housekeeper.ReleaseMemory();
 
     /// <summary>Closes its files until their next use. The reach is read first, so that the status finds it in memory.</summary>
-    public void Park() => _parts.Housekeeper.Park(beforeClosing: () => Reach.Report(Reach.Earliest, counts: true));
+    public void Park() => _parts.Housekeeper.Park(beforeClosing: () =>
+    {
+        // The other groups have no commits: the search would read all their WAL, and count as work.
+        if (Group == 0)
+        {
+            Reach.Report(Reach.Earliest, counts: true);
+        }
+    });
 
     /// <inheritdoc cref="Scrubber.RunSafely"/>
     public void ScrubSafely() => _parts.Scrubber.RunSafely();
