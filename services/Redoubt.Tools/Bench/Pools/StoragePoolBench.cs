@@ -29,6 +29,7 @@ internal sealed class StoragePoolBench(BenchOptions options, CancellationToken c
             var nodes = (await life.AwaitNodesAsync()).Processes;
             await CreateSleepersAsync(databases);
             await new SleepingCost(options, _report, cancellation).MeasureAsync(nodes, databases);
+            _report.Notes.Add($"Copies that were not parked at the end of the sleep: {await CountUnparkedAsync()}.");
             await CompareAsync(await StartAsync(_pool.Folder), await StartAsync(null));
             _report.Notes.Add("A sleeping local cluster also has a supervisor, a gateway and an agent, which are not counted.");
             return _report;
@@ -65,16 +66,21 @@ internal sealed class StoragePoolBench(BenchOptions options, CancellationToken c
         _report.Add("a new database, to its first commit", "s", BenchReport.Median(seconds)!.Value);
     }
 
+    private async Task<int> CountUnparkedAsync() => (await PoolStatus.ReadAsync(_pool, cancellation)).Tenants.Count(copy => !copy.Parked);
+
     private async Task CompareAsync(BenchCluster pooled, BenchCluster dedicated)
     {
         options.Say("wakes and commits");
+        List<int> unparked = [];
         await AddAsync("a wake, to its first answer", "s", async cluster =>
         {
             _ = await cluster.Supervisor.SleepAsync();
             await Task.Delay(TimeSpan.FromSeconds(options.Seconds), cancellation);
+            unparked.AddRange(cluster == pooled ? [await CountUnparkedAsync()] : []);
             string gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster));
             return await SizeBench.SecondsAsync(() => BenchSql.QueryAsync<int>(gateway, "SELECT n FROM first", cancellation));
         });
+        _report.Notes.Add($"The same before each wake: {string.Join(", ", unparked)}.");
         await new PgBench(pooled.ConnectionString).InitializeAsync(Scale, cancellation);
         await new PgBench(dedicated.ConnectionString).InitializeAsync(Scale, cancellation);
         await AddAsync($"pgbench, {Clients} clients", "tps", async cluster =>
