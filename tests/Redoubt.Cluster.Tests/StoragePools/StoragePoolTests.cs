@@ -67,6 +67,52 @@ public sealed class StoragePoolTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_sleeping_cluster_parks_outlasts_a_kill_and_a_move_and_wakes_with_its_history_and_a_node_down()
+    {
+        string uri = await _pool.CreateAsync("shop", "--gateway", "--archive", Clusters.Archive);
+        await ExecuteAsync(uri, "CREATE TABLE marks AS SELECT 1 AS i");
+        string early = $"{await Clusters.SqlAsync("shop", "SELECT pg_current_wal_flush_lsn()::text")}";
+        await ExecuteAsync(uri, "INSERT INTO marks VALUES (2)");
+        await ParkAsync();
+        await Clusters.OnAsync("shop", "wake");
+        await ExecuteAsync(uri, "INSERT INTO marks VALUES (3)");
+        await ParkAsync();
+        await Wait.ForAsync("the status to say so", () => _pool.OnAsync("status"), text => text.Contains("parked"));
+        ProcessTree.Kill((await _pool.StatusAsync()).SupervisorPid!.Value);
+        await _pool.OnAsync("up", "--detach");
+
+        // The agent may have woken, as it does when all storage is silent.
+        await Clusters.OnAsync("shop", "wake");
+        await ParkAsync();
+        await _pool.OnAsync("add-node");
+        await _pool.OnAsync("drain", "node-0");
+        await Clusters.OnAsync("shop", "wake");
+        await _pool.ReadyAsync("shop");
+        await Clusters.OnAsync("shop", "verify", "cluster");
+        await ParkAsync();
+
+        await File.WriteAllTextAsync(Path.Combine(_pool.Paths.DataOf("node-2"), "node.json"), "damaged");
+        ProcessTree.Kill((await _pool.StatusAsync()).Processes.Single(node => node.Name == "node-2").Pid!.Value);
+        await Clusters.OnAsync("shop", "wake");
+        await ExecuteAsync(uri, "INSERT INTO marks VALUES (4)");
+        Assert.Equal("4", await Clusters.SqlAsync("shop", Count));
+        Assert.Contains("marks", await Clusters.OnAsync("shop", "history", "-o", "json"));
+        using var branch = JsonDocument.Parse(await Clusters.OnAsync("shop", "branch", "create", "past", "--at", early, "-o", "json"));
+        Assert.Equal("1", await BranchCluster.SqlAsync(branch.RootElement.GetProperty("uri").GetString()!, Count));
+
+        async Task ParkAsync()
+        {
+            await Clusters.OnAsync("shop", "sleep");
+            await ParkedAsync();
+        }
+
+        // An idle copy tries again every 30 s, and asks the archiving one every minute.
+        Task ParkedAsync() => Wait.UntilAsync(
+            "all copies to park", async () => (await _pool.StatusAsync()).Tenants.Count(tenant => tenant.Parked) == 3,
+            patience: TimeSpan.FromMinutes(3));
+    }
+
+    [Fact]
     public async Task A_full_quota_stops_only_its_own_cluster_until_it_is_raised()
     {
         const string Grow = "INSERT INTO noise SELECT (SELECT string_agg(uuid_send(gen_random_uuid()), '') "
