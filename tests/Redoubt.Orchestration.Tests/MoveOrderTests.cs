@@ -11,7 +11,7 @@ public sealed class MoveOrderTests
     [Fact]
     public void The_weakest_volumes_go_first_and_a_lost_copy_before_one_that_serves()
     {
-        WantedMove[] wanted = [Drained("whole", 2), Drained("serving", 1), Lost("lost", 1), Lost("weakest", -1)];
+        WantedMove[] wanted = [Drained("whole", 2), Drained("serving", 1), Lost("lost", 1), Lost("weakest", 0)];
 
         Assert.Equal(["weakest", "lost"], Order(Node("x")).Next(wanted, []).Select(each => each.Move.Volume));
     }
@@ -55,7 +55,8 @@ public sealed class MoveOrderTests
         Assert.Empty(Order(Node("old"), Node("x", "v"), Node("y")).Next([Lost("v", 1) with { Taken = ["y"] }], []));
 
     [Fact]
-    public void A_copy_that_the_write_quorum_needs_stays() => Assert.Empty(Order(Node("x")).Next([Drained("v", 0)], []));
+    public void No_move_starts_without_a_write_quorum_of_the_other_copies() =>
+        Assert.Empty(Order(Node("x")).Next([Drained("v", 0), Lost("w", -1)], []));
 
     [Fact]
     public void Optional_moves_stop_when_the_granted_ones_even_the_zone_out()

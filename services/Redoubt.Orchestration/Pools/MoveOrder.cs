@@ -45,6 +45,6 @@ internal sealed class MoveOrder(IReadOnlyList<PoolMember> nodes, int overcommit)
         }
     }
 
-    /// <summary>A copy that serves is replaced only beside a write quorum of others. Until then its move would block a repair.</summary>
-    public static bool CanFinish(WantedMove move) => move.IsSourceLost || move.Spare > 0;
+    /// <summary>A move needs a write quorum of the other copies. Until then it would keep its target from other volumes.</summary>
+    public static bool CanFinish(WantedMove move) => move.Spare >= (move.IsSourceLost ? 0 : 1);
 }
