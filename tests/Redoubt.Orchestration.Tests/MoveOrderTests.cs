@@ -67,6 +67,18 @@ public sealed class MoveOrderTests
         Assert.Single(Order(Node("old", volumes), Node("new")).Next(wanted, []));
     }
 
+    [Fact]
+    public void Optional_moves_leave_the_fullest_node_and_wait_for_the_emptiest()
+    {
+        PoolMember[] nodes = [Filled("fuller", 20), Filled("fullest", 24), Node("new")];
+        var wanted = nodes.SelectMany(node => node.Status.Tenants
+            .Select(tenant => Drained(tenant.Id.Volume, 2) with { From = node.Name, IsOptional = true }));
+
+        Assert.Equal([("fullest", "new"), ("fullest", "new")], Order(nodes).Next(wanted, []).Select(each => (each.Move.From!, each.To)));
+
+        static PoolMember Filled(string name, int count) => Node(name, [.. Enumerable.Range(0, count).Select(i => $"{name} {i}")]);
+    }
+
     private static MoveOrder Order(params PoolMember[] nodes) => new(nodes, overcommit: 1);
 
     private static WantedMove Drained(string volume, int spare) => new(volume, 0, "old", "a", spare, IsSourceLost: false);

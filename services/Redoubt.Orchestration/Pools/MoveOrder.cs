@@ -23,7 +23,7 @@ internal sealed class MoveOrder(IReadOnlyList<PoolMember> nodes, int overcommit)
         }
 
         List<GrantedMove> granted = [];
-        foreach (var move in wanted.Where(CanFinish).OrderBy(move => (move.IsOptional, move.Spare, !move.IsSourceLost)))
+        foreach (var move in wanted.Where(CanFinish).OrderBy(Rank))
         {
             if (!moving.Contains(move.Volume) && placement.Choose(move, busy) is { } target)
             {
@@ -33,6 +33,10 @@ internal sealed class MoveOrder(IReadOnlyList<PoolMember> nodes, int overcommit)
         }
 
         return granted;
+
+        // Optional moves are last, and those from the fullest node first among them.
+        (bool, long, bool) Rank(WantedMove move) =>
+            (move.IsOptional, move.IsOptional ? placement.RoomAtSource(move) : move.Spare, !move.IsSourceLost);
 
         void Count(GrantedMove move)
         {

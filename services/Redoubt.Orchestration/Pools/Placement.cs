@@ -24,10 +24,15 @@ internal sealed class Placement(IReadOnlyList<PoolMember> nodes, int overcommit)
         Best(volume, In(zone).Where(load => !taken.Contains(load.Node.Name) && MayGet(load, volume, quota)));
 
     /// <summary>The same for a move, among the nodes that are not busy.</summary>
-    public string? Choose(WantedMove move, IReadOnlySet<string> busy) => Best(move.Volume, In(move.Zone).Where(to =>
-        !busy.Contains(to.Node.Name) && to.Node.Name != move.From
-        && (!move.IsOptional || (SourceOf(move) is { } from && Evens(from, to, Promise(move))))
-        && !move.Taken.Contains(to.Node.Name) && MayGet(to, move.Volume, move.QuotaBytes)));
+    public string? Choose(WantedMove move, IReadOnlySet<string> busy)
+    {
+        var targets = In(move.Zone)
+            .Where(to => to.Node.Name != move.From && !move.Taken.Contains(to.Node.Name) && MayGet(to, move.Volume, move.QuotaBytes));
+        return Best(move.Volume, (move.IsOptional ? Worthwhile(move, targets) : targets).Where(to => !busy.Contains(to.Node.Name)));
+    }
+
+    /// <summary>Bytes that a move's source has left; 0 if it gets no copies.</summary>
+    public long RoomAtSource(WantedMove move) => SourceOf(move)?.Room ?? 0;
 
     /// <summary>Has later choices count a copy that its node may not list yet. A new copy is a move without a source.</summary>
     public void Count(GrantedMove granted)
@@ -55,6 +60,18 @@ internal sealed class Placement(IReadOnlyList<PoolMember> nodes, int overcommit)
     private static int Lot(string volume, string place) => BitConverter.ToInt32(SHA256.HashData(Encoding.UTF8.GetBytes(volume + place)));
 
     private IEnumerable<NodeLoad> In(string zone) => _loads.Values.Where(load => load.Node.Zone == zone);
+
+    /// <summary>A node that is nearer to the source than to the emptiest one would have to pass the copy on.</summary>
+    private List<NodeLoad> Worthwhile(WantedMove move, IEnumerable<NodeLoad> targets)
+    {
+        if (SourceOf(move) is not { } from || targets.Where(to => Evens(from, to, Promise(move))).ToList() is not [_, ..] evening)
+        {
+            return [];
+        }
+
+        long halfway = (from.Room + evening.Max(to => to.Room)) / 2;
+        return evening.FindAll(to => to.Room >= halfway);
+    }
 
     private NodeLoad? SourceOf(WantedMove move) => move.From is null ? null : _loads.GetValueOrDefault(move.From);
 
