@@ -196,6 +196,9 @@ public sealed record ClusterStatus
         /// <summary>The branches in storage.</summary>
         public BranchesReport? Branches { get; init; }
 
+        /// <summary>True while storage has yet to get a branch or a snapshot; else null.</summary>
+        public bool? LacksHoldings { get; init; }
+
         /// <summary>Room on the disk of storage.</summary>
         public DiskReport? Disk { get; init; }
 

@@ -9,6 +9,7 @@ namespace Redoubt.Local.Clusters;
 /// <summary>The files of local pools and their tenants.</summary>
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, WriteIndented = true, RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true)]
+[JsonSerializable(typeof(NodeBuild))]
 [JsonSerializable(typeof(PoolSpec))]
 [JsonSerializable(typeof(TenantClaim))]
 internal sealed partial class PoolJson : JsonSerializerContext

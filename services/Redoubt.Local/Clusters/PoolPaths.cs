@@ -26,6 +26,8 @@ internal sealed partial record PoolPaths(string Folder)
     /// <summary>Has the <see cref="PoolOwners"/>.</summary>
     public string Owners => Path.Combine(Folder, "owners");
 
+    public string Restarts => Path.Combine(Folder, "restarts");
+
     /// <summary>Its lock, logs and certificates are laid out as a cluster's are.</summary>
     public ClusterPaths Common => new(Folder);
 
@@ -48,6 +50,9 @@ internal sealed partial record PoolPaths(string Folder)
     public static PoolPaths Parse(string title) => title.Contains('/') ? In(title) : Of(title, null);
 
     public string DataOf(string node) => Path.Combine(Folder, node);
+
+    /// <summary>An order to restart a node from a <see cref="NodeBuild"/>. The supervisor deletes it once the node has stopped.</summary>
+    public string RestartOf(string node) => Path.Combine(Restarts, $"{node}.json");
 
     public TenantFolders TenantsOf(string node) => new(DataOf(node));
 

@@ -126,7 +126,10 @@ internal sealed class StatusReader : IDisposable
         var cutOff = CutOff(compute);
         var inventory = new Inventory([.. observed[..^1].Select(o => new InventoryCopy(o.Process.Is.Name, o.Process.Is.Zone, o.Storage))], spec.WriteQuorum);
         var pages = inventory.Pages;
-        var members = observed.Select(o => Describe(o with { Storage = PageStatus.Shown(o.Storage, pages) }, cutOff)).ToList();
+        var members = observed.Select((o, i) => Describe(o with { Storage = PageStatus.Shown(o.Storage, pages) }, cutOff) with
+        {
+            LacksHoldings = o.Storage is not null && inventory.Lacks(i) ? true : null,
+        }).ToList();
         var (phase, message) = PageStatus.Judge(Judge(spec, members, IsNewVolume(observed[..^1])), inventory);
         var rollbacks = observed.SelectMany(o => o.Storage?.Segments ?? []).Select(s => s.Rollback).Distinct();
         return new ClusterStatus

@@ -51,10 +51,11 @@ internal static class ClusterPlacement
             .Select(copy => copy.Index),
     ];
 
-    /// <summary>A new place for each of some copies; none if the spec wants no pool.</summary>
+    /// <summary>A new place for each of some copies, on a node if one is named; none if the spec wants no pool.</summary>
     /// <exception cref="CliException">The pool has none for one of them.</exception>
-    public static async Task<List<DiskPlacement>> ChooseAsync(ClusterSpec spec, IEnumerable<int> copies, CancellationToken cancellation) =>
-        spec.StoragePool is null ? [] : Choose(spec, await ReadAsync(spec, cancellation), copies);
+    public static async Task<List<DiskPlacement>> ChooseAsync(
+        ClusterSpec spec, IEnumerable<int> copies, CancellationToken cancellation, string? node = null) =>
+        spec.StoragePool is null ? [] : Choose(spec, await ReadAsync(spec, cancellation, node), copies);
 
     /// <exception cref="CliException">A node of the cluster cannot promise its size.</exception>
     public static async Task RequireRoomAsync(ClusterSpec spec, CancellationToken cancellation)
@@ -95,13 +96,15 @@ internal static class ClusterPlacement
         return spec with { Placements = left is { Count: > 0 } ? left : null };
     }
 
-    private static List<string> NodesOf(ClusterSpec spec) =>
+    /// <summary>The nodes of its pool on which it has a disk, or is about to.</summary>
+    public static List<string> NodesOf(ClusterSpec spec) =>
         [.. spec.Placements?.Values.Where(disk => disk.Pool == spec.StoragePool).Select(disk => disk.Node) ?? []];
 
-    private static async Task<Placement> ReadAsync(ClusterSpec spec, CancellationToken cancellation)
+    private static async Task<Placement> ReadAsync(ClusterSpec spec, CancellationToken cancellation, string? node = null)
     {
         using var client = new PoolClient(new(spec.StoragePool!));
-        return new Placement(await client.MembersAsync(cancellation), client.Spec.Overcommit);
+        var members = await client.MembersAsync(cancellation);
+        return new Placement(members.FindAll(member => node is null || member.Name == node), client.Spec.Overcommit);
     }
 
     private static List<DiskPlacement> Choose(ClusterSpec spec, Placement placement, IEnumerable<int> copies, bool isNew = false)

@@ -1,11 +1,7 @@
-using Redoubt.Control.Environments;
 using Redoubt.Control.Values;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Requests;
-using Redoubt.Orchestration.Pools;
 using Redoubt.Processes;
-using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Pools;
 
@@ -16,7 +12,7 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
     /// <param name="zone">Null: the one with the fewest nodes.</param>
     public async Task AddNodeAsync(string? zone)
     {
-        RequireRunning();
+        PoolSupervisor.RequireRunning(paths);
         var added = (await paths.ChangeAsync(spec => spec with { Nodes = [.. spec.Nodes, NewNode(spec, zone)] }, cancellation)).Nodes[^1];
         var status = await new PoolLife(paths, cancellation).AwaitNodesAsync();
         if (status.Processes.First(node => node.Name == added.Name) is { Pid: null } failed)
@@ -25,35 +21,25 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
         }
 
         Console.WriteLine($"{added.Name} runs in zone {added.Zone}.");
-        using var client = new PoolClient(paths);
-        HashSet<(string Owner, uint Copy)> tried = [];
-        while (new Placement((await client.MembersAsync(cancellation)).FindAll(node => node.Zone == added.Zone), client.Spec.Overcommit)
-            .WorthMoving().FirstOrDefault(tenant => IsMovable(tenant) && tried.Add((tenant.Owner, tenant.Index))) is { } copy)
-        {
-            _ = await TryAsync(copy.Cluster, async () =>
-            {
-                var request = new ControlRequest("replace", StorageEnvironment.NameOf((int)copy.Index));
-                Console.WriteLine($"{copy.Cluster}: {(await ControlClient.AskAsync(new(copy.Owner), request, cancellation)).Done}");
-            });
-        }
+        await new PoolMoves(paths, cancellation).EvenOutAsync(added.Zone);
     }
 
     /// <summary>Moves all copies off a node, and removes it. It can be repeated after any failure.</summary>
     /// <exception cref="CliException">A copy is left. The node then keeps serving it, and gets no new one.</exception>
     public async Task DrainAsync(string name)
     {
-        RequireRunning();
-        var before = await PoolStatus.ReadAsync(paths, cancellation);
-        var clusters = before.Tenants.Select(tenant => tenant.Volume)
-            .Concat(paths.TenantsOf(paths.Load().Node(name).Name).List().Select(id => id.Volume))
-            .Distinct().Select(new PoolOwners(paths).Find).OfType<ClusterPaths>().Distinct()
+        PoolSupervisor.RequireRunning(paths);
+        var clusters = PoolCluster.All(paths)
             .Select(cluster => (Paths: cluster, Spec: cluster.TryLoad()))
             .Where(each => each.Spec?.Placements?.Values.Any(disk => (disk.Pool, disk.Node) == (paths.Folder, name)) == true).ToList();
         _ = await paths.ChangeAsync(spec => BeginDrain(spec, name, clusters.ConvertAll(each => each.Spec!)), cancellation);
+        await new PoolMoves(paths, cancellation).EmptyAsync(name);
+
+        // Each cluster that is left ends an interrupted move, waits for its other copies, or says why it cannot move.
         bool haveMoved = true;
         foreach (var (cluster, spec) in clusters)
         {
-            haveMoved &= await TryAsync(spec!.Name, () => ClusterPlacement.MoveAsync(cluster, cancellation));
+            haveMoved &= await PoolMoves.TryAsync(spec!.Name, () => ClusterPlacement.MoveAsync(cluster, cancellation));
         }
 
         await PoolClient.DeliverAsync(paths, cancellation);
@@ -99,24 +85,6 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
         ? PoolLife.NewNode(spec.Nodes.Count, zone ?? ClusterDefinition.Zones.MinBy(each => Serving(spec, each))!)
         : throw new CliException($"A local pool has at most {PoolLife.MostNodes} nodes.");
 
-    private static async Task<bool> TryAsync(string cluster, Func<Task> move)
-    {
-        try
-        {
-            await move();
-            return true;
-        }
-        catch (CliException e)
-        {
-            await Console.Error.WriteLineAsync($"{cluster} has not moved: {e.Message}");
-            return false;
-        }
-    }
-
-    private bool IsMovable(TenantStatus tenant) => tenant.Phase == TenantPhase.Open
-        && new ClusterPaths(tenant.Owner).TryLoad() is { Copies: > 1 } spec
-        && (spec.StoragePool, $"{spec.Volume}") == (paths.Folder, tenant.Id.Volume);
-
     private PoolSpec BeginDrain(PoolSpec spec, string name, List<ClusterSpec> clusters)
     {
         var node = spec.Node(name);
@@ -128,6 +96,4 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
             : throw new CliException($"Zone {node.Zone} needs {Plural.Of(needed, "node")} beside {name}; "
                 + $"add one with ./redoubt storage-pool add-node {paths.Options} --zone {node.Zone}");
     }
-
-    private void RequireRunning() => _ = PoolSupervisor.PidOf(paths) ?? throw PoolSupervisor.NotRunning(paths);
 }

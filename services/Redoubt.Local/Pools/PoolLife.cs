@@ -119,7 +119,8 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
             RequireNoTenant(unused);
         }
 
-        string[] folders = [.. paths.Load().Nodes.Select(node => paths.DataOf(node.Name)), paths.Orders, paths.Owners, paths.Common.Logs];
+        string[] folders =
+            [.. paths.Load().Nodes.Select(node => paths.DataOf(node.Name)), paths.Orders, paths.Owners, paths.Restarts, paths.Common.Logs];
         folders.Where(Directory.Exists).ToList().ForEach(folder => Folders.Delete(folder));
         Array.ForEach([paths.Key, paths.SupervisorPid, paths.Common.Lock, paths.Spec + ".lock", paths.Spec], File.Delete);
         _ = Folders.Delete(paths.Common.Tls);

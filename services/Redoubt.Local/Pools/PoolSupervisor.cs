@@ -17,7 +17,10 @@ internal sealed class PoolSupervisor(PoolPaths paths)
         [Variables.Volume, Variables.Tls, "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_CA_BUNDLE"];
 
     private readonly Spawner _spawner = new();
-    private readonly Dictionary<string, (ManagedProcess Process, LogFile Log)> _nodes = [];
+    private readonly Dictionary<string, (ManagedProcess Process, LogFile Log, ProgramCopy? Programs)> _nodes = [];
+
+    /// <summary>Its own until a restart names another.</summary>
+    private NodeBuild _build = NodeBuild.Present();
     private DateTimeOffset _renewedAt = DateTimeOffset.UtcNow;
     private Task _delivery = Task.CompletedTask;
 
@@ -27,6 +30,9 @@ internal sealed class PoolSupervisor(PoolPaths paths)
 
     public static CliException NotRunning(PoolPaths paths) =>
         new($"The storage pool {paths.Load().Name} is not running; start it with ./redoubt storage-pool up {paths.Options} --detach");
+
+    /// <exception cref="CliException">None runs.</exception>
+    public static void RequireRunning(PoolPaths paths) => _ = PidOf(paths) ?? throw NotRunning(paths);
 
     /// <summary>Why a node keeps exiting, as the supervisor last saw it; null: it does not.</summary>
     public static string? FailureOf(PoolPaths paths, string node) =>
@@ -38,6 +44,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
     {
         await using var held = await paths.LockAsync(paths.Common.Lock, cancellation);
         Array.ForEach(Directory.GetFiles(paths.Common.Logs, "*.failure"), File.Delete);
+        Array.ForEach(Directory.GetFiles(Directory.CreateDirectory(paths.Restarts).FullName, "*.json"), File.Delete);
         BranchFolder.WritePrivate(paths.SupervisorPid, $"{Environment.ProcessId}");
         try
         {
@@ -67,11 +74,23 @@ internal sealed class PoolSupervisor(PoolPaths paths)
 
     private async Task FollowAsync(PoolSpec spec, CancellationToken cancellation)
     {
+        foreach (var node in spec.Present)
+        {
+            if (PoolJson.Read(paths.RestartOf(node.Name), PoolJson.Default.NodeBuild) is { } build)
+            {
+                _build = build;
+                await StopAsync(node.Name);
+                BranchFolder.WritePrivate(FailureFile(paths, node.Name), "");
+                File.Delete(paths.RestartOf(node.Name));
+            }
+        }
+
         foreach (var node in spec.Present.Where(node => !_nodes.ContainsKey(node.Name)))
         {
             _ = FreePorts.TryKeep(node.Port) & FreePorts.TryKeep(node.HttpPort);
             var log = new LogFile(paths.Common.LogOf(node.Name));
-            _nodes[node.Name] = (new ManagedProcess(Define(spec, node), _spawner, log), log);
+            var programs = _build.Copy is { } copy ? ProgramCopy.Hold(copy) : null;
+            _nodes[node.Name] = (new ManagedProcess(Define(spec, node), _spawner, log), log, programs);
             await _nodes[node.Name].Process.StartAsync();
         }
 
@@ -84,7 +103,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
             }
         }
 
-        foreach (var (name, (process, _)) in _nodes.Where(each => each.Value.Process.Failure != FailureOf(paths, each.Key)))
+        foreach (var (name, (process, _, _)) in _nodes.Where(each => each.Value.Process.Failure != FailureOf(paths, each.Key)))
         {
             BranchFolder.WritePrivate(FailureFile(paths, name), process.Failure ?? "");
         }
@@ -102,6 +121,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
         {
             await node.Process.StopAsync(StopPatience);
             node.Log.Dispose();
+            node.Programs?.Dispose();
         }
     }
 
@@ -120,10 +140,10 @@ internal sealed class PoolSupervisor(PoolPaths paths)
             [Variables.HttpListen] = node.Http,
             [Variables.TlsDir] = paths.Common.TlsOf(ClusterPaths.StorageRole),
             [Variables.Drills] = "1",
+            ["DOTNET_ROOT"] = _build.DotnetRoot,
         };
         return new ManagedProcess.Definition(
-            node.Name, ProcessRoles.Storage, node.Zone, paths.DataOf(node.Name), node.Http, node.Endpoint,
-            RepositoryLayout.Service("Redoubt.Storage"), [],
+            node.Name, ProcessRoles.Storage, node.Zone, paths.DataOf(node.Name), node.Http, node.Endpoint, _build.Program, [],
             ClusterDefinition.Merge(ClusterDefinition.Runtime(), NotInherited.ToDictionary(name => name, _ => ""), own));
     }
 }

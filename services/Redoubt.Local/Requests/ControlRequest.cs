@@ -27,6 +27,9 @@ internal sealed record ControlRequest(
     /// <summary>Of kept delete: WAL that is not archived is given up. Of kept status: no quorum is waited for.</summary>
     public bool Force { get; init; }
 
+    /// <summary>Of replace: the node of its pool that gets the copy; null: the one with the most room.</summary>
+    public string? Node { get; init; }
+
     /// <summary>Of down: the cluster stops only once its archive has all WAL.</summary>
     public bool Drain { get; init; }
 

@@ -1,4 +1,6 @@
 using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
 using Redoubt.Local.Pools;
 
 namespace Redoubt.Local.Supervision;
@@ -48,6 +50,22 @@ internal sealed partial class Supervisor
         }
 
         return ClusterPlacement.Misplaced(_spec) is [var copy, ..] ? await ReplaceAsync(StorageEnvironment.NameOf(copy)) : null;
+    }
+
+    /// <summary>
+    /// An interrupted move cannot go back to a lost node, so a new one has to end it. That deletes the earlier successor, which may have
+    /// acknowledged commits: a write quorum of the other copies must have them.
+    /// </summary>
+    private async Task<bool> AwaitsNewMoveAsync(ManagedProcess holder)
+    {
+        if (holder is not { Is.Claim: not null, Failure: not null }
+            || !ClusterPlacement.Misplaced(_spec).Contains(_processes.IndexOf(holder)))
+        {
+            return false;
+        }
+
+        var copies = await KeptStorage.AskAsync(_status, StorageProcesses().Copies);
+        return copies.Count(copy => copy.Answers && copy.Segments.All(s => s.State == SegmentStates.Complete)) >= _spec.WriteQuorum;
     }
 
     private void ApplyQuota()

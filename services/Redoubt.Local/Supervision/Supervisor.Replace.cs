@@ -16,8 +16,9 @@ internal sealed partial class Supervisor
 
     /// <summary>Starts a new process for a copy, waits until it has copied everything while the old one serves, and lets it take over.</summary>
     /// <param name="target">storage-N.</param>
+    /// <param name="node">Of its pool; null: the one with the most room.</param>
     /// <exception cref="CliException">No such process, another one is being replaced, or the new one fails: then nothing has changed.</exception>
-    public async Task<string> ReplaceAsync(string target)
+    public async Task<string> ReplaceAsync(string target, string? node = null)
     {
         var old = Only(Find(target), ProcessRoles.Storage, "replace");
         if (!await _replacing.WaitAsync(0))
@@ -27,7 +28,7 @@ internal sealed partial class Supervisor
                 : "Another storage process is being replaced; wait until that is done.");
         }
 
-        var replacer = Replacer(old, CopyReplacement.Stage.Wanted);
+        var replacer = Replacer(old, CopyReplacement.Stage.Wanted, node);
         try
         {
             await replacer.RunAsync(_stop.Token);
@@ -64,6 +65,12 @@ internal sealed partial class Supervisor
                 var holder = _processes.Single(p => p.Is.Name == name);
                 try
                 {
+                    if (await AwaitsNewMoveAsync(holder))
+                    {
+                        Change(now => now with { Replacing = null });
+                        break;
+                    }
+
                     await Replacer(holder, CopyReplacement.Stage.Switched).RunAsync(_stop.Token);
                 }
                 catch (Exception e) when (e is CliException or IOException or UnauthorizedAccessException or OperationCanceledException)
@@ -84,21 +91,22 @@ internal sealed partial class Supervisor
         }
     }
 
-    private CopyReplacer Replacer(ManagedProcess holder, CopyReplacement.Stage stage) => new(holder, stage, StorageProcesses, _volume.Issuer, _status, _paths.For(_spec))
+    private CopyReplacer Replacer(ManagedProcess holder, CopyReplacement.Stage stage, string? node = null) => new(
+        holder, stage, StorageProcesses, _volume.Issuer, _status, _paths.For(_spec))
     {
         Record = name => Change(now => ClusterPlacement.Prune(now, _paths) with { Replacing = name }),
-        StartSuccessor = () => StartSuccessorAsync(holder),
+        StartSuccessor = () => StartSuccessorAsync(holder, node),
         Switch = successor => SwitchAsync(holder, successor),
     };
 
-    private async Task StartSuccessorAsync(ManagedProcess old)
+    private async Task StartSuccessorAsync(ManagedProcess old, string? node)
     {
         string disk = NextDisk(old.Is), folder = _paths.For(_spec).DataOf(disk);
         TenantClaims.Release(_paths, folder);
         Directory.CreateDirectory(folder);
         Folders.Empty(folder);
         Change(now => ClusterPlacement.Prune(now, _paths));
-        if (await ClusterPlacement.ChooseAsync(_spec, [_processes.IndexOf(old)], _stop.Token) is [var placement])
+        if (await ClusterPlacement.ChooseAsync(_spec, [_processes.IndexOf(old)], _stop.Token, node) is [var placement])
         {
             Change(now => now with { Placements = new Dictionary<string, DiskPlacement>(now.Placements?.AsEnumerable() ?? []) { [disk] = placement } });
         }

@@ -54,6 +54,9 @@ internal sealed class ProgramCopy : IDisposable
         return copy;
     }
 
+    /// <summary>Keeps a copy that another process has made from being deleted.</summary>
+    public static ProgramCopy Hold(string folder) => new(folder, Share(folder + LockExtension));
+
     public void Dispose() => _lock.Dispose();
 
     /// <summary>Waits while another process deletes the copy. Lock files are never deleted, so that all lock the same one.</summary>

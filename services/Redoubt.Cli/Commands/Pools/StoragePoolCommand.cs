@@ -16,7 +16,7 @@ internal static class StoragePoolCommand
 
     public static Command Create() => new("storage-pool", $"Run storage nodes that many clusters share.{Example}up --detach")
     {
-        Up(), Down(), Status(), AddNode(), Drain(), DeleteVolume(),
+        Up(), Down(), Status(), AddNode(), Drain(), Restart(), DeleteVolume(),
     };
 
     private static Command Up()
@@ -104,6 +104,10 @@ internal static class StoragePoolCommand
             new Command("drain", $"Move all copies off a node, and remove it. Its clusters must run.{Example}drain node-0") { node },
             (parsed, paths, cancellation) => new PoolChanges(paths, cancellation).DrainAsync(parsed.GetValue(node)!));
     }
+
+    private static Command Restart() => OnPool(
+        new Command("restart", $"Restart the nodes from this build, one at a time, while their clusters serve.{Example}restart"),
+        (_, paths, cancellation) => new PoolRestart(paths, cancellation).RunAsync(timeout: TimeSpan.FromMinutes(10)));
 
     private static Command DeleteVolume()
     {

@@ -1,0 +1,51 @@
+using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Orchestration.Pools;
+
+namespace Redoubt.Local.Pools;
+
+/// <summary>A running cluster, as the decisions of a pool see it.</summary>
+/// <param name="Paths">Where it is.</param>
+/// <param name="Spec">What it is.</param>
+/// <param name="Copies">By index.</param>
+internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOnlyList<NodeRoll.Copy> Copies)
+{
+    /// <summary>The clusters with a copy on any node's disk, whether they and the node run or not.</summary>
+    public static List<ClusterPaths> All(PoolPaths pool) =>
+    [
+        .. pool.Load().Present.SelectMany(node => pool.TenantsOf(node.Name).List()).Select(id => id.Volume).Distinct()
+            .Select(new PoolOwners(pool).Find).OfType<ClusterPaths>().Distinct(),
+    ];
+
+    /// <summary>Asks those of some clusters that run.</summary>
+    public static async Task<List<PoolCluster>> AskAsync(PoolPaths pool, IEnumerable<ClusterPaths> clusters, CancellationToken cancellation)
+    {
+        var answers = await Task.WhenAll(clusters.Select(async paths =>
+            await ControlClient.TryAskAsync(paths, new("status"), cancellation) is { Status: { } status } && paths.TryLoad() is { } spec
+                ? new PoolCluster(paths, spec, [.. CopiesOf(pool, spec, status)]) : null));
+        return [.. answers.OfType<PoolCluster>()];
+    }
+
+    public NodeRoll.Volume ToVolume() => new(Spec.Name, Copies, IsMoving: Spec.Replacing is not null);
+
+    /// <param name="copy">One of <see cref="Copies"/>.</param>
+    /// <param name="usedBytes">What a copy of the volume takes.</param>
+    public WantedMove MoveOf(NodeRoll.Copy copy, long usedBytes) => new(
+        $"{Spec.Volume}", copy.Index, copy.Node, ClusterDefinition.ZoneOf(Spec.FirstZone + copy.Index),
+        Spare: Copies.Count(each => each.IsComplete) - Spec.WriteQuorum, IsSourceLost: !copy.IsComplete)
+    {
+        QuotaBytes = Spec.StorageSizeBytes ?? 0,
+        UsedBytes = usedBytes,
+        Taken = ClusterPlacement.NodesOf(Spec),
+    };
+
+    private static IEnumerable<NodeRoll.Copy> CopiesOf(PoolPaths pool, ClusterSpec spec, ClusterStatus status)
+    {
+        var storage = status.Processes.Where(process => process.Role == ProcessRoles.Storage).ToList();
+        return spec.Disks.Select((disk, index) => new NodeRoll.Copy(
+            index, spec.Placements?.GetValueOrDefault(disk) is { } at && at.Pool == pool.Folder ? at.Node : null,
+            storage.ElementAtOrDefault(index) is { LacksHoldings: not true, Segments: [_, ..] segments }
+                && segments.All(segment => segment.State == SegmentStates.Complete)));
+    }
+}
