@@ -1,3 +1,5 @@
+using Redoubt.Simulation.Pools;
+
 namespace Redoubt.Simulation;
 
 /// <summary>Many schedules, on all processors.</summary>
@@ -13,11 +15,13 @@ public static class Campaign
         var result = new CampaignResult();
         Parallel.For(firstSeed, firstSeed + schedules, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, seed =>
         {
-            var schedule = new Schedule(seed, profile: profile);
+            var pool = profile == Profile.Pools ? new PoolSchedule(seed) : null;
+            var volumes = pool?.Volumes ?? [new Schedule(seed, profile: profile)];
+            var schedule = volumes[0];
             string? violation;
             try
             {
-                violation = schedule.Run();
+                violation = pool is null ? schedule.Run() : pool.Run();
             }
             catch (Exception e)
             {
@@ -26,7 +30,7 @@ public static class Campaign
 
             lock (result)
             {
-                result.Count(schedule, violation);
+                result.Count(seed, volumes, violation);
                 if (violation is not null)
                 {
                     say($"seed {seed} ({schedule.Shape}), after {schedule.Now.TotalSeconds:0.000} s: {violation}");

@@ -22,6 +22,9 @@ public sealed class CampaignResult
     /// <summary>The same for <see cref="Profile.Restores"/>.</summary>
     public const int RestoreCoverageFrom = 100;
 
+    /// <summary>The same for <see cref="Profile.Pools"/>.</summary>
+    public const int PoolCoverageFrom = 40;
+
     /// <summary>How often each coverage goal was reached.</summary>
     public IEnumerable<(Goal Goal, long Times)> Coverage => Enum.GetValues<Goal>().Select(goal => (goal, _reached[(int)goal]));
 
@@ -29,6 +32,7 @@ public sealed class CampaignResult
     public IEnumerable<Goal> Missed(Profile profile) =>
         Coverage.Where(c => c.Times == 0).Select(c => c.Goal).Where(goal => goal switch
         {
+            >= Goal.CopyReturned => profile == Profile.Pools && Schedules >= PoolCoverageFrom,
             >= Goal.PackDeleted => profile == Profile.Archives && Schedules >= ArchiveCoverageFrom,
             >= Goal.FetchedForRoot => profile == Profile.Restores && Schedules >= RestoreCoverageFrom,
             >= Goal.ShardDropped => profile == Profile.Shards && Schedules >= ShardCoverageFrom,
@@ -75,9 +79,20 @@ public sealed class CampaignResult
     /// <summary>Schedules that broke a promise.</summary>
     public IReadOnlyList<(int Seed, string Violation)> Failures => _failures;
 
-    internal void Count(Schedule schedule, string? violation)
+    internal void Count(int seed, List<Schedule> volumes, string? violation)
     {
         Schedules++;
+        Events += volumes[0].Events;
+        SimulatedSeconds += volumes[0].Now.TotalSeconds;
+        volumes.ForEach(Add);
+        if (violation is not null)
+        {
+            _failures.Add((seed, violation));
+        }
+    }
+
+    private void Add(Schedule schedule)
+    {
         foreach (var goal in Enum.GetValues<Goal>())
         {
             _reached[(int)goal] += schedule.Reached(goal);
@@ -97,12 +112,6 @@ public sealed class CampaignResult
         Branches += schedule.Tree?.Made ?? 0;
         BranchRecords += schedule.Tree?.Acknowledged ?? 0;
         BranchReads += schedule.Tree?.Reads ?? 0;
-        Events += schedule.Events;
         Faults += schedule.FaultCount;
-        SimulatedSeconds += schedule.Now.TotalSeconds;
-        if (violation is not null)
-        {
-            _failures.Add((schedule.Seed, violation));
-        }
     }
 }

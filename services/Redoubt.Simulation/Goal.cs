@@ -178,4 +178,19 @@ public enum Goal
 
     /// <summary>The store carried out a request long after it had reported a failure.</summary>
     LateRequest,
+
+    /// <summary>A copy moved to a node that it had left. This and the following goals need <see cref="Profile.Pools"/>.</summary>
+    CopyReturned,
+
+    /// <summary>A copy moved to a node that another copy of its volume had left.</summary>
+    AddressTakenOver,
+
+    /// <summary>A copy moved off a node that never started again.</summary>
+    LostNodeDrained,
+
+    /// <summary>Copies of two volumes moved at once.</summary>
+    MovesTogether,
+
+    /// <summary>A roll restarted a node that had tenants.</summary>
+    NodeRolled,
 }

@@ -27,6 +27,10 @@ public sealed record Profile(string Name, TimeSpan Faults, TimeSpan LastWrites, 
     public static Profile Archives { get; } =
         new("archives", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(2), IsLight: false, int.MaxValue);
 
+    /// <summary>Light histories of several volumes that share the nodes of a pool.</summary>
+    public static Profile Pools { get; } = new("pools", TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(0.3), IsLight: true, 12);
+
     /// <summary>The profile of a name; null: there is none.</summary>
-    public static Profile? Named(string name) => Array.Find([Full, Light, Branches, Shards, Restores, Archives], p => p.Name == name);
+    public static Profile? Named(string name) =>
+        Array.Find([Full, Light, Branches, Shards, Restores, Archives, Pools], p => p.Name == name);
 }

@@ -1,18 +1,27 @@
 using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Simulation;
+using Redoubt.Simulation.Fleets;
+using Redoubt.Simulation.Pools;
 
 // Runs schedules of the storage protocol's simulation: --seed N (default: by chance), --schedules K (default 1 with a seed, 500 without),
-// --profile full|light|branches|shards|restores|archives.
+// --profile full|light|branches|shards|restores|archives|pools|placement.
 int? seed = Number("--seed");
 int schedules = Number("--schedules") ?? (seed is null ? 500 : 1);
 int first = seed ?? Random.Shared.Next(1_000_000_000);
 var profile = (Text("--profile") is { } name ? Profile.Named(name) : null) ?? Profile.Full;
 long began = Stopwatch.GetTimestamp();
+if (Text("--profile") == "placement")
+{
+    FleetStudy.Run(first);
+    return 0;
+}
+
 if (args.Contains("--trace"))
 {
-    var one = new Schedule(first, Console.WriteLine, profile: profile);
-    Console.WriteLine(one.Run() ?? "no promise was broken");
+    string? violation = profile == Profile.Pools
+        ? new PoolSchedule(first, Console.WriteLine).Run() : new Schedule(first, Console.WriteLine, profile: profile).Run();
+    Console.WriteLine(violation ?? "no promise was broken");
     return 0;
 }
 

@@ -18,6 +18,8 @@ public sealed partial class Schedule
 
     internal IReadOnlyList<StorageNode> Nodes => _nodes;
 
+    internal StorageNodes Processes => _processes;
+
     /// <summary>True while no copy moves to another process.</summary>
     internal bool IsStill => _replacing.Count == 0;
 
@@ -48,9 +50,9 @@ public sealed partial class Schedule
     }
 
     /// <summary>Starts a process with an empty disk for a copy, at another address, and has the issuer make it the member.</summary>
-    internal StorageNode StartSuccessor(int copy)
+    internal StorageNode StartSuccessor(int copy, string? address = null)
     {
-        var next = _successors[copy] = Make(copy, _trace);
+        var next = _successors[copy] = Make(copy, _trace, address);
         next.BranchDisk.IsDamaged = Tree is not null;
         _issuer.SetLeaving(copy, _nodes[copy]);
         StartSafely(next);

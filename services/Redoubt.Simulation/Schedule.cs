@@ -13,9 +13,15 @@ namespace Redoubt.Simulation;
 /// </summary>
 public sealed partial class Schedule
 {
-    private const int FaultKinds = 19;
+    /// <summary>A kind of fault, for <see cref="Inject"/>.</summary>
+    internal const int CleanRestart = 4;
+
+    /// <summary>The kinds that can hit a whole machine. Losses empty its disk or put it back.</summary>
+    internal static readonly int[] Outages = [0, 2, CleanRestart, 5, 6], DiskLosses = [8, 17, 18];
+
+    private const int FaultKinds = 19, Replacement = 13;
     private static readonly TimeSpan Peace = TimeSpan.FromSeconds(90);
-    private readonly SimulatedTime _time = new();
+    private readonly SimulatedTime _time;
     private readonly Random _random;
     private readonly SimulatedNetwork _network;
     private readonly VolumeShape _shape;
@@ -46,8 +52,14 @@ public sealed partial class Schedule
     /// <param name="shape">Of the volume; null: the seed decides.</param>
     /// <param name="profile">Null: <see cref="Profile.Full"/>.</param>
     public Schedule(int seed, Action<string>? trace = null, VolumeShape? shape = null, Profile? profile = null)
+        : this(seed, trace, shape, profile ?? Profile.Full, new SimulatedTime(), pool: null)
     {
-        _profile = profile ?? Profile.Full;
+    }
+
+    /// <summary>A volume of a pool shares its clock, and has each copy at a node's address. Only the pool moves them.</summary>
+    internal Schedule(int seed, Action<string>? trace, VolumeShape? shape, Profile profile, SimulatedTime time, IReadOnlyList<string>? pool)
+    {
+        (_profile, _time) = (profile, time);
         Seed = seed;
         _random = new Random(seed);
         bool hasShards = _profile == Profile.Shards;
@@ -66,7 +78,7 @@ public sealed partial class Schedule
         bool strainsArchive = _profile == Profile.Archives;
         _archived = (seed % 3 == 0 || strainsArchive) && !_profile.IsLight && !hasShards ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated, strainsArchive) : null;
         _nodes = new StorageNode[_shape.Copies];
-        bool haveBranches = shape is null ? seed % _profile.BranchesEvery == 0 : _profile == Profile.Branches;
+        bool haveBranches = shape is null || pool is not null ? seed % _profile.BranchesEvery == 0 : _profile == Profile.Branches;
         _processes = new StorageNodes(_nodes)
         {
             HaveBranches = haveBranches,
@@ -76,7 +88,7 @@ public sealed partial class Schedule
         };
         for (int i = 0; i < _nodes.Length; i++)
         {
-            _nodes[i] = Make(i, trace);
+            _nodes[i] = Make(i, trace, pool?[i]);
         }
 
         _trace = trace;
@@ -85,10 +97,12 @@ public sealed partial class Schedule
         _watch = new Watch(_processes, new DurabilityWatch(_shape, _processes, _issuer, _truth), _truth);
         _shardWatch = hasShards ? new ShardWatch(_processes, _issuer, _truth) : null;
         _faultEveryMs = _profile.IsLight ? _random.Next(60, 400) : _random.Next(100, 1500) * (strainsArchive ? 5 : 1);
+        _faultEveryMs *= pool is null ? 1 : 5;
 
         // Swarm testing: half of the schedules leave kinds of faults out, so that the others come in longer runs.
         bool isSwarm = _random.Next(2) == 0;
-        _faultKinds = [.. Enumerable.Range(0, FaultKinds).Where(kind => !isSwarm || kind == 9 || _random.Next(3) == 0)];
+        _faultKinds = [.. Enumerable.Range(0, FaultKinds).Where(kind => pool is null || kind != Replacement)
+            .Where(kind => !isSwarm || kind == 9 || _random.Next(3) == 0)];
         _snapshots = new Snapshots(_shape, _time, _network, _random, _nodes, _processes, _truth, Violated, trace);
         var world = new World(_shape, _time, _network, _random, _processes, _issuer, trace);
         Tree = _processes.HaveBranches ? new BranchTree(world, _truth) : null;
@@ -154,13 +168,33 @@ public sealed partial class Schedule
     /// <returns>What promise was broken; null: none.</returns>
     public string? Run()
     {
+        BeginFaults();
+
+        // The models of branches and of a restore cannot go back.
+        var disaster = Seed % 4 == 3 && Tree is null && Restoring is null ? new Disaster(this, _time, _random, _profile.Faults) : null;
+        while (_violation is null && _time.Failure is null && !IsOver() && _time.Step())
+        {
+            CheckEvent();
+        }
+
+        if (Violation is null && disaster?.Strike() is { } failure)
+        {
+            Violated(failure);
+        }
+
+        return _violation ?? _time.Failure?.ToString();
+    }
+
+    /// <summary>Starts the processes and the faults. The caller runs the events.</summary>
+    internal void BeginFaults()
+    {
         StartStorage();
         NewWriter();
         NextFault();
         _processes.Probes.Fault = Seed % 2 == 0 ? FaultAt : null;
 
-        // A restore needs writers that live long enough to raise the horizon.
-        if (_profile.IsLight && Restoring is null)
+        // A restore needs writers that live long enough to raise the horizon, and a pool such as outlive a move.
+        if (_profile.IsLight && Restoring is null && _profile != Profile.Pools)
         {
             NextWriter();
         }
@@ -187,21 +221,12 @@ public sealed partial class Schedule
         {
             NextFaultyRequest();
         }
+    }
 
-        // The models of branches and of a restore cannot go back.
-        var disaster = Seed % 4 == 3 && Tree is null && Restoring is null ? new Disaster(this, _time, _random, _profile.Faults) : null;
-        while (_violation is null && _time.Failure is null && !IsOver() && _time.Step())
-        {
-            Events++;
-            Attempt(Look);
-        }
-
-        if (Violation is null && disaster?.Strike() is { } failure)
-        {
-            Violated(failure);
-        }
-
-        return _violation ?? _time.Failure?.ToString();
+    internal void CheckEvent()
+    {
+        Events++;
+        Attempt(Look);
     }
 
     private void Look()
@@ -251,7 +276,9 @@ public sealed partial class Schedule
         }
     });
 
-    private bool IsOver() => _isPeace && Events % (_profile.IsLight ? 16 : 64) == 0 && (_replacing.Count == 0 || _time.Now > _profile.Faults + Peace) && (_time.Now > _profile.Faults + Peace ? Fails(WhatIsNotWhole()) : _isOver && _writers[^1].IsIdle && WhatIsNotWhole() is null);
+    internal bool IsOver() => _isPeace && Events % (_profile.IsLight ? 16 : 64) == 0
+        && (_replacing.Count == 0 || _time.Now > _profile.Faults + Peace)
+        && (_time.Now > _profile.Faults + Peace ? Fails(WhatIsNotWhole()) : _isOver && _writers[^1].IsIdle && WhatIsNotWhole() is null);
 
     internal string? WhatIsNotWhole() =>
         Restoring?.WhatIsLeft() ?? WhatCopyIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong() ?? _branchUser?.WhatIsLeft
@@ -425,7 +452,7 @@ public sealed partial class Schedule
         }
     });
 
-    private void Inject(int kind, StorageNode node)
+    internal void Inject(int kind, StorageNode node)
     {
         var after = Outage(_random.Next(4) == 0 ? 8000 : 800);
         switch (kind)
@@ -436,7 +463,7 @@ public sealed partial class Schedule
             case 2 or 3 when node.IsUp:
                 node.Disk!.DiesAfter = _random.Next(12);
                 break;
-            case 4 when node.IsUp:
+            case CleanRestart when node.IsUp:
                 Attempt(() => StopSafely(node));
                 _time.After(after, () => StartSafely(node));
                 break;
@@ -498,7 +525,8 @@ public sealed partial class Schedule
             case 12:
                 node.Clock.Error = TimeSpan.FromSeconds(_random.Next(-100_000, 100_000));
                 break;
-            case 13 when _shape.Copies > 1 && !_replacing.Contains(node.Index) && MayDamage(node) && (_profile.IsLight || _random.Next(3) == 0):
+            case Replacement when _shape.Copies > 1 && !_replacing.Contains(node.Index) && MayDamage(node)
+                && (_profile.IsLight || _random.Next(3) == 0):
                 _ = ReplaceAsync(node, after);
                 break;
             case 14:
@@ -589,27 +617,30 @@ public sealed partial class Schedule
 
     /// <summary>Of what a write quorum has, one copy must stay: so many copies may be damaged at once as need not be in a quorum. One that has not joined yet
     /// has nothing.</summary>
-    private bool MayDamage(StorageNode node) =>
+    internal bool MayDamage(StorageNode node) =>
         node.IsDamaged || node.BranchDisk.IsDamaged
         || _nodes.Count(IsImpaired) < (_processes.AreTight ? 1 : _shape.Copies - _shape.WriteQuorum);
 
     private bool IsImpaired(StorageNode node) =>
         node.IsDamaged || node.BranchDisk.IsDamaged || !_issuer.Names(node) || _replacing.Contains(node.Index);
 
-    private StorageNode Make(int index, Action<string>? trace)
+    private StorageNode Make(int index, Action<string>? trace, string? address)
     {
-        var node = new StorageNode(_processes.All.Count, index, _shape, _time, _network, _random, _processes, _truth, _archived, trace);
+        var node = new StorageNode(_processes.All.Count, index, _shape, _time, _network, _random, _processes, _truth, _archived, trace)
+        {
+            Address = address ?? $"http://storage-{_processes.All.Count}",
+        };
         _processes.Add(node);
         return node;
     }
 
     /// <summary>As <c>Supervisor.ReplaceAsync</c>: a process at another address becomes the member while the one before serves, or whoever ordered that gives up, at any
     /// step. Both go on for a while; perhaps no other copy can tell the one that goes, or it loses its disk.</summary>
-    private async Task ReplaceAsync(StorageNode old, TimeSpan after)
+    internal async Task ReplaceAsync(StorageNode old, TimeSpan after, string? address = null)
     {
         int copy = old.Index;
         _replacing.Add(copy);
-        var next = StartSuccessor(copy);
+        var next = StartSuccessor(copy, address);
 
         // This fault lasts until the move ends, and a move needs a write quorum of the other members.
         if (_random.Next(2) == 0 && _nodes.Count(node => !IsImpaired(node)) >= _shape.WriteQuorum)
@@ -617,7 +648,7 @@ public sealed partial class Schedule
             _network.Shun(old.Number);
         }
 
-        bool isGivenUp = _random.Next(4) == 0;
+        bool isGivenUp = _random.Next(4) == 0 && !old.IsRetired;
         var givesUpAt = isGivenUp ? _time.Now + Outage(3000) : TimeSpan.MaxValue;
         await UntilAsync(() => _issuer.HasMadeMember(copy) || _time.Now > givesUpAt).ConfigureAwait(false);
         var (stays, goes) = isGivenUp ? (old, next) : (next, old);

@@ -83,6 +83,17 @@ public sealed class SimulationTests
         Assert.Empty(result.Missed(Profile.Archives));
     }
 
+    [Fact]
+    [Full]
+    public void Every_promise_holds_for_each_volume_of_a_pool_whose_nodes_fail_drain_and_restart()
+    {
+        int schedules = Tier.IsSoak ? 2000 : CampaignResult.PoolCoverageFrom, first = Tier.IsSoak ? Random.Shared.Next(1 << 30) : 1;
+        var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Pools);
+        var failures = result.Failures.Take(10).Select(f => $"./redoubt simulate --profile pools --seed {f.Seed}: {f.Violation}");
+        Assert.True(result.Failures.Count == 0, string.Join('\n', failures));
+        Assert.Empty(result.Missed(Profile.Pools));
+    }
+
     [Theory]
     [InlineData(7)]
     [InlineData(37)] // with branches

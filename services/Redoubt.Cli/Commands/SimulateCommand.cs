@@ -16,10 +16,12 @@ internal static class SimulateCommand
         {
             Description = "full: long histories with trimming and the archive. light: short ones with many recoveries. "
                 + "branches: trees of branches. shards: three copies of each page, with changes of the layout. "
-                + "restores: a volume that is in use while it is restored. archives: base backups and retention under faults.",
+                + "restores: a volume that is in use while it is restored. archives: base backups and retention under faults. "
+                + "pools: several volumes on shared nodes, with drains and restarts. "
+                + "placement: no protocol, but the balance and repair times of 10,000 volumes on 100 nodes.",
             DefaultValueFactory = _ => "full",
         };
-        profile.AcceptOnlyFromAmong("full", "light", "branches", "shards", "restores", "archives");
+        profile.AcceptOnlyFromAmong("full", "light", "branches", "shards", "restores", "archives", "pools", "placement");
         var command = new Command(
             "simulate", "Run the storage protocol in the deterministic simulator. A failure prints its seed.\n\nExample: ./redoubt simulate --seed 42 --trace")
         {
@@ -27,7 +29,11 @@ internal static class SimulateCommand
         };
         command.SetAction((parsed, cancellation) =>
         {
-            if (parsed.GetValue(trace) && parsed.GetValue(schedules) > 1)
+            if (parsed.GetValue(profile) == "placement")
+            {
+                parsed.WarnNoEffect("with --profile placement", schedules, trace);
+            }
+            else if (parsed.GetValue(trace) && parsed.GetValue(schedules) > 1)
             {
                 parsed.WarnNoEffect("with --trace, which runs one schedule", schedules);
             }

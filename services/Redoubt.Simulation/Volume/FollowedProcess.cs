@@ -8,7 +8,10 @@ internal sealed class FollowedProcess(StorageNode configured, StorageNodes proce
 {
     private readonly MemberAddress _address = new(configured.Index, configured.Address);
 
-    public StorageNode Node { get; private set; } = configured;
+    /// <summary>The one that the caller means. In a pool, <see cref="Node"/> may hold another by now.</summary>
+    public int Copy { get; } = configured.Index;
 
-    public void Follow(VolumeConfiguration? configuration) => Node = _address.Follow(configuration) ? processes.At(_address.Current) : Node;
+    public StorageNode Node => processes.At(_address.Current);
+
+    public void Follow(VolumeConfiguration? configuration) => _address.Follow(configuration);
 }

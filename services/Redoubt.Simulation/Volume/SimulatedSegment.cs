@@ -16,9 +16,9 @@ internal sealed class SimulatedSegment(
     /// <summary>The process that holds the copy, as the writer knows.</summary>
     public StorageNode Node => process.Node;
 
-    public string Name => $"storage-{Node.Index}";
+    public string Name => $"storage-{Copy}";
 
-    public int Copy => Node.Index;
+    public int Copy => process.Copy;
 
     public int Group => group;
 

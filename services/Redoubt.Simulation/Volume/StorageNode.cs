@@ -42,7 +42,7 @@ internal sealed class StorageNode(
 
     public int Number => number;
 
-    public string Address => AddressOf(number);
+    public required string Address { get; init; }
 
     /// <summary>Another process holds its place, and it will not be started again.</summary>
     public bool IsRetired { get; set; }
@@ -431,8 +431,6 @@ internal sealed class StorageNode(
     private void Say(string what) => trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: {what}");
 
     private string ConfiguredAt(int copy) => copy == index ? Address : processes.Configured[copy].Address;
-
-    private static string AddressOf(int process) => $"http://storage-{process}";
 
     private Peer PeerOf(int peer) => new(peer, ConfiguredAt(peer), address => new SimulatedInvoker((method, request, deadline, cancellation) =>
     {

@@ -39,5 +39,6 @@ internal sealed class StorageNodes(StorageNode[] configured)
     /// <summary>Takes one in. Its number on the network is its place here.</summary>
     public void Add(StorageNode node) => _all.Add(node);
 
-    public StorageNode At(string address) => _all.Find(n => n.Address == address)!;
+    /// <summary>In a pool, a node's address leads to its latest tenant.</summary>
+    public StorageNode At(string address) => _all.FindLast(n => n.Address == address)!;
 }
