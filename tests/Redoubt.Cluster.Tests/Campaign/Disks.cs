@@ -7,7 +7,7 @@ using Redoubt.Processes;
 namespace Redoubt.Cluster.Tests.Campaign;
 
 /// <summary>Loses, replaces and puts back storage disks. A disk is a copy's whole folder, with the kept volumes in it.</summary>
-internal sealed class Disks(Subject subject)
+internal sealed class Disks(Subject subject, PoolNodes? nodes)
 {
     private const string OlderCopy = "storage-1";
     private readonly string _olderDisk = subject.Cluster.Clusters.Dir("older-disk");
@@ -34,9 +34,15 @@ internal sealed class Disks(Subject subject)
         await subject.AskAsync("start", OlderCopy);
     }
 
-    /// <summary>The copy starts again with an empty disk.</summary>
+    /// <summary>The copy starts again with an empty disk; in a pool, its whole node does.</summary>
     public async Task LoseAsync(string copy)
     {
+        if (nodes is not null)
+        {
+            await nodes.LoseAsync(nodes.NodeOf(copy));
+            return;
+        }
+
         await subject.AskAsync("stop", copy);
         await EmptyAsync(DiskOf(await FindAsync(copy)));
         await subject.AskAsync("start", copy);
@@ -45,9 +51,9 @@ internal sealed class Disks(Subject subject)
     /// <summary>Runs <c>storage replace</c>, and takes the old disk away as soon as that has ended.</summary>
     public async Task ReplaceAsync(string copy)
     {
-        string old = DiskOf(await FindAsync(copy));
+        var old = await FindAsync(copy);
         await subject.InsistAsync($"{copy} to be replaced", () => subject.OnAsync("storage", "replace", copy));
-        await EmptyAsync(old);
+        await (nodes is null ? EmptyAsync(DiskOf(old)) : nodes.LoseAsync(old.Node!));
     }
 
     /// <summary>Takes the disks of all holders of a shard, or of three copies. Before each it asks only for the phase Ready.</summary>

@@ -1,4 +1,5 @@
 using Redoubt.Cluster.Tests.Shards;
+using Redoubt.Cluster.Tests.StoragePools;
 using Redoubt.Cluster.Tests.Streams;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
@@ -19,6 +20,7 @@ internal sealed class Episode
     private static readonly (int Copies, int Shards)[] PageLayouts = [(6, 1), (3, 1), (3, 2)];
     private readonly Subject _subject;
     private readonly Crossings _crossings;
+    private readonly PoolNodes? _nodes;
     private readonly Disks _disks;
     private readonly Faults _faults;
     private readonly BranchErrands _branches;
@@ -37,10 +39,10 @@ internal sealed class Episode
     /// <summary>The point in the past that this round's errand asks for.</summary>
     private Mark? _past;
 
-    private Episode(Subject subject, Crossings crossings)
+    private Episode(Subject subject, Crossings crossings, PoolNodes? nodes)
     {
-        (_subject, _crossings) = (subject, crossings);
-        _disks = new Disks(subject);
+        (_subject, _crossings, _nodes) = (subject, crossings, nodes);
+        _disks = new Disks(subject, nodes);
         _faults = new Faults(subject, _disks, () => _consumer!.Stream);
         _branches = new BranchErrands(subject);
         _errands = new ClusterErrands(subject);
@@ -68,6 +70,7 @@ internal sealed class Episode
         new(random => _disks.RenewAsync(_disks.ReplaceAsync, random), Feature.ReplacedDisk),
         new(ChangeLayoutAsync, Feature.LayoutChange),
         new(ChangeVersionAsync, Feature.Upgrade),
+        .. _nodes?.Operations ?? [],
     ];
 
     /// <summary>Runs an episode, and adds the pairs that it crosses; the result is a line of figures.</summary>
@@ -75,17 +78,26 @@ internal sealed class Episode
     {
         var journal = TestContext.Current.TestOutputHelper!;
         journal.WriteLine($"{plan}");
+        await using var pool = plan.Has(Feature.StoragePool) ? new TestPool() : null;
         await using var cluster = new StreamCluster { Groups = plan.Groups, Settings = string.Join(", ", plan.Settings) };
         var archive = new ArchiveStore(cluster.Clusters.Dir("store"));
         try
         {
             string[] options = ["--replicas", "1", "--gateway", "on", "--archive", archive.Url, .. plan.Options];
+            if (pool is not null)
+            {
+                // Each zone has a node to move to.
+                await PoolNodes.UpAsync(pool, plan, "--nodes", $"{plan.Copies + 3}");
+                options = [.. options, "--storage-pool", pool.Paths.Folder];
+            }
+
             await cluster.UpAsync(plan.Postgres, "wal_level: logical", plan.Copies, options);
             await cluster.SqlAsync("postgres", $"CREATE DATABASE {LedgerDatabase.Database}");
             await cluster.SqlAsync(LedgerDatabase.Database, LedgerDatabase.Schema);
             await using var subject = new Subject(plan, cluster, archive, (await cluster.StatusAsync()).Endpoints!);
+            await using var nodes = pool is null ? null : await PoolNodes.StartAsync(subject, pool);
 
-            var (episode, random) = (new Episode(subject, crossings), new Random(plan.Seed));
+            var (episode, random) = (new Episode(subject, crossings, nodes), new Random(plan.Seed));
             await episode.PlayAsync(random);
             await episode.FinishAsync(random);
             return $"{plan}; {plan.Rounds} rounds, {subject.Ledger.Acknowledged.Sum()} commits, {episode._consumer?.Events ?? 0} events";
@@ -95,6 +107,8 @@ internal sealed class Episode
             string kept = Path.Combine(RepositoryLayout.Home, "test-logs", $"campaign-{plan.Seed}-{DateTime.UtcNow:HHmmss}");
             Directory.CreateDirectory(kept);
             Array.ForEach(Directory.GetFiles(cluster.Paths.Logs), log => File.Copy(log, Path.Combine(kept, Path.GetFileName(log))));
+            string[] ofPool = pool is null ? [] : Directory.GetFiles(pool.Paths.Common.Logs);
+            Array.ForEach(ofPool, log => File.Copy(log, Path.Combine(kept, $"pool-{Path.GetFileName(log)}")));
             await File.WriteAllTextAsync(Path.Combine(kept, "status.json"), (await cluster.TryAsync("status", "-o", "json")).Output);
             journal.WriteLine($"{cluster.LogsTail()}\nThe whole logs and the status are in {kept}");
             throw;
@@ -103,7 +117,9 @@ internal sealed class Episode
 
     private async Task PlayAsync(Random random)
     {
-        var (errands, ofStorage, ofProcesses) = (Deal(Errands), Deal(_faults.OfStorage), Deal(_faults.OfProcesses));
+        // Twice, so that half of the faults of storage hit whole nodes.
+        Step[] faults = [.. _faults.OfStorage, .. _nodes?.Faults ?? [], .. _nodes?.Faults ?? []];
+        var (errands, ofStorage, ofProcesses) = (Deal(Errands), Deal(faults), Deal(_faults.OfProcesses));
         var operations = new Queue<Step>(Deal(Operations));
         await BeginVolumeAsync();
         await RecoverAsync();
@@ -135,6 +151,7 @@ internal sealed class Episode
         var process = AfterAsync(random.Next(600 + (lastsMs / 2)), () => ofProcess.RunAsync(randoms[2]));
         inUse.AddRange(await Wait.ForAsync("the fault of storage", storage) is null ? ofStorage.Features : []);
         await Task.Delay(lastsMs, TestContext.Current.CancellationToken);
+        await (_nodes?.CureAsync() ?? Task.CompletedTask);
         await _faults.CureAsync();
         inUse.AddRange(await Wait.ForAsync("the fault of a process", process) is null ? ofProcess.Features : []);
         string? refusal = await Wait.ForAsync("the errand", doing, Subject.CommandPatience);
@@ -252,6 +269,7 @@ internal sealed class Episode
     private async Task RecoverAsync()
     {
         await _subject.Clients.ProgressAsync();
+        await (_nodes?.RecoverAsync() ?? Task.CompletedTask);
         await _subject.ReadyAsync();
         _marks.Add(await Mark.TakeAsync(_subject));
         await _errands.ReplicasCatchUpAsync();
@@ -274,6 +292,7 @@ internal sealed class Episode
             (Feature.Branch, status.Branches is not null),
             (Feature.LargeBranch, _branches.HasLarge),
             (Feature.Snapshot, _snapshots.Exist),
+            (Feature.StoragePool, status.StoragePool is not null),
         ];
         return [.. all.Where(f => f.IsInUse).Select(f => f.Feature), .. KeptVolumes().Select(volume => _leftBy[volume])];
     }
@@ -307,5 +326,6 @@ internal sealed class Episode
         await (isDivided ? Layouts.ReachedAsync(_subject.Cluster.Paths.Folder, copies, shards) : _subject.ReadyAsync());
         await _subject.OnAsync("verify", "cluster");
         await _subject.InsistAsync("the archive to pass its check", () => _subject.OnAsync("archive", "check"));
+        await (_nodes?.FinishAsync() ?? Task.CompletedTask);
     }
 }

@@ -28,10 +28,13 @@ internal sealed record EpisodePlan(int Seed, IReadOnlySet<Feature> Features, int
     /// <summary>With these, an episode's few megabytes trim the WAL, cause base backups, and leave the past to the window.</summary>
     public string[] Settings =>
     [
-        "REDOUBT_LOG_FILE_MB: 1", "REDOUBT_ARCHIVE_BASE_MB: 8",
+        "REDOUBT_ARCHIVE_BASE_MB: 8",
         .. If(Feature.History, "REDOUBT_HORIZON_AGE_MS: 5000"),
-        .. If(Feature.LargeBranch, "REDOUBT_REBUILD_MB_PER_S: 1"),
+        .. Has(Feature.StoragePool) ? [] : NodeSettings,
     ];
+
+    /// <summary>In a storage pool, these are not the cluster's to set.</summary>
+    public string[] NodeSettings => ["REDOUBT_LOG_FILE_MB: 1", .. If(Feature.LargeBranch, "REDOUBT_REBUILD_MB_PER_S: 1")];
 
     /// <summary>The plan of a seed.</summary>
     /// <param name="seed">Chooses the cluster, and the features unless they are named.</param>
@@ -53,6 +56,8 @@ internal sealed record EpisodePlan(int Seed, IReadOnlySet<Feature> Features, int
         };
     }
 
+    public EpisodePlan With(Feature feature) => this with { Features = Features.Append(feature).ToHashSet() };
+
     public bool Has(Feature feature) => Features.Contains(feature);
 
     public override string ToString() =>
@@ -60,7 +65,7 @@ internal sealed record EpisodePlan(int Seed, IReadOnlySet<Feature> Features, int
 
     private static HashSet<Feature> Choose(Random random)
     {
-        var features = Enum.GetValues<Feature>().ToHashSet();
+        var features = Enum.GetValues<Feature>().Except([Feature.StoragePool]).ToHashSet();
 
         // Only a volume of one group can be divided.
         features.ExceptWith(random.Next(2) == 0 ? [Feature.Groups] : [Feature.Shards, Feature.LayoutChange]);

@@ -44,4 +44,7 @@ internal enum Feature
 
     /// <summary>A compute or the gateway is killed or wiped, changes its role, or sleeps.</summary>
     Failover,
+
+    /// <summary>The copies are tenants of a pool, beside those of a neighbour. No seed draws it.</summary>
+    StoragePool,
 }

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Cluster.Tests.StoragePools;
 using Redoubt.Local.Branches;
 using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
@@ -34,6 +35,35 @@ public sealed class StoredClusterTests : IAsyncLifetime
 
     [Fact]
     public Task Two_shards_of_0_3_0_and_their_branch_open_after_a_kill() => OpensAsync("0.3.0", "6-killed");
+
+    [Fact]
+    public async Task A_cluster_of_0_3_0_enters_and_leaves_a_pool_under_load_with_its_snapshot_and_branch()
+    {
+        await UnpackAsync("0.3.0", "6-killed");
+        await using var pool = new TestPool();
+        await pool.OnAsync("up", "--detach");
+        string uri = await StartAsync(Cluster, "up", "--dir", Cluster, "--archive", Archive());
+
+        // In a database that the digests do not cover.
+        await using var load = await BankLoad.StartAsync(() => ConnectAsync(uri, "second"));
+        foreach (var (place, tenants) in new[] { (pool.Paths.Folder, 6), ("none", 0) })
+        {
+            await SucceedAsync("up", "--dir", Cluster, "--storage-pool", place);
+            Assert.Equal(tenants, (await pool.StatusAsync()).Tenants.Count);
+
+            // New branches have nothing cached.
+            await HasEverythingAsync(await BranchAsync($"dev-{tenants}", "--from", "dev"), "branch-digest");
+            await HasEverythingAsync(await BranchAsync($"before-{tenants}", "--at", "before"), "snapshot-digest");
+        }
+
+        await pool.OnAsync("down", "--destroy");
+        Assert.Empty(await load.FinishAsync());
+        await DrillAsync(Cluster, "wipe", "primary");
+        await Wait.UntilAsync("the primary", async () => (await ClusterStatusAsync(Cluster)).Phase == "Ready");
+        await load.Bank.AssertNothingLostAsync();
+        await HasEverythingAsync(uri, "digest");
+        await HasEverythingAsync((await SucceedAsync("uri", "--branch", "dev", "--dir", Cluster)).Trim(), "branch-digest");
+    }
 
     [Theory, Soak]
     [InlineData("0a67590", "1-down")]
@@ -106,6 +136,21 @@ public sealed class StoredClusterTests : IAsyncLifetime
         Assert.Equal(spec, await File.ReadAllTextAsync(Path.Combine(Cluster, "cluster.json")));
     }
 
+    private static async Task<NpgsqlConnection> ConnectAsync(string uri, string database)
+    {
+        string server = BranchUri.OptionsOf(new Uri(uri)) is null ? ConnectionString(uri) : BranchUri.ConnectionString(uri);
+        var connection = new NpgsqlConnection($"{server};Database={database}");
+        await connection.OpenAsync();
+        return connection;
+    }
+
+    /// <returns>Its URI.</returns>
+    private async Task<string> BranchAsync(string name, params string[] point)
+    {
+        await SucceedAsync(["branch", "create", name, .. point, "--dir", Cluster]);
+        return (await SucceedAsync("uri", "--branch", name, "--dir", Cluster)).Trim();
+    }
+
     private async Task OpensAsync(string release, string name, bool verify = false)
     {
         await UnpackAsync(release, name);
@@ -163,14 +208,11 @@ public sealed class StoredClusterTests : IAsyncLifetime
     private async Task HasEverythingAsync(string uri, string digest)
     {
         string query = await File.ReadAllTextAsync(Path.Combine(ReleaseFixture.Releases, "digest.sql"));
-        string server = BranchUri.OptionsOf(new Uri(uri)) is null ? ConnectionString(uri) : BranchUri.ConnectionString(uri);
-        await using var first = new NpgsqlConnection($"{server};Database=postgres");
-        await first.OpenAsync();
+        await using var first = await ConnectAsync(uri, "postgres");
         await using var everything = new NpgsqlCommand(query, first) { CommandTimeout = 600 };
         Assert.Equal((await File.ReadAllTextAsync(PathOf(digest))).Trim(), await everything.ExecuteScalarAsync());
 
-        await using var second = new NpgsqlConnection($"{server};Database=second");
-        await second.OpenAsync();
+        await using var second = await ConnectAsync(uri, "second");
         await using var notes = new NpgsqlCommand("SELECT count(DISTINCT note) FROM notes", second);
         Assert.Equal(100L, await notes.ExecuteScalarAsync());
     }
