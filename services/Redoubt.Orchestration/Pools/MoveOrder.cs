@@ -23,7 +23,7 @@ internal sealed class MoveOrder(IReadOnlyList<PoolMember> nodes, int overcommit)
         }
 
         List<GrantedMove> granted = [];
-        foreach (var move in wanted.Where(CanFinish).OrderBy(move => (move.IsOptional, move.Spare, !move.IsSourceLost)))
+        foreach (var move in wanted.Where(CanFinish).OrderBy(Rank))
         {
             if (!moving.Contains(move.Volume) && placement.Choose(move, busy) is { } target)
             {
@@ -33,6 +33,10 @@ internal sealed class MoveOrder(IReadOnlyList<PoolMember> nodes, int overcommit)
         }
 
         return granted;
+
+        // Optional moves are last, and those from the fullest node first among them.
+        (bool, long, bool) Rank(WantedMove move) =>
+            (move.IsOptional, move.IsOptional ? placement.RoomAtSource(move) : move.Spare, !move.IsSourceLost);
 
         void Count(GrantedMove move)
         {
@@ -45,6 +49,6 @@ internal sealed class MoveOrder(IReadOnlyList<PoolMember> nodes, int overcommit)
         }
     }
 
-    /// <summary>A copy that serves is replaced only beside a write quorum of others. Until then its move would block a repair.</summary>
-    public static bool CanFinish(WantedMove move) => move.IsSourceLost || move.Spare > 0;
+    /// <summary>A move needs a write quorum of the other copies. Until then it would keep its target from other volumes.</summary>
+    public static bool CanFinish(WantedMove move) => move.Spare >= (move.IsSourceLost ? 0 : 1);
 }
