@@ -27,7 +27,7 @@ public sealed class PlanDraft
         nodes = snapshot.Nodes.ToDictionary(n => n.Metadata.Name);
         nodeNames = [.. nodes.Keys];
 
-        Disks = CopyDisks.Of(Name, StorageGeneration, Shape.Copies, snapshot.Claims, snapshot.Pods);
+        Disks = CopyDisks.Of(Name, StorageGeneration, Shape.Copies, snapshot.Claims, snapshot.Pods, OldStatus.Segments?.Select(s => s.Name));
         var beside = Disks.SelectMany(copy => copy.Leaving.Append(copy.Successor)).ToHashSet();
         var claims = snapshot.Claims.Where(c => IsHere(c.Name()) && !beside.Contains(c.Name())).ToDictionary(c => c.Name());
         Claims = [.. claims.Values];

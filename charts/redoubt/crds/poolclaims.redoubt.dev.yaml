@@ -32,6 +32,12 @@ spec:
           description: One copy of a DatabaseCluster in a StoragePool, in place of a PersistentVolumeClaim and a pod. The operator creates it. Deleting it deletes the copy.
           type: object
           required: [spec]
+          x-kubernetes-validations:
+            - rule: >-
+                !has(oldSelf.spec.node) || !has(self.spec.node) || !has(self.spec.placement)
+                || (self.spec.node == oldSelf.spec.node && self.spec.placement == oldSelf.spec.placement)
+                || (has(oldSelf.status) && has(oldSelf.status.phase) && oldSelf.status.phase in ['Lost', 'Unreachable'])
+              message: spec.node and spec.placement cannot change while the copy is there; remove the edit
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -61,17 +67,11 @@ spec:
                   description: The node that has the copy.
                   type: string
                   maxLength: 63
-                  x-kubernetes-validations:
-                    - rule: self == oldSelf
-                      message: spec.node cannot change; remove the edit
                 placement:
                   description: Names its stay on that node.
                   type: string
                   maxLength: 36
                   pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
-                  x-kubernetes-validations:
-                    - rule: self == oldSelf
-                      message: spec.placement cannot change; remove the edit
                 run:
                   description: How the copy runs. Absent while it is stopped.
                   type: object

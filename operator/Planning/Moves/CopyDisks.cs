@@ -19,25 +19,31 @@ internal sealed record CopyDisks(string Holder, string? Successor, IReadOnlyList
         CultureInfo.InvariantCulture, $"{FirstName(Holder)}{Infix}{Leaving.Append(Holder).Append(Successor ?? Holder).Max(NumberOf) + 1}");
 
     /// <summary>Those of each copy of one of a cluster's volumes.</summary>
+    /// <remarks>
+    /// A copy that has lost its claim and its pod keeps its name in <paramref name="known"/>. If its number went back, a claim from an
+    /// older backup would take its place.
+    /// </remarks>
     public static List<CopyDisks> Of(
-        string cluster, int generation, int copies, IEnumerable<V1PersistentVolumeClaim> claims, IEnumerable<V1Pod> pods)
+        string cluster, int generation, int copies, IEnumerable<V1PersistentVolumeClaim> claims, IEnumerable<V1Pod> pods,
+        IEnumerable<string>? known = null)
     {
         var claimsOf = ByCopy(claims.Select(claim => claim.Metadata));
         var podsOf = ByCopy(pods.Select(pod => pod.Metadata));
         return
         [
             .. Enumerable.Range(0, copies).Select(index => Names.StoragePod(cluster, index, generation))
-                .Select(first => Of(first, [.. claimsOf[first]], [.. podsOf[first]])),
+                .Select(first => Of(
+                    known?.FirstOrDefault(name => FirstName(name) == first) ?? first, [.. claimsOf[first]], [.. podsOf[first]])),
         ];
     }
 
     /// <summary>The name without the number of a move.</summary>
     public static string FirstName(string name) => NumberOf(name) > 0 ? name[..name.LastIndexOf(Infix, StringComparison.Ordinal)] : name;
 
-    private static CopyDisks Of(string first, List<V1ObjectMeta> claims, List<V1ObjectMeta> pods)
+    private static CopyDisks Of(string last, List<V1ObjectMeta> claims, List<V1ObjectMeta> pods)
     {
         string? successor = claims.FindLast(c => c.Label(Names.RoleLabel) == Names.Successor && c.DeletionTimestamp is null)?.Name;
-        string holder = claims.FindLast(IsHolder)?.Name ?? successor ?? pods.FindLast(IsHolder)?.Name ?? first;
+        string holder = claims.FindLast(IsHolder)?.Name ?? successor ?? pods.FindLast(IsHolder)?.Name ?? last;
         successor = successor is not null && NumberOf(successor) > NumberOf(holder) ? successor : null;
         return new(holder, successor, [.. claims.Concat(pods).Select(disk => disk.Name).Except([holder, successor ?? holder])]);
 
@@ -47,6 +53,7 @@ internal sealed record CopyDisks(string Holder, string? Successor, IReadOnlyList
     private static ILookup<string, V1ObjectMeta> ByCopy(IEnumerable<V1ObjectMeta> all) =>
         all.OrderBy(disk => NumberOf(disk.Name)).ToLookup(disk => FirstName(disk.Name));
 
-    private static int NumberOf(string name) => name.LastIndexOf(Infix, StringComparison.Ordinal) is >= 0 and var at
+    /// <summary>The number of a move in a name; 0: it has none.</summary>
+    public static int NumberOf(string name) => name.LastIndexOf(Infix, StringComparison.Ordinal) is >= 0 and var at
         && int.TryParse(name.AsSpan(at + Infix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
 }

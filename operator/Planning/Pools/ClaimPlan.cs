@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Tenants;
@@ -20,6 +19,8 @@ internal sealed class ClaimPlan(PoolDraft draft)
 
     public void Plan()
     {
+        var unclaimed = new UnclaimedPlan(draft);
+
         // What is promised counts before anything new is.
         foreach (var claim in draft.View.Claims.OrderBy(claim => (claim.Spec.Node is null, claim.CreationTimestamp())))
         {
@@ -27,16 +28,20 @@ internal sealed class ClaimPlan(PoolDraft draft)
             {
                 Delete(claim);
             }
-            else if ((claim.Spec.Node is null ? Bind(claim) : Follow(claim)) is { } status)
+            else if (!unclaimed.TryReclaim(claim) && (claim.Spec.Node is null ? Bind(claim) : Follow(claim)) is { } status)
             {
                 draft.ClaimStatuses[claim] = status;
             }
         }
 
-        draft.Nodes.ForEach(FindUnclaimed);
+        unclaimed.Finish();
     }
 
     private static PoolClaimStatus Waiting(string why) => new() { Phase = ClaimPhases.Pending, Message = why };
+
+    /// <summary>What its volume has on other nodes: a larger size that the pool cannot grant must not stop a repair or a drain.</summary>
+    private long LeastQuota(PoolClaim claim) => Math.Min(claim.Bytes(), draft.Admission.OfSameCluster(claim)
+        .Where(other => other.Volume() == claim.Volume()).Min(other => other.Status?.QuotaBytes) ?? long.MaxValue);
 
     /// <returns>Null: it is being bound.</returns>
     private PoolClaimStatus? Bind(PoolClaim claim)
@@ -50,19 +55,18 @@ internal sealed class ClaimPlan(PoolDraft draft)
         var taken = siblings.Select(other => other.Spec.Node).OfType<string>().ToList();
         string? granted = siblings.Where(other => other.Copy() == claim.Copy()).Max(other => other.Status?.MoveTo);
         var others = draft.Members.Select(member => member.Name).Where(name => name != granted);
+        long quota = LeastQuota(claim);
         if ((Choose([.. taken, .. others]) ?? Choose(taken)) is not { } node || claim.DeletionTimestamp() is not null)
         {
             return Waiting($"no node{(claim.Zone().Length > 0 ? $" in zone {claim.Zone()}" : "")} that is ready and has no other copy "
                 + $"has room for {claim.Spec.Size}; raise the pool's spec.nodes, spec.size or spec.overcommit, or ask for less");
         }
 
-        _placement.Count(new GrantedMove(Arrival(claim, claim.Bytes()), node));
-        var fields = PoolDraft.Finalizers(claim, isPresent: true);
-        fields["spec"] = new JsonObject { ["node"] = node, ["placement"] = Guid.NewGuid().ToString() };
-        draft.Steps.Add(new PlanStep.Patch(ResourceType.PoolClaims, ObjectKey.Of(claim), fields, $"it is placed on {node}"));
+        _placement.Count(new GrantedMove(Arrival(claim, quota), node));
+        draft.Bind(claim, node, Guid.NewGuid().ToString());
         return null;
 
-        string? Choose(List<string> except) => _placement.Choose(claim.Volume(), claim.Zone(), claim.Bytes(), except);
+        string? Choose(List<string> except) => _placement.Choose(claim.Volume(), claim.Zone(), quota, except);
     }
 
     private PoolClaimStatus Follow(PoolClaim claim)
@@ -87,7 +91,8 @@ internal sealed class ClaimPlan(PoolDraft draft)
 
         var tenant = node.Find(IdOf(claim));
         long had = Math.Max((long)(tenant?.QuotaBytes ?? 0), old.QuotaBytes ?? 0), wanted = claim.Bytes();
-        long quota = wanted <= had || _placement.Fits(node.Member(), claim.Volume(), wanted) ? wanted : had;
+        long quota = ((long[])[wanted, Math.Max(had, LeastQuota(claim))])
+            .FirstOrDefault(bytes => bytes <= had || _placement.Fits(node.Member(), claim.Volume(), bytes), had);
         string? shortage = quota == wanted ? null
             : $"node {node.Name} has no room for {claim.Spec.Size}; raise the pool's spec.size or spec.overcommit, or ask for less";
         if (quota == 0)
@@ -137,20 +142,6 @@ internal sealed class ClaimPlan(PoolDraft draft)
         else if (node is { Answer: null })
         {
             draft.ClaimStatuses[claim] = Follow(claim);
-        }
-    }
-
-    private void FindUnclaimed(PoolNode node)
-    {
-        var claimed = draft.ClaimsOn[node.Name].Select(IdOf).ToHashSet();
-        foreach (var tenant in node.Answer?.Tenants.Where(tenant => !claimed.Contains(tenant.Id)) ?? [])
-        {
-            var id = tenant.Id;
-            draft.Unclaimed.Add(new() { Node = node.Name, Volume = id.Volume, Placement = id.Placement, Owner = tenant.Owner });
-            if (draft.Pool.Spec.Discard?.Contains(id.Placement) == true)
-            {
-                draft.Orders.Add(new NodeOrder(node, id));
-            }
         }
     }
 }

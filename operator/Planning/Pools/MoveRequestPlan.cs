@@ -66,7 +66,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
         let claim = draft.Claim(volume, disks.Holder)
         where claim is { Spec.Node: not null, Metadata.DeletionTimestamp: null }
         let reason = ReasonOf(claim.Spec.Node!)
-        let move = ClaimPlan.Arrival(claim, claim.Bytes()) with
+        let move = ClaimPlan.Arrival(claim, claim.Status?.QuotaBytes ?? claim.Bytes()) with
         {
             From = claim.Spec.Node,
             Spare = volume.Spare,

@@ -103,8 +103,8 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
         metadata.Labels[Names.PodLabel] = node.Name;
         metadata.Annotations[ImageAnnotation] = Image;
 
-        // kubectl drain refuses a pod without a controller. A volume goes only when its node is empty.
-        metadata.OwnerReferences = [Owners.Reference(node.Disk!) with { BlockOwnerDeletion = null }];
+        // kubectl drain refuses a pod without a controller. Not its volume: no pod starts again on one that is being deleted.
+        metadata.OwnerReferences = [Owners.Reference(node.Service ?? Service(node)) with { BlockOwnerDeletion = null }];
         var apart = new V1PodAffinityTerm { TopologyKey = "kubernetes.io/hostname", LabelSelector = Pods };
         V1NodeSelectorRequirement[] zone =
             node.Zone.Length == 0 ? [] : [new() { Key = pool.Spec.TopologyKey, OperatorProperty = "In", Values = [node.Zone] }];

@@ -61,7 +61,7 @@ internal sealed class NodePlan(PoolDraft draft, string poolId)
             draft.Apply(draft.Builder.Disk(node));
         }
 
-        if (node is { Pod: null, Disk: { Metadata.DeletionTimestamp: null } })
+        if (node is { Pod: null, Disk.Metadata.DeletionTimestamp: null, Service.Metadata.DeletionTimestamp: null })
         {
             draft.Steps.Add(new PlanStep.Create(draft.Builder.Pod(node, poolId), $"{node.Name} needs a pod"));
         }
@@ -90,6 +90,11 @@ internal sealed class NodePlan(PoolDraft draft, string poolId)
         {
             draft.Problems.Add(new Problem(
                 "DrainStalled", $"No cluster uses {node.Name}, but it cannot be asked what else it has: {place} delete pvc {node.Name}"));
+        }
+        else if (node is { Pod: null, Disk.Metadata.DeletionTimestamp: not null })
+        {
+            draft.Problems.Add(new Problem(
+                "VolumeDeleted", $"{node.Name} cannot start, because its volume is being deleted. It is kept until its copies have moved"));
         }
         else if (node.Pod?.Trouble() is var (reason, message))
         {

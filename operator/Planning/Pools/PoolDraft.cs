@@ -74,6 +74,13 @@ internal sealed class PoolDraft
 
     public PoolClaim? Claim(PoolVolume volume, string? disk) => _claims.GetValueOrDefault(new(volume.Cluster.Namespace(), disk ?? ""));
 
+    public void Bind(PoolClaim claim, string node, string placement)
+    {
+        var fields = Finalizers(claim, isPresent: true);
+        fields["spec"] = new JsonObject { ["node"] = node, ["placement"] = placement };
+        Steps.Add(new PlanStep.Patch(ResourceType.PoolClaims, ObjectKey.Of(claim), fields, $"it is placed on {node}"));
+    }
+
     public void Apply(IKubernetesObject<V1ObjectMeta> value) => Steps.Add(new PlanStep.Apply(value));
 
     /// <summary>Deletes this very object, unless there is none or that is under way.</summary>

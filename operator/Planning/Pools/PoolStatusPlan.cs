@@ -17,12 +17,14 @@ internal static class PoolStatusPlan
         var clusters = draft.ClaimsOn.SelectMany(claims => claims).Select(claim => claim.Cluster()).Distinct().ToList();
         TellOfCopies(draft, clusters);
         var staying = nodes.FindAll(node => node.LeavesBecause is null);
-        bool isReady = staying.Count > 0 && draft.Members.Count == staying.Count;
+        var needed = staying.Select(node => node.Name).Union(draft.ClaimsOn.Select(claims => claims.Key)).ToList();
+        int answering = needed.Count(draft.View.Answers.ContainsKey);
+        bool isReady = answering > 0 && answering == needed.Count;
         bool isNew = pool.Status?.Phase is null or "Creating" && !isReady;
         var shortfall = Shortfall.Worst(draft.Problems.Select(problem => Shortfall.Of(problem.Reason, problem.Message)))
             ?? (draft.Activities.Count == 0 && isReady ? null
                 : Shortfall.Reconciling("Changing", string.Join("; ", draft.Activities.Take(3).DefaultIfEmpty("Starting nodes"))));
-        string ready = $"{draft.Members.Count} of {staying.Count} nodes take copies";
+        string ready = $"{answering} of {needed.Count} nodes serve";
         var conditions = new ConditionBuilder(pool.Status?.Conditions, pool.Generation(), draft.View.Now);
         var images = nodes.Where(node => node.IsUp).Select(node => node.Pod!.GetAnnotation(NodeBuilder.ImageAnnotation)).Distinct();
         return new StoragePoolStatus
@@ -66,7 +68,7 @@ internal static class PoolStatusPlan
             draft.Problems.Add(new Problem(
                 "UnclaimedCopies",
                 $"No PoolClaim names {Plural.Of(all.Count, "copy", "copies")}, such as {first.Owner} on {first.Node}: "
-                + "restore the claims, or copy the placements from status.unclaimed to spec.discard"));
+                + "restore the claims, or delete that data by copying the placements from status.unclaimed to spec.discard"));
         }
     }
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Redoubt.EndToEnd.Pools;
 
 /// <summary>What a cluster can do on dedicated storage, in a pool.</summary>
@@ -32,6 +34,39 @@ public sealed class PoolFeatureTests(InstalledFixture installed)
         await shop.DeleteAsync("databaseclusters", "shop");
         await pool.UntilAsync("the pool to be empty", async () => await pool.StatusAsync("clusters") == "0");
         Assert.Null(await pool.StatusAsync("unclaimed"));
+    });
+
+    [Fact]
+    [Soak]
+    public Task Claims_of_older_backups_displace_no_copy_and_find_those_that_have_moved() => RunAsync("older", async pool =>
+    {
+        var shop = await pool.AddAsync("shop", pool.Storage());
+        await shop.IsWholeAsync();
+        await shop.SqlAsync(Fill);
+        var backup = JsonNode.Parse(await KubectlAsync("get", "poolclaims", "-o", "json"))!;
+        backup["items"]!.AsArray().ToList().ForEach(claim => claim!["metadata"]!.AsObject().Remove("resourceVersion"));
+
+        await pool.KubectlAsync("delete", "pvc", "shared-node-0", "shared-node-1", "--cascade=foreground", "--wait=false");
+        await pool.UntilAsync("two moves", async () => (await pool.ClaimsAsync("spec.node")).Min() == "shared-node-2");
+        string[] names = await pool.ClaimsAsync("metadata.name"), placements = await pool.ClaimsAsync("spec.placement");
+        await KubectlAsync("delete", "poolclaims", "--all", "--wait=false");
+        await pool.UntilAsync("new copies", async () => (await pool.ClaimsAsync("spec.placement")).Except(placements).Count() == 3);
+        await shop.UntilAsync("the last one", async () => await pool.ClaimsAsync("status.phase") is ["Open", "Open", "Open"]);
+        await shop.IsWholeAsync();
+        Assert.Equal(names, await pool.ClaimsAsync("metadata.name"));
+
+        await shop.DeleteAsync("databaseclusters", "shop");
+        await pool.KubectlAsync("annotate", "dbpool", "shared", "--overwrite", $"redoubt.dev/operator=other {DateTime.UtcNow:o}");
+        await KubectlAsync(["patch", "poolclaims", .. names, "--type=merge", "-p", """{"metadata": {"finalizers": null}}"""]);
+        await KubectlAsync("delete", "poolclaims", "--all");
+        await Target.KubectlAsync(backup.ToJsonString(), "create", "-f", "-");
+        await pool.KubectlAsync("annotate", "dbpool", "shared", "redoubt.dev/operator-");
+        await pool.AddAsync("shop", pool.Storage());
+        await shop.IsWholeAsync();
+        Assert.Equal(1000L, await shop.SqlAsync(Count));
+        await pool.IsReadyAsync();
+
+        Task<string> KubectlAsync(params string[] words) => Target.KubectlAsync(null, ["-n", shop.Namespace, .. words]);
     });
 
     [Fact]

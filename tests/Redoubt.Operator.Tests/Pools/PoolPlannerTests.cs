@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Moves;
 using Redoubt.Operator.Planning.Pools;
 using Redoubt.Operator.Planning.Tenants;
 
@@ -78,6 +79,7 @@ public sealed class PoolPlannerTests
         world.Answers.Clear();
         world.Pods.Clear();
         Assert.Empty(world.Plan().Steps.OfType<PlanStep.Patch>());
+        Assert.Contains(world.Plan().Problems, problem => problem.Reason == "VolumeDeleted");
 
         world.Secrets.Clear();
         Assert.Empty(world.Plan().Steps.OfType<PlanStep.Create>());
@@ -155,6 +157,25 @@ public sealed class PoolPlannerTests
         world.Volumes[0] = world.Volumes[0] with { IsMoving = true };
         Assert.Empty(Deleted(world));
     }
+
+    [Fact]
+    public void A_size_that_was_not_granted_stops_neither_a_drain_nor_its_successor()
+    {
+        var world = new PoolWorld(4);
+        var shop = world.Add("shop");
+        shop.ForEach(claim => claim.Spec = claim.Spec with { Size = "150Gi" });
+        world.Pool.Spec = world.Pool.Spec with { Nodes = 3, Drain = [PoolWorld.Node(0)] };
+        Assert.Equal("p-node-3", world.Plan().ClaimStatuses[shop[0]].MoveTo);
+        var successor = world.Ask("team", "shop", shop[0].Volume(), 0, "150Gi");
+        successor.Metadata.Name += "-m1";
+        string? node = (string?)world.Plan().Steps.OfType<PlanStep.Patch>().Single().Fields["spec"]!["node"];
+        successor.Spec = successor.Spec with { Node = node, Placement = NewVolume };
+        Assert.Equal(PoolWorld.Gibibyte, world.Plan().ClaimStatuses[successor].QuotaBytes);
+    }
+
+    [Fact]
+    public void A_rebuilt_copy_keeps_the_number_of_its_last_move() => Assert.Equal(
+        ["a-storage-0", "a-storage-1-m2"], CopyDisks.Of("a", 1, 2, [], [], ["a-storage-1-m2", "a-storage-v2-0-m1"]).Select(c => c.Holder));
 
     [Theory]
     [InlineData("s3://b?credentials=/k", true)]
