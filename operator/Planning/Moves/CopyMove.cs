@@ -1,5 +1,6 @@
 using System.Globalization;
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Resizing;
@@ -34,8 +35,10 @@ internal sealed class CopyMove
     /// <summary>The successor has had its time, and does not run or has no space.</summary>
     public bool IsStalled => Successor is { Claim: not null } disk && (LacksSpace(disk) || (!disk.IsReady && HasHadItsTime(disk)));
 
+    /// <remarks>A move that was given up cannot go back to a pool's lost node, so its disk waits for the end of the next one.</remarks>
     public bool IsUnderWay => Successor is null
-        ? _leaving.Exists(disk => disk.Pod is { } pod ? _draft.NodeTrouble(pod) is null : disk.Claim!.DeletionTimestamp() is null)
+        ? _leaving.Exists(disk => disk.Pod is { } pod ? _draft.NodeTrouble(pod) is null
+            : disk.Claim!.DeletionTimestamp() is null && !HasNodeDown(_holder))
         : !IsStalled;
 
     /// <summary>Why the successor is of no use any more; null: it is.</summary>
@@ -44,6 +47,7 @@ internal sealed class CopyMove
         { Claim.Status.Phase: "Lost" } => "its volume has lost its disk",
         { Claim: { } claim } when CopyClaims.HasOtherClass(_draft, claim) || CopyClaims.Shrinks(_draft, claim)
             || claim.Requested() < VolumeSizes.Of(_draft.Spec.Storage.Size) => "the spec has changed",
+        { } disk when HasNodeDown(disk) && IsStalled => "its node of the pool is down",
         { Pod: { } pod } when _draft.Drains.IsLeaving(pod) => $"node {pod.Spec.NodeName} is being drained",
         { Pod: { } pod, IsReady: false } => _draft.NodeTrouble(pod),
         _ => null,
@@ -155,6 +159,8 @@ internal sealed class CopyMove
             }
         }
     }
+
+    private static bool HasNodeDown(CopyState disk) => disk.Claim is PooledClaim { Stored.Status.Phase: ClaimPhases.Unreachable };
 
     private static bool LacksSpace(CopyState disk) => disk.Report?.Storage?.Disk?.State is DiskStates.Tight or DiskStates.Full;
 

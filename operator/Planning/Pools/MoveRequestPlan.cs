@@ -47,7 +47,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
     private bool Continues(Candidate copy, HashSet<string> members) => copy.Claim.Status is { MoveTo: { } to } status
         && (copy.Reason is not null || status.MoveReason == Balance)
         && (copy.Successor?.Spec.Node is { } target ? ReasonOf(target) is null : members.Contains(to) && MoveOrder.CanFinish(copy.Move))
-        && (MoveOrder.CanFinish(copy.Move)
+        && (MoveOrder.CanFinish(copy.Move) || IsLost(copy.Move.From)
             || !copy.Volume.Disks.Any(disks => IsLost(draft.Claim(copy.Volume, disks.Holder)?.Spec.Node)));
 
     private bool IsLost(string? name) => name is not null && draft.Node(name) is not { IsUp: true } && ReasonOf(name) is not null;

@@ -47,6 +47,7 @@ public sealed class PoolFeatureTests(InstalledFixture installed)
         backup["items"]!.AsArray().ToList().ForEach(claim => claim!["metadata"]!.AsObject().Remove("resourceVersion"));
 
         await pool.KubectlAsync("delete", "pvc", "shared-node-0", "shared-node-1", "--cascade=foreground", "--wait=false");
+        await pool.KubectlAsync("delete", "pod", "shared-node-0");
         await pool.UntilAsync("two moves", async () => (await pool.ClaimsAsync("spec.node")).Min() == "shared-node-2");
         string[] names = await pool.ClaimsAsync("metadata.name"), placements = await pool.ClaimsAsync("spec.placement");
         await KubectlAsync("delete", "poolclaims", "--all", "--wait=false");

@@ -174,6 +174,22 @@ public sealed class PoolPlannerTests
     }
 
     [Fact]
+    public void A_repair_is_not_called_off_in_its_joint_phase()
+    {
+        var world = new PoolWorld(4);
+        var shop = world.Add("shop");
+        world.Stop(0, minutesAgo: 11);
+        shop[0].Status = world.Plan().ClaimStatuses[shop[0]];
+        var successor = world.Ask("team", "shop", shop[0].Volume(), 0);
+        successor.Metadata.Name += "-m1";
+        successor.Spec = successor.Spec with { Node = "p-node-3", Placement = NewVolume };
+        var disks = world.Volumes[0].Disks;
+        world.Volumes[0] = world.Volumes[0] with { Disks = [disks[0] with { Successor = successor.Name() }, .. disks.Skip(1)] };
+        shop.ForEach(world.Weaken);
+        Assert.Equal("p-node-3", world.Plan().ClaimStatuses[shop[0]].MoveTo);
+    }
+
+    [Fact]
     public void A_rebuilt_copy_keeps_the_number_of_its_last_move() => Assert.Equal(
         ["a-storage-0", "a-storage-1-m2"], CopyDisks.Of("a", 1, 2, [], [], ["a-storage-1-m2", "a-storage-v2-0-m1"]).Select(c => c.Holder));
 
