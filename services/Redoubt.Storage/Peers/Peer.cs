@@ -78,10 +78,16 @@ internal sealed class Peer : IDisposable
             Restored = Math.Max(Restored, configuration?.Restored ?? 0);
             if (_address.Follow(configuration))
             {
-                _usual.Renew();
-                _quiet.Renew();
+                Reconnect();
             }
         }
+    }
+
+    /// <summary>The next call looks its address up again.</summary>
+    public void Reconnect()
+    {
+        _usual.Renew();
+        _quiet.Renew();
     }
 
     /// <summary>A call got no answer. Without pings, nothing else would end a connection to a machine that is gone.</summary>

@@ -67,6 +67,15 @@ internal sealed class PeerSet : IDisposable
                 return null;
             }
 
+            if (state.HasCopy && state.Copy != peer.Index)
+            {
+                // A pool's node keeps its address for the next copy that it gets, which must not count twice.
+                _reports.TryRemove(peer.Index, out _);
+                Follow(state.Configuration);
+                peer.Reconnect();
+                return null;
+            }
+
             _known[(peer.Index, group)] = state.Scl;
             _reports[peer.Index] = state;
             Follow(state.Configuration);

@@ -99,6 +99,7 @@ internal sealed class LedgerStatus(
         var state = new SegmentState
         {
             Segment = new SegmentId { Volume = shared.File.Volume, Group = (uint)context.Group },
+            Copy = (uint)context.Options.Index,
             Epoch = shared.Core.Epochs.Epoch,
             Scl = chain.Scl,
             Held = chain.DurableEnd,

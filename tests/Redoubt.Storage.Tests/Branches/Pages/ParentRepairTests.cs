@@ -129,7 +129,7 @@ public sealed class ParentRepairTests
         using var copy = new TestLedger();
         var options = copy.Context.Options with { Volume = volume.Root };
         var space = new BranchSpace(options, new DiskSpace(options, () => (10L << 30, 100 << 20)));
-        using var peers = new PeerSet(volume.Root, [new Peer(1, volume.Options(0).Segments[0], null, new DrillState())]);
+        using var peers = new PeerSet(volume.Root, [new Peer(0, volume.Options(0).Segments[0], null, new DrillState())]);
         var rebuild = new StoreRebuild(copy.Context with { Options = options, Space = space }, copy.Ledger, copy.Slot, peers);
         foreach (string said in new[] { "reserved for the cluster", "tried again soon" })
         {
