@@ -58,8 +58,10 @@ internal sealed class ClaimPlan(PoolDraft draft)
         long quota = LeastQuota(claim);
         if ((Choose([.. taken, .. others]) ?? Choose(taken)) is not { } node || claim.DeletionTimestamp() is not null)
         {
-            return Waiting($"no node{(claim.Zone().Length > 0 ? $" in zone {claim.Zone()}" : "")} that is ready and has no other copy "
-                + $"has room for {claim.Spec.Size}; raise the pool's spec.nodes, spec.size or spec.overcommit, or ask for less");
+            string place = claim.Zone().Length > 0 ? $" in zone {claim.Zone()}" : "";
+            return Waiting(!draft.Members.Exists(member => member.Zone == claim.Zone()) ? $"no node{place} is ready"
+                : $"no ready node{place} without another copy has room for {claim.Spec.Size}; "
+                + "raise the pool's spec.nodes, spec.size or spec.overcommit, or ask for less");
         }
 
         _placement.Count(new GrantedMove(Arrival(claim, quota), node));
