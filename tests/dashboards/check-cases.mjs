@@ -1,9 +1,10 @@
 // The panels' queries on written series, for states that DashboardTests does not reach: node check-cases.mjs. It needs promtool.
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { dashboards, interpolate, panelsOf } from "./grafana.mjs";
+import { dashboards, interpolate, liveDashboards, panelsOf } from "./grafana.mjs";
 
 const series = (prefix, labels, values) =>
   Object.entries(values).map(([name, value]) => ({ series: `${prefix}${name}{namespace="n",${labels}}`, values: `${value}x2` }));
@@ -89,6 +90,11 @@ const cases = {
 };
 
 const panels = Object.values(dashboards).flatMap(panelsOf);
+const live = Object.values(liveDashboards).flatMap(panelsOf);
+const judged = Object.values(cases).flatMap(([, shown]) => Object.keys(shown));
+for (const panel of panels) {
+  assert(live.includes(panel) || judged.includes(panel.title), `"${panel.title}" needs a case`);
+}
 
 function testOf([title, shown]) {
   const { targets, fieldConfig } = panels.find((panel) => panel.title === title);

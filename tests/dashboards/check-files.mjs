@@ -1,7 +1,7 @@
 // Checks the dashboards without a cluster, and that each check finds the mistake that it is for: node check-files.mjs
 import assert from "node:assert/strict";
 import { expectation, STATES, titlesOf } from "./expectations.mjs";
-import { dashboards, grafana, panelsOf, theme, tilesOf } from "./grafana.mjs";
+import { dashboards, grafana, liveDashboards, panelsOf, theme, tilesOf } from "./grafana.mjs";
 import { noData } from "./matchers.mjs";
 import { schemaErrors } from "./schema.mjs";
 
@@ -86,12 +86,17 @@ for (const [type, list] of Object.entries(rules)) {
 }
 
 for (const [name, dashboard] of Object.entries(dashboards)) {
-  const panels = panelsOf(dashboard);
-  assert.deepEqual(panels.map((panel) => panel.title).sort(), titlesOf(name).sort(), `expectations.mjs must list the panels of ${name}`);
-  for (const panel of panels) {
+  for (const panel of panelsOf(dashboard)) {
     for (const [rule, holds] of rules[panel.type]) {
       assert(holds(panel), `${name}, "${panel.title}" breaks the rule that ${rule}`);
     }
+  }
+}
+
+for (const [name, dashboard] of Object.entries(liveDashboards)) {
+  const panels = panelsOf(dashboard);
+  assert.deepEqual(panels.map((panel) => panel.title).sort(), titlesOf(name).sort(), `expectations.mjs must list the panels of ${name}`);
+  for (const panel of panels) {
     for (const state of STATES) {
       assert(expectation(name, panel.title, state), `${name}, "${panel.title}" has no expectation for ${state}`);
     }

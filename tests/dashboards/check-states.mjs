@@ -2,15 +2,12 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ALERTS, expectation, PASSING_ALERTS, STATES } from "./expectations.mjs";
-import { ask, dashboards, framesOf, interpolate, linesOf, panelsOf, tilesOf } from "./grafana.mjs";
+import { ask, framesOf, interpolate, linesOf, liveDashboards, panelsOf, tilesOf } from "./grafana.mjs";
 import { draw } from "./picture.mjs";
 
 const STEP = 5;
 const [url, runFile] = process.argv.slice(2);
 const { shop, twin, times } = JSON.parse(readFileSync(runFile, "utf8"));
-
-/** The run has no pool: check-cases.mjs judges that dashboard. */
-const shownHere = Object.fromEntries(Object.entries(dashboards).filter(([name]) => name !== "pools"));
 const faults = [];
 let judged = 0;
 
@@ -24,7 +21,7 @@ function viewAt(end, namespace = shop) {
 
 async function checkState(label, state, view) {
   const instant = async (query) => (await ask(url, "query", { query: interpolate(query, view.variables), time: view.end })).result;
-  for (const [name, dashboard] of Object.entries(shownHere)) {
+  for (const [name, dashboard] of Object.entries(liveDashboards)) {
     for (const panel of panelsOf(dashboard)) {
       const frames = await framesOf(panel, view);
       const lines = linesOf(frames, view.end).flatMap((line) => (line.value === null ? [] : { ...line, name: plain(line.name) }));
@@ -60,7 +57,7 @@ async function checkWholeRun(view) {
   const { start, end, step } = view;
   const { result } = await ask(url, "query_range", { query: `up{namespace!="${twin}"} == 1`, start, end, step });
   const answered = new Set(result.flatMap(({ metric, values }) => values.map(([time]) => `${metric.pod} ${time * 1000}`)));
-  for (const panel of Object.values(shownHere).flatMap(panelsOf)) {
+  for (const panel of Object.values(liveDashboards).flatMap(panelsOf)) {
     const frames = panel.type === "stat" ? undefined : await framesOf(panel, view);
     for (const { refId, legendFormat } of frames ? panel.targets : []) {
       const own = frames.filter((frame) => frame.refId === refId);
@@ -87,7 +84,7 @@ await checkState("recovered", "healthy", viewAt(times.recovered));
 await checkWholeRun(viewAt(Math.max(...Object.values(times))));
 
 const pictures = process.env.REDOUBT_E2E_PICTURES;
-for (const [name, dashboard] of pictures ? Object.entries(shownHere) : []) {
+for (const [name, dashboard] of pictures ? Object.entries(liveDashboards) : []) {
   mkdirSync(pictures, { recursive: true });
   writeFileSync(join(pictures, `${name}.svg`), (await draw(dashboard, viewAt(times.recovered))).replace(/e2e-\w+-/g, ""));
 }

@@ -76,3 +76,6 @@ function configOf(panel) {
   }
   return config;
 }
+
+/** Those that DashboardTests fills. It has no pool, so check-cases.mjs judges each panel of the others. */
+export const liveDashboards = Object.fromEntries(Object.entries(dashboards).filter(([name]) => name !== "pools"));

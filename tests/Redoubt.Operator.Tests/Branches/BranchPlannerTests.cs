@@ -192,7 +192,7 @@ public sealed class BranchPlannerTests
         Assert.True(BranchPlanner.Plan(view) is { Status: { Next: null, VolumeId: Volume }, Call: null });
         view.Branch.Metadata.DeletionTimestamp = view.Now.AddMinutes(-30);
         Assert.True(BranchPlanner.Plan(view) is { Steps: [], Call: null });
-        Assert.EndsWith("kubectl delete pvc -l redoubt.dev/cluster=own", BranchPlanner.Plan(view).Status!.Message);
+        Assert.EndsWith("kubectl delete pvc,poolclaim -l redoubt.dev/cluster=own", BranchPlanner.Plan(view).Status!.Message);
         Assert.IsType<PlanStep.SetFinalizer>(Assert.Single(BranchPlanner.Plan(view with { ClaimsOfCopy = null }).Steps));
     }
 

@@ -122,7 +122,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
             ["imageID"] = "x",
             ["ready"] = false,
             ["restartCount"] = 0,
-            ["state"] = new JsonObject { ["terminated"] = ended },
+            ["state"] = new JsonObject { ["terminated"] = ended.DeepClone() },
         }));
     }
 
