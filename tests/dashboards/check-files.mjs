@@ -23,8 +23,8 @@ const common = [
   ["it has no noValue", (p) => !("noValue" in defaults(p)), (p) => (defaults(p).noValue = "0")],
   ["its sums keep pods apart", noQueryHas(/\bsum\b(?! by \([^)]*\bpod\b)/), (p) => (p.targets[0].expr = "sum(up)")],
   [
-    "it selects a cluster with its namespace",
-    noQueryHas(/\{(?![^}]*\$namespace)[^}]*\$cluster|\{(?![^}]*\$cluster)[^}]*\$namespace/),
+    "it selects a cluster or a pool with its namespace",
+    noQueryHas(/\{(?![^}]*\$namespace)[^}]*\$(cluster|pool)|\{(?![^}]*\$(cluster|pool))[^}]*\$namespace/),
     (p) => (p.targets[0].expr = 'up{redoubt_cluster="$cluster"}'),
   ],
   [
