@@ -13,7 +13,7 @@ const variables = {
 export default dashboard("pools", "Storage pool", variables, [
   [
     stat("Nodes", `count(${up})`),
-    stat("Nodes down", `sum(1 - ${up})`, { colors: ["green", [1, "red"]] }),
+    stat("Nodes down", `count(${up} == 0) or 0 * count(${up})`, { colors: ["green", [1, "red"]] }),
     stat("Tenants", `count(${tenant("quota")})`, { description: "Clusters with a copy on a node that answers." }),
   ],
   [
