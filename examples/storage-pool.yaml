@@ -14,7 +14,7 @@ spec:
 apiVersion: redoubt.dev/v1alpha1
 kind: DatabaseCluster
 metadata:
-  name: orders
+  name: tenant
 spec:
   compute:
     resources:
