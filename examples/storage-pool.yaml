@@ -1,4 +1,4 @@
-# Storage nodes that many clusters share, and a cluster that has no storage pod or volume of its own.
+# Storage nodes that many clusters share, and a cluster that has no volume of its own, and no pod while it sleeps.
 # A cluster in one of the listed namespaces writes the pool as NAMESPACE/shared.
 apiVersion: redoubt.dev/v1alpha1
 kind: StoragePool
@@ -19,6 +19,10 @@ spec:
   compute:
     resources:
       requests: {cpu: 200m, memory: 256Mi}
+  sleepAfter: 5m
+  gateway:
+    shared: true
+    releasePodAfter: 10m
   storage:
     pool: shared
     copies: 3

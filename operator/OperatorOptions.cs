@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Redoubt.Control.Values;
 using Redoubt.Processes;
 
@@ -47,6 +48,13 @@ public sealed record OperatorOptions
     public string? OtlpEndpoint { get; init; }
     public string? OtlpProtocol { get; init; }
 
+    /// <summary>The DNS domain of Kubernetes, from the search list that the kubelet gives the operator's pod.</summary>
+    public string ClusterDomain { get; init; } = DomainIn("");
+
+    /// <summary>The domain in the text of a <c>resolv.conf</c>; outside a pod, the usual one.</summary>
+    public static string DomainIn(string resolver) =>
+        Regex.Match(resolver, @"^search\s+[^.\s]+\.svc\.(\S+)", RegexOptions.Multiline) is { Success: true } found ? found.Groups[1].Value : "cluster.local";
+
     /// <summary>Reads and checks the environment.</summary>
     /// <exception cref="ConfigurationException">A value is missing or wrong; the message says which and what to write.</exception>
     public static OperatorOptions Read(Settings settings)
@@ -80,6 +88,7 @@ public sealed record OperatorOptions
             RunAsUser = user == "none" ? null : long.Parse(user, System.Globalization.CultureInfo.InvariantCulture),
             Identity = settings.Optional("POD_NAME") ?? $"{Environment.MachineName}-{Environment.ProcessId}",
             LeaderElection = elect,
+            ClusterDomain = DomainIn(File.Exists("/etc/resolv.conf") ? File.ReadAllText("/etc/resolv.conf") : ""),
             OtlpEndpoint = settings.Optional("OTEL_EXPORTER_OTLP_ENDPOINT"),
             OtlpProtocol = settings.Optional("OTEL_EXPORTER_OTLP_PROTOCOL"),
             HttpListen = settings.EndPoint("REDOUBT_HTTP_LISTEN", "0.0.0.0:8080"),

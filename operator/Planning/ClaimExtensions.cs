@@ -13,6 +13,14 @@ internal static class ClaimExtensions
     public static ObjectKey? WantedPool(this DatabaseCluster cluster) =>
         cluster.Spec.Storage.Pool is { } pool ? KeyOf(pool, cluster.Namespace()) : null;
 
+    /// <summary>The pool whose gateways it asks for; null: none.</summary>
+    public static ObjectKey? WantedGateways(this DatabaseCluster cluster) =>
+        cluster.Spec.Gateway?.Shared == true ? cluster.WantedPool() : null;
+
+    /// <summary>The pool to whose gateways its Services lead; null: none.</summary>
+    public static ObjectKey? PresentGateways(this DatabaseCluster cluster) =>
+        cluster.Status?.Gateway?.StoragePool is { } pool ? KeyOf(pool, cluster.Namespace()) : null;
+
     public static ObjectKey Pool(this PoolClaim claim) => KeyOf(claim.Spec.Pool, claim.Namespace());
 
     /// <summary>Null: it is a PersistentVolumeClaim.</summary>

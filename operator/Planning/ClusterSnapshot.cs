@@ -54,6 +54,9 @@ public sealed record ClusterSnapshot
     /// <summary>The pool that it asks for and those that have its copies, as far as they exist.</summary>
     internal IReadOnlyList<StoragePool> Pools { get; init; } = [];
 
+    /// <summary>The gateways of the pool that it asks for, and of the one that serves it.</summary>
+    internal IReadOnlyList<SharedGatewayPod> SharedGateways { get; init; } = [];
+
     /// <summary>Whether it has what leads to copies in a pool.</summary>
     public bool HadPool { get; init; }
 

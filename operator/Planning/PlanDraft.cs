@@ -117,6 +117,8 @@ public sealed class PlanDraft
 
     internal TenantPlan Tenancy { get; }
 
+    internal GatewaySharing Sharing => field ??= new(this);
+
     internal MovePlan Moves => field ??= new(this);
 
     /// <summary>This is the view of a volume that the cluster has left.</summary>
@@ -144,7 +146,7 @@ public sealed class PlanDraft
     /// <summary>All pods of replicas, oldest first.</summary>
     public IReadOnlyList<V1Pod> Replicas { get; }
 
-    /// <summary>All pods of gateways.</summary>
+    /// <summary>All pods of its own gateways.</summary>
     public IReadOnlyList<V1Pod> Gateways { get; }
 
     public string StorageImage => Spec.Images.Storage ?? Snapshot.Options.StorageImage;

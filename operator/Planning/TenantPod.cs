@@ -62,8 +62,9 @@ internal sealed record TenantPod : V1Pod
         return new TenantPod(pod) { Stored = claim };
     }
 
-    /// <summary>What comes before the routes of a storage pod's status port.</summary>
-    public static string PathOf(V1Pod pod) => pod is TenantPod { Stored: { } claim } ? $"/tenants/{claim.Volume()}" : "";
+    /// <summary>What comes before the routes of a pod's status port.</summary>
+    public static string PathOf(V1Pod pod) =>
+        pod is TenantPod { Stored: { } claim } ? $"/tenants/{claim.Volume()}" : (pod as SharedGatewayPod)?.Path ?? "";
 
     public TenantRun ToRun(long id)
     {

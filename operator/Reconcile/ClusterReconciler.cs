@@ -83,6 +83,7 @@ public sealed class ClusterReconciler(
                 && caches.ConfigMaps.Get(key with { Name = Names.PostgresConfig(key.Name) })?.Metadata.Annotation(StreamNames.LogicalAnnotation) is not null,
             Streams = caches.Streams.OwnedBy(key),
             Pools = [.. caches.PoolsOf(cluster).Select(caches.Pools.Get).OfType<StoragePool>()],
+            SharedGateways = caches.SharedGateways.Of(cluster),
             HadPool = caches.NetworkPolicies.Get(key with { Name = PoolNames.Routes(key.Name) }) is not null,
             HadStreams = caches.NetworkPolicies.Get(key with { Name = StreamNames.Shared(key.Name) }) is not null,
             Snapshots = knowsSnapshots ? [.. caches.Snapshots.OwnedBy(key).Where(s => s.DeletionTimestamp() is null)] : null,
@@ -135,10 +136,12 @@ public sealed class ClusterReconciler(
         var busy = plan.Status?.Conditions?.Any(c => (c.Type == ConditionTypes.Progressing && c.Status == "True") || (c.Type == ConditionTypes.Degraded && c.Status == "True")) == true;
         var asleep = snapshot.Now - plan.Status?.Sleep?.Since > Settled
             && plan.Status!.Conditions!.All(c => c is not ({ Type: ConditionTypes.Progressing, Status: "True" } or { Type: ConditionTypes.Ready, Status: "False" }));
+        bool readsGateways = Planning.Gateways.GatewayUsePlan.IsAskedFor(cluster.Spec);
+        var withShared = pods.Concat(caches.SharedGateways.Serving(cluster));
         monitor.Track(
-            key, pods, busy, asleep, plan.Draining, isPausing: plan.Status?.Upgrade?.Phase == UpgradePhases.Pausing,
-            readsGateways: Planning.Gateways.GatewayUsePlan.IsAskedFor(cluster.Spec));
-        gateways.Track(key, plan.WatchesGateways ? pods : []);
+            key, readsGateways ? withShared : pods, busy, asleep, plan.Draining, isPausing: plan.Status?.Upgrade?.Phase == UpgradePhases.Pausing,
+            readsGateways);
+        gateways.Track(key, plan.WatchesGateways ? withShared : []);
         var done = await executor.DoAsync(
             cluster, [.. plan.Steps, .. ClusterAdoption.Own(snapshot, caches.ConfigMaps.OwnedBy(key))], cancel);
         var refused = refusals.Of(key);

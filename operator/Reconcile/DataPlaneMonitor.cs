@@ -73,7 +73,8 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             && (!p.IsTerminating() || p.Metadata.Name == draining)))
         {
             var (kind, path) = pod.IsCompute() ? (Kind.Compute, $"{Ports.ComputeHttp}/status")
-                : pod.Role() == Names.Gateway ? (Kind.Gateway, $"{Ports.GatewayHttp}/healthz") : (Kind.Storage, $"{Ports.StorageHttp}{TenantPod.PathOf(pod)}/status");
+                : pod.Role() == Names.Gateway ? (Kind.Gateway, $"{Ports.GatewayHttp}{TenantPod.PathOf(pod)}/healthz")
+                : (Kind.Storage, $"{Ports.StorageHttp}{TenantPod.PathOf(pod)}/status");
             var id = new TargetId(ObjectKey.Of(pod), pod.Metadata.Uid, pod.Host());
             var target = targets.GetOrAdd(id, _ => new Target(cluster, kind, pod.Spec?.NodeName, new Uri($"http://{pod.Host()}:{path}")));
             wanted[id] = target;

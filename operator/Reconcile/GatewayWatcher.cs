@@ -25,7 +25,7 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<ObjectKey, Dictionary<(string Name, string Uid, string Host), Poll>> _clusters = new();
+    private readonly ConcurrentDictionary<ObjectKey, Dictionary<(string Name, string Uid, string Address), Poll>> _clusters = new();
 
     /// <summary>Told with the cluster one of whose gateways says something new.</summary>
     public event Action<ObjectKey>? Changed;
@@ -37,8 +37,8 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
 
         // A gateway that stops has sessions too.
         var wanted = pods.Where(p => p.Role() == Names.Gateway && p.Status is { Phase: "Running", PodIP.Length: > 0 })
-            .Select(p => (p.Metadata.Name, p.Metadata.Uid, Host: p.Host()))
-            .ToDictionary(id => id, id => before.GetValueOrDefault(id) ?? Start(cluster, id.Host));
+            .Select(p => (p.Metadata.Name, p.Metadata.Uid, Address: $"http://{p.Host()}:{Ports.GatewayHttp}{TenantPod.PathOf(p)}/status"))
+            .ToDictionary(id => id, id => before.GetValueOrDefault(id) ?? Start(cluster, id.Address));
         foreach (var (id, poll) in before)
         {
             poll.IsTracked = wanted.ContainsKey(id);
@@ -58,10 +58,10 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
     public IReadOnlyDictionary<string, GatewayAnswer> Answers(ObjectKey cluster) => (_clusters.GetValueOrDefault(cluster) ?? [])
         .Where(p => p.Value.HasAnswer).ToDictionary(p => p.Key.Name, p => p.Value.Answer);
 
-    private Poll Start(ObjectKey cluster, string host)
+    private Poll Start(ObjectKey cluster, string address)
     {
         var poll = new Poll();
-        _ = Task.Run(() => RunAsync(cluster, $"http://{host}:{Ports.GatewayHttp}/status", poll), CancellationToken.None);
+        _ = Task.Run(() => RunAsync(cluster, address, poll), CancellationToken.None);
         return poll;
     }
 

@@ -40,6 +40,7 @@ public sealed class ObjectCaches
             Claims.SetStandIn(ObjectKey.Of((now ?? old)!), now is null ? null : PooledClaim.Of(now));
             Pods.SetStandIn(ObjectKey.Of((now ?? old)!), now is null ? null : TenantPod.Of(now));
         };
+        SharedGateways = new(this);
         Nodes = new Informer<V1Node>(api, null, null, _ => null, log, metrics);
         Volumes = new Informer<V1PersistentVolume>(api, null, null, _ => null, log, metrics);
         StorageClasses = new Informer<V1StorageClass>(api, null, null, _ => null, log, metrics);
@@ -115,6 +116,8 @@ public sealed class ObjectCaches
     /// <summary>What storage holds beyond these objects.</summary>
     internal OrphanReports Orphans { get; } = new();
 
+    internal SharedGateways SharedGateways { get; }
+
     public IReadOnlyList<IInformer> All =>
         [Clusters, Pods, Claims, Secrets, ConfigMaps, Services, ServiceAccounts, DisruptionBudgets, NetworkPolicies, Nodes, StorageClasses];
 
@@ -131,6 +134,7 @@ public sealed class ObjectCaches
             }
         };
         Orphans.Changed += clusterChanged;
+        SharedGateways.Changed += clusterChanged;
         AbsentReaders.OnRelease(this, clusterChanged);
         Hook(Clusters);
         Hook(Pods);

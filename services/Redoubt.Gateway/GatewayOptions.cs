@@ -14,7 +14,11 @@ internal sealed record GatewayOptions
 
     public string Name { get; init; } = "gateway";
 
+    /// <summary>The cluster's gateway volume, or the id of the pool whose clusters share the gateway.</summary>
     public required string Volume { get; init; }
+
+    /// <summary>Where a shared gateway keeps its orders; null: it serves one cluster.</summary>
+    public string? TenantsDir { get; init; }
 
     public required IPEndPoint Listen { get; init; }
 
@@ -72,9 +76,11 @@ internal sealed record GatewayOptions
     /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
     public static GatewayOptions Read(Settings settings)
     {
+        string? pool = settings.Optional(Variables.StoragePool);
         var defaults = new GatewayOptions
         {
-            Volume = settings.Required(Variables.Volume),
+            Volume = pool ?? settings.Required(Variables.Volume),
+            TenantsDir = pool is null ? null : settings.Required(Variables.StoragePoolRunDir),
             Listen = settings.EndPoint(Variables.Listen),
             BranchListen = settings.Optional(Variables.BranchListen) is null ? null : settings.EndPoint(Variables.BranchListen),
             LinkListen = settings.EndPoint(Variables.LinkListen),

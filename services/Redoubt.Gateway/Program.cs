@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Prometheus;
 using Redoubt.Control.Environments;
 using Redoubt.Gateway.Hosting;
+using Redoubt.Gateway.Tenants;
 using Redoubt.Gateway.Wire;
 using Redoubt.Hosting;
 using Redoubt.Processes;
@@ -42,12 +43,13 @@ internal static class Program
         // There is nothing to reload: certificates are read again by themselves.
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => context.Cancel = true);
 
-        await using var app = StatusServer.Create(options.HttpListen, options.JsonLogs);
+        await using var app = StatusServer.Create(
+            options.HttpListen, options.JsonLogs, options.TenantsDir is null ? StatusPort.MaxConnections : TenantEndpoints.MaxConnections);
         var metrics = new GatewayMetrics();
         var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Gateway");
-        await using var gateway = new GatewayServer(options, metrics, logger);
+        await using var gateway = new GatewayServer(options, MapClusters(app, options, metrics, logger, stop.Token), metrics, logger);
         app.MapMetrics("/metrics", metrics.Registry);
-        app.MapStatus(gateway, options, stop.Token);
+        app.MapProbes(gateway);
         await StatusServer.StartAsync(app, $"{Variables.HttpListen}={options.HttpListen}");
 
         await Task.Delay(Timeout.Infinite, stop.Token)
@@ -61,5 +63,20 @@ internal static class Program
             context.Cancel = true;
             stop.Cancel();
         }
+    }
+
+    private static IClusters MapClusters(
+        WebApplication app, GatewayOptions options, GatewayMetrics metrics, ILogger logger, CancellationToken stopping)
+    {
+        if (options.TenantsDir is not null)
+        {
+            var tenants = new TenantTable(options, logger);
+            app.MapTenants(tenants, stopping);
+            return tenants;
+        }
+
+        var cluster = new ClusterGateway(options, metrics, logger);
+        app.MapCluster(_ => cluster, maxUploads: 4, stopping);
+        return new SingleCluster(cluster);
     }
 }

@@ -9,12 +9,14 @@ namespace Redoubt.Hosting;
 /// <summary>The port of status and metrics: anybody may ask, so nobody may take much.</summary>
 public static class StatusPort
 {
-    private const int MaxConnections = 64;
+    internal const int MaxConnections = 64;
     private const int MaxHeaderBytes = 8 << 10;
     private const int MaxBodyBytes = 4 << 10;
 
     /// <summary>Listens with limits. When all places are taken, the connection that has been there longest gives way.</summary>
-    public static void Configure(KestrelServerOptions kestrel, IPEndPoint at)
+    public static void Configure(KestrelServerOptions kestrel, IPEndPoint at) => Configure(kestrel, at, MaxConnections);
+
+    internal static void Configure(KestrelServerOptions kestrel, IPEndPoint at, int maxConnections)
     {
         kestrel.AddServerHeader = false;
         kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
@@ -22,7 +24,7 @@ public static class StatusPort
         kestrel.Limits.MaxRequestHeaderCount = 50;
         kestrel.Limits.MaxRequestBodySize = MaxBodyBytes;
         kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
-        var places = new ConnectionPlaces(MaxConnections);
+        var places = new ConnectionPlaces(maxConnections);
         kestrel.Listen(at, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;

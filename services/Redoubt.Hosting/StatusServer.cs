@@ -13,19 +13,7 @@ namespace Redoubt.Hosting;
 public static class StatusServer
 {
     /// <summary>A host with logging and routing, and no routes yet.</summary>
-    public static WebApplication Create(IPEndPoint at, bool jsonLogs)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore();
-        builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, at));
-        builder.Services.AddRoutingCore();
-        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
-
-        // The host would log a port in use with its stack trace.
-        builder.Logging.AddEventLines(jsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-        return builder.Build();
-    }
+    public static WebApplication Create(IPEndPoint at, bool jsonLogs) => Create(at, jsonLogs, StatusPort.MaxConnections);
 
     /// <summary>Begins to listen.</summary>
     /// <param name="app">From <see cref="Create"/>.</param>
@@ -41,5 +29,19 @@ public static class StatusServer
         {
             throw new IOException($"Cannot listen on {setting}: {e.GetBaseException().Message}", e);
         }
+    }
+
+    internal static WebApplication Create(IPEndPoint at, bool jsonLogs, int maxConnections)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, at, maxConnections));
+        builder.Services.AddRoutingCore();
+        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
+        builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
+
+        // The host would log a port in use with its stack trace.
+        builder.Logging.AddEventLines(jsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+        return builder.Build();
     }
 }

@@ -61,6 +61,8 @@ spec:
               message: metadata.name must start with a letter and hold only lower-case letters, digits and '-', because Services are named after it; write for example my-database
             - rule: self.spec.storage.copies > 1 || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || !has(oldSelf.status) || !has(oldSelf.status.storageSize) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.storageSize)) >= 0
               message: spec.storage.size cannot shrink below what the volumes have (status.storageSize) in a cluster of one copy; write that size or a larger one
+            - rule: '!has(self.spec.gateway) || !has(self.spec.gateway.shared) || !self.spec.gateway.shared || has(self.spec.storage.pool)'
+              message: spec.gateway.shared needs a StoragePool; set spec.storage.pool, or remove spec.gateway.shared
             - rule: '!has(self.spec.storage.autoGrow) || quantity(self.spec.storage.autoGrow.limit).compareTo(quantity(self.spec.storage.size)) >= 0'
               message: spec.storage.autoGrow.limit is less than spec.storage.size; write a limit of at least that size
             - rule: '!(has(self.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot))'
@@ -750,6 +752,9 @@ spec:
                   description: Gateways, served by the Service <name>-gateway. Their sessions survive a switchover, a restart, an upgrade and a sleep of the primary. An empty object turns them on, and the Secrets' connection strings then lead to them.
                   type: object
                   properties:
+                    shared:
+                      description: Uses the gateways of spec.storage.pool instead of pods of its own. Clients must then name the cluster, as the host of the Secrets does with TLS. A change ends the sessions.
+                      type: boolean
                     instances:
                       description: Number of gateway pods.
                       type: integer
@@ -2292,6 +2297,7 @@ spec:
                   type: object
                   properties:
                     endpoint: {description: Host and port for clients., type: string}
+                    storagePool: {description: The StoragePool whose gateways serve the cluster. Absent if they are its own., type: string}
                     readyInstances: {description: Gateways that accept connections., type: integer, format: int32}
                     outdatedInstances:
                       description: Gateways that run with an earlier image or pod spec. A new value of the annotation redoubt.dev/restart-gateways replaces them.

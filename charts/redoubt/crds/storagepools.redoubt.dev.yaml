@@ -144,8 +144,38 @@ spec:
                         x-kubernetes-int-or-string: true
                         anyOf: [{type: integer}, {type: string}]
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                gateway:
+                  description: The gateways of the clusters that set spec.gateway.shared. They run while there is such a cluster.
+                  default: {}
+                  type: object
+                  properties:
+                    instances:
+                      description: Number of gateway pods.
+                      type: integer
+                      format: int32
+                      default: 2
+                      minimum: 1
+                      maximum: 9
+                    resources:
+                      description: CPU and memory of each gateway. A change replaces them one at a time, which ends their sessions.
+                      type: object
+                      properties:
+                        requests:
+                          description: Resource requests of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        limits:
+                          description: Resource limits of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                 image:
-                  description: Image of the nodes. Defaults to the operator's storage image.
+                  description: Image of the nodes and gateways. Defaults to the operator's storage image.
                   type: string
                   minLength: 1
                   maxLength: 512
@@ -186,7 +216,7 @@ spec:
                   type: object
                   properties:
                     podMonitor:
-                      description: Whether Prometheus may scrape the nodes, and gets a PodMonitor for them. The storage metrics of its clusters need it too.
+                      description: Whether Prometheus may scrape the nodes, and gets a PodMonitor for them. The metrics of its clusters' copies and shared gateways need it too.
                       type: boolean
                       default: false
                     labels:
@@ -214,6 +244,13 @@ spec:
                 nodesReady:
                   description: Nodes that answer, of all.
                   type: string
+                gatewaysReady:
+                  description: Shared gateways that take clients, of those wanted. Absent while no cluster uses them.
+                  type: string
+                outdatedGateways:
+                  description: Gateways with an earlier image or pod spec. A new value of the annotation redoubt.dev/restart-gateways replaces them.
+                  type: integer
+                  format: int32
                 clusters:
                   description: Number of clusters with a copy here.
                   type: integer

@@ -3,6 +3,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Branches;
@@ -31,8 +32,9 @@ public static class BranchHostPlan
         var branches = new Dictionary<string, string> { [BranchNames.ClusterLabel] = draft.Name };
         var gateways = Names.Selector(draft.Name, Names.Gateway);
         draft.Apply(new V1ServiceAccount { Metadata = Owners.Owned(draft.Cluster, name), AutomountServiceAccountToken = false });
+        var serving = draft.Sharing.Pool is { } pool ? PoolNames.Peer(pool, Names.Gateway) : Pods(gateways);
         Admit(
-            draft, name, branches, From(Pods(gateways), Ports.Postgres),
+            draft, name, branches, From(serving, Ports.Postgres),
             From(PolicyBuilder.Operator(draft.Snapshot.Options.Namespace), Ports.ComputeHttp));
         Admit(draft, $"{name}-storage", Names.Selector(draft.Name, Names.Storage), From(Pods(branches), Ports.StorageGrpc));
         Admit(

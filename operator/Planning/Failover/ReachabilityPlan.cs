@@ -25,15 +25,20 @@ internal static class ReachabilityPlan
         }
 
         draft.Apply(service);
-        var withdrawn = Withdrawn(draft, pods);
+        draft.Steps.AddRange(Marks(pods, Withdrawn(draft, pods), service.Name()));
+    }
+
+    /// <summary>The steps that keep exactly the withdrawn pods out of their Service.</summary>
+    public static IEnumerable<PlanStep> Marks(IEnumerable<V1Pod> pods, List<V1Pod> withdrawn, string service)
+    {
         foreach (var pod in pods.OrderBy(withdrawn.Contains))
         {
             string label = withdrawn.Contains(pod) ? "no" : "yes";
             if (pod.Metadata.Label(Names.ReachableLabel) != label)
             {
                 var labels = new Dictionary<string, string?> { [Names.ReachableLabel] = label };
-                string why = $"it {(label == "no" ? "does not answer and leaves" : "may get clients of")} Service {service.Name()}";
-                draft.Steps.Add(new PlanStep.MarkPod(ObjectKey.Of(pod), labels, new Dictionary<string, string?>(), why));
+                string why = $"it {(label == "no" ? "does not answer and leaves" : "may get clients of")} Service {service}";
+                yield return new PlanStep.MarkPod(ObjectKey.Of(pod), labels, new Dictionary<string, string?>(), why);
             }
         }
     }

@@ -7,10 +7,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Gateways;
 
-/// <summary>
-/// The gateways' pods. One that stops takes its sessions along, so a gateway that serves is not replaced for a new image or pod spec:
-/// only on request, for its own resources, and for another certificate or volume.
-/// </summary>
+/// <summary>A cluster's gateways, its own or its pool's, and the Services that lead to them.</summary>
 internal static class GatewayPlan
 {
     /// <summary>Reason when no gateway is ready.</summary>
@@ -20,9 +17,19 @@ internal static class GatewayPlan
 
     public static void Plan(PlanDraft draft)
     {
+        draft.Sharing.KeepLogins();
         if (draft.Spec.GatewayInForce() is not { } spec)
         {
             Remove(draft);
+            return;
+        }
+
+        if (draft.Sharing.Pool is { } pool)
+        {
+            const string Why = "the gateways of its pool serve the cluster";
+            draft.Sharing.Route(pool);
+            draft.Gateways.ToList().ForEach(pod => draft.DeletePod(pod, Why));
+            Delete(draft, Living(draft).Count > 0 ? Policies(draft) : [], Why);
             return;
         }
 
@@ -38,49 +45,22 @@ internal static class GatewayPlan
         }
 
         draft.Apply(GatewayBuilder.Links(cluster));
+        if (!HasOwn(draft))
+        {
+            return;
+        }
+
         draft.Apply(GatewayBuilder.Disruptions(cluster, BudgetPlan.MinGateways(draft, spec.Instances)));
         draft.Apply(GatewayBuilder.Network(cluster, draft.Snapshot.Options.Namespace));
 
-        var wanted = Build(draft, UnusedNames(draft).First());
-        var living = Living(draft);
-        draft.OutdatedGateways = living.Count(p => IsOutdated(p, wanted));
-        RemoveUseless(draft, living, wanted);
-
-        // A pod on a lost node gets no new clients. It may still serve its old ones, so it is left running.
-        var away = living.FindAll(p => draft.NodeTrouble(p) is null
-            && (p.IsWithdrawn() || draft.IsAwayWithItsNode(p) || draft.Drains.IsLeaving(p)));
-        var counted = living.FindAll(p => draft.NodeTrouble(p) is null && !away.Contains(p));
-        foreach (var pod in counted.OrderBy(p => p.IsReady()).ThenBy(p => !IsOutdated(p, wanted))
-            .ThenByDescending(p => p.Metadata.CreationTimestamp).Take(counted.Count - spec.Instances).ToList())
-        {
-            Delete(draft, living, pod, $"the spec asks for {Plural.Of(spec.Instances, "gateway")}");
-        }
-
-        counted.RemoveAll(p => !living.Contains(p));
-        if (counted.Count == spec.Instances && counted.TrueForAll(p => p.IsReady()) && counted.Find(p => IsDue(p, wanted)) is { } due
-            && draft.WouldBeTaken(wanted, due))
-        {
-            Delete(draft, living, due, "a restart was requested, or its resources, settings or certificate have changed");
-        }
-
-        // A stand-in ends with its sessions when the node returns, so a silent or drained node gets one only if clients have no other.
-        int present = counted.Count(living.Contains);
-        int missing = Math.Max(spec.Instances - present - away.Count, present == 0 && away.Count <= spec.Instances ? 1 : 0);
-
-        // With a toleration for every taint, a new pod may be bound to the same lost node.
-        foreach (string name in UnusedNames(draft).Take(Math.Min(missing, (2 * spec.Instances) - living.Count)))
-        {
-            var pod = Build(draft, name);
-            SuccessorParts.AvoidSilentNodes(draft, pod);
-            draft.Create(
-                pod, $"the spec asks for {Plural.Of(spec.Instances, "gateway")}",
-                new PlannedEvent(false, "GatewayStarted", "A gateway is started"));
-        }
+        var foreign = draft.Gateways.Where(p => p.Metadata.Label(Names.VolumeLabel) != draft.GatewayVolumeId).ToList();
+        foreign.ForEach(pod => DeleteAtOnce(draft, pod, "the cluster has another volume now"));
+        draft.OutdatedGateways = SetOf(draft, spec).Plan(foreign);
     }
 
     /// <summary>The gateways that Kubernetes takes for ready. One that is withdrawn from the Service may still have clients.</summary>
-    public static List<V1Pod> Ready(PlanDraft draft) =>
-        Living(draft).FindAll(p => p.IsReady() && p.Metadata.Label(Names.VolumeLabel) == draft.GatewayVolumeId);
+    public static List<V1Pod> Ready(PlanDraft draft) => draft.Sharing.Pool is not null ? [.. draft.Sharing.Ready]
+        : Living(draft).FindAll(p => p.IsReady() && p.Metadata.Label(Names.VolumeLabel) == draft.GatewayVolumeId);
 
     /// <summary>Adds the gateways' activities and problems to the plan.</summary>
     /// <returns>Null once the cluster has no gateway and nothing is left of one.</returns>
@@ -94,6 +74,52 @@ internal static class GatewayPlan
             return isLeft && draft.OldStatus.Gateway is { } old ? old with { ReadyInstances = ready } : null;
         }
 
+        if (HasOwn(draft))
+        {
+            TellOfOwn(draft, spec, ready);
+        }
+
+        if ((draft.Sharing.Wanted ?? draft.Sharing.Pool) is not null)
+        {
+            draft.Sharing.Tell(Unavailable, LongStart);
+        }
+
+        var status = new GatewayStatus
+        {
+            Endpoint = $"{Names.ClientHost(draft.Cluster)}:{Ports.Postgres}",
+            ReadyInstances = ready,
+            StoragePool = draft.Sharing.Pool?.ToString(),
+            OutdatedInstances = !HasOwn(draft) ? 0 : draft.OutdatedGateways ?? draft.OldStatus.Gateway?.OutdatedInstances ?? 0,
+        };
+        return GatewayUsePlan.AddTo(status, draft, spec);
+    }
+
+    /// <summary>Reason and message of the condition <see cref="ConditionTypes.GatewayReady"/>.</summary>
+    public static (string Reason, string Message) Describe(PlanDraft draft, GatewayStatus status, GatewaySpec spec)
+    {
+        string all = HasOwn(draft) ? Plural.Of(spec.Instances, "gateway") : Plural.Of(draft.Sharing.Instances, "shared gateway");
+        string ready = $"{status.ReadyInstances} of {all} ready at {status.Endpoint}"
+            + (status.Reads is not null && draft.Spec.Replicas == 0 ? "; spec.gateway.reads has no effect without spec.replicas" : "");
+        return status.ReadyInstances == 0 ? ("NoneReady", ready)
+            : status.OutdatedInstances == 0 ? ("AcceptingConnections", ready)
+            : ("Outdated", $"{ready}; {status.OutdatedInstances} outdated, and left running for their sessions: "
+                + $"kubectl redoubt restart-gateways {draft.Name} {draft.Place} replaces them");
+    }
+
+    /// <summary>Deletes a gateway whose sessions cannot go on, without the time that it takes to drain.</summary>
+    public static void DeleteAtOnce(PlanDraft draft, V1Pod pod, string why)
+    {
+        if (pod.Metadata.DeletionGracePeriodSeconds is null or > 1)
+        {
+            draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 1, why));
+        }
+    }
+
+    /// <summary>A cluster that waits for shared gateways starts none of its own.</summary>
+    private static bool HasOwn(PlanDraft draft) => draft.Sharing.Pool is null && (draft.Sharing.Wanted is null || draft.Gateways.Count > 0);
+
+    private static void TellOfOwn(PlanDraft draft, GatewaySpec spec, int ready)
+    {
         var living = Living(draft);
         if (living.Select(p => p.Trouble()).FirstOrDefault(t => t is not null) is var (reason, message))
         {
@@ -120,34 +146,6 @@ internal static class GatewayPlan
         {
             draft.Activities.Add($"Starting gateways ({ready} of {spec.Instances} ready)");
         }
-
-        var status = new GatewayStatus
-        {
-            Endpoint = $"{Names.ClientHost(draft.Cluster)}:{Ports.Postgres}",
-            ReadyInstances = ready,
-            OutdatedInstances = draft.OutdatedGateways ?? draft.OldStatus.Gateway?.OutdatedInstances ?? 0,
-        };
-        return GatewayUsePlan.AddTo(status, draft, spec);
-    }
-
-    /// <summary>Reason and message of the condition <see cref="ConditionTypes.GatewayReady"/>.</summary>
-    public static (string Reason, string Message) Describe(PlanDraft draft, GatewayStatus status, GatewaySpec spec)
-    {
-        string ready = $"{status.ReadyInstances} of {Plural.Of(spec.Instances, "gateway")} ready at {status.Endpoint}"
-            + (status.Reads is not null && draft.Spec.Replicas == 0 ? "; spec.gateway.reads has no effect without spec.replicas" : "");
-        return status.ReadyInstances == 0 ? ("NoneReady", ready)
-            : status.OutdatedInstances == 0 ? ("AcceptingConnections", ready)
-            : ("Outdated", $"{ready}; {status.OutdatedInstances} outdated, and left running for their sessions: "
-                + $"kubectl redoubt restart-gateways {draft.Name} {draft.Place} replaces them");
-    }
-
-    /// <summary>Deletes a gateway whose sessions cannot go on, without the time that it takes to drain.</summary>
-    public static void DeleteAtOnce(PlanDraft draft, V1Pod pod, string why)
-    {
-        if (pod.Metadata.DeletionGracePeriodSeconds is null or > 1)
-        {
-            draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 1, why));
-        }
     }
 
     private static void Remove(PlanDraft draft)
@@ -161,7 +159,7 @@ internal static class GatewayPlan
         List<(ResourceType Type, string Name)> objects =
         [
             (ResourceType.Services, name), (ResourceType.Services, Names.GatewayLinkService(draft.Name)),
-            (ResourceType.DisruptionBudgets, name), (ResourceType.NetworkPolicies, name),
+            .. Policies(draft),
         ];
         if (draft.HostsBranches)
         {
@@ -169,57 +167,38 @@ internal static class GatewayPlan
         }
 
         const string Why = "the spec asks for no gateway";
-        draft.Steps.AddRange(objects.Select(o => new PlanStep.Delete(o.Type, draft.Key(o.Name), null, null, Why)));
+        Delete(draft, objects, Why);
         foreach (var pod in draft.Gateways)
         {
             DeleteAtOnce(draft, pod, Why);
         }
     }
 
-    /// <summary>Takes away the pods that serve nobody and never will.</summary>
-    private static void RemoveUseless(PlanDraft draft, List<V1Pod> living, V1Pod wanted)
-    {
-        foreach (var pod in draft.Gateways)
-        {
-            if (pod.Metadata.Label(Names.VolumeLabel) != draft.GatewayVolumeId)
-            {
-                DeleteAtOnce(draft, pod, "the cluster has another volume now");
-                living.Remove(pod);
-            }
-            else if (pod.IsTerminal())
-            {
-                draft.DeletePod(pod, $"it has terminated ({pod.Status?.Reason ?? pod.Status?.Phase})");
-            }
-            else if (pod.IsLiving() && !pod.IsReady() && draft.NodeTrouble(pod) is null
-                && (pod.RunsSince() is null ? IsOutdated(pod, wanted) : IsDue(pod, wanted)))
-            {
-                Delete(draft, living, pod, "it is not ready and is replaced to match the spec");
-            }
-        }
-    }
+    private static IEnumerable<(ResourceType, string)> Policies(PlanDraft draft) =>
+        new[] { ResourceType.DisruptionBudgets, ResourceType.NetworkPolicies }.Select(type => (type, Names.GatewayService(draft.Name)));
 
-    /// <summary>A pod that the server refuses to delete still counts.</summary>
-    private static void Delete(PlanDraft draft, List<V1Pod> living, V1Pod pod, string why)
-    {
-        draft.DeletePod(pod, why, new PlannedEvent(false, "GatewayStopped", $"A gateway is stopped: {why}"));
-        if (!draft.IsDeletionRefused(pod))
-        {
-            living.Remove(pod);
-        }
-    }
-
-    private static bool IsOutdated(V1Pod pod, V1Pod wanted) => !PlanDraft.IsCurrent(pod, wanted) || IsDue(pod, wanted);
-
-    /// <summary>Removing the request's annotation from the cluster restarts nothing.</summary>
-    private static bool IsDue(V1Pod pod, V1Pod wanted) =>
-        ((string[])[GatewayBuilder.RequiredAnnotation, GatewayStatus.RestartAnnotation])
-            .Any(name => wanted.Metadata.Annotation(name) is { } value && pod.Metadata.Annotation(name) != value);
+    private static void Delete(PlanDraft draft, IEnumerable<(ResourceType Type, string Name)> objects, string why) =>
+        draft.Steps.AddRange(objects.Select(o => new PlanStep.Delete(o.Type, draft.Key(o.Name), null, null, why)));
 
     private static List<V1Pod> Living(PlanDraft draft) => [.. draft.Gateways.Where(p => p.IsLiving())];
 
-    private static IEnumerable<string> UnusedNames(PlanDraft draft) => Enumerable.Range(0, int.MaxValue)
-        .Select(number => Names.GatewayPod(draft.Name, number)).Where(name => draft.Gateways.All(p => p.Metadata.Name != name));
-
-    private static V1Pod Build(PlanDraft draft, string name) => GatewayBuilder.Pod(
-        draft.Cluster, draft.Snapshot.Options.RunAsUser, name, draft.GatewayVolumeId, draft.StorageImage, draft.ServerCertificate);
+    private static GatewaySet SetOf(PlanDraft draft, GatewaySpec spec) => new(draft.Gateways, spec.Instances)
+    {
+        Build = number => GatewayBuilder.Pod(
+            draft.Cluster, draft.Snapshot.Options.RunAsUser, Names.GatewayPod(draft.Name, number), draft.GatewayVolumeId,
+            draft.StorageImage, draft.ServerCertificate),
+        IsLost = pod => draft.NodeTrouble(pod) is not null,
+        IsAway = pod => draft.IsAwayWithItsNode(pod) || draft.Drains.IsLeaving(pod),
+        WouldBeTaken = draft.WouldBeTaken,
+        Create = (pod, why, told) =>
+        {
+            SuccessorParts.AvoidSilentNodes(draft, pod);
+            draft.Create(pod, why, told);
+        },
+        Delete = (pod, why, told) =>
+        {
+            draft.DeletePod(pod, why, told);
+            return !draft.IsDeletionRefused(pod);
+        },
+    };
 }

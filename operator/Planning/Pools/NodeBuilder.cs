@@ -16,13 +16,15 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
     /// <summary>On a pod: its image before any webhook has rewritten that.</summary>
     public const string ImageAnnotation = "redoubt.dev/image";
 
-    private const string KeyFolder = "/etc/redoubt/pool", RunFolder = "/run/redoubt", SizeAnnotation = "redoubt.dev/spec-size";
+    public const string RunFolder = "/run/redoubt";
+
+    private const string KeyFolder = "/etc/redoubt/pool", SizeAnnotation = "redoubt.dev/spec-size";
 
     public string Image => pool.Spec.Image ?? options.StorageImage;
 
     private string Shared => PoolNames.Shared(pool.Name());
 
-    private V1LabelSelector Pods => PoolNames.Selector(pool.Name());
+    private V1LabelSelector Pods => PoolNames.Selector(pool.Name(), PoolNames.Role);
 
     /// <summary>A cluster whose storage pods would be scheduled as the pool's nodes are.</summary>
     public static DatabaseCluster AsCluster(StoragePool pool) => new()
@@ -45,9 +47,9 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
     public static decimal AskedSize(V1PersistentVolumeClaim disk) =>
         decimal.TryParse(disk.Metadata.Annotation(SizeAnnotation), CultureInfo.InvariantCulture, out decimal bytes) ? bytes : 0;
 
-    public V1ObjectMeta Metadata(string name, string zone = "")
+    public V1ObjectMeta Metadata(string name, string zone = "", string role = PoolNames.Role)
     {
-        var labels = Names.Labels(pool.Name(), PoolNames.Role);
+        var labels = Names.Labels(pool.Name(), role);
         labels.Remove(Names.ClusterLabel);
         labels[PoolNames.Label] = pool.Name();
         if (zone.Length > 0)
@@ -128,33 +130,46 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
         return PodParts.Hashed(cluster, new V1Pod { Metadata = metadata, Spec = spec }, more: null);
     }
 
-    public V1PodDisruptionBudget Budget(int minAvailable) => new()
+    public V1PodDisruptionBudget Budget(int minAvailable) => Budget(Shared, PoolNames.Role, minAvailable);
+
+    public V1PodDisruptionBudget Budget(string name, string role, int minAvailable) => new()
     {
-        Metadata = Metadata(Shared),
-        Spec = new() { MinAvailable = minAvailable, UnhealthyPodEvictionPolicy = "AlwaysAllow", Selector = Pods },
+        Metadata = Metadata(name, role: role),
+        Spec = new()
+        {
+            MinAvailable = minAvailable,
+            UnhealthyPodEvictionPolicy = "AlwaysAllow",
+            Selector = PoolNames.Selector(pool.Name(), role),
+        },
     };
 
     /// <summary>Nodes of any pool are admitted, because a cluster may move between pools. Certificates decide what they may do.</summary>
-    public V1NetworkPolicy Network(IEnumerable<string> namespaces)
+    public V1NetworkPolicy Network(IEnumerable<string> namespaces) => Network(
+        Shared, PoolNames.Role, namespaces, (Ports.StorageGrpc, Ports.StorageHttp), new()
+        {
+            FromProperty = [new() { NamespaceSelector = new(), PodSelector = PoolNames.In(Names.RoleLabel, [PoolNames.Role]) }],
+            Ports = [PolicyBuilder.Port(Ports.StorageGrpc)],
+        });
+
+    /// <summary>Admits the operator to both ports, and the clusters' pods to the one with TLS.</summary>
+    public V1NetworkPolicy Network(
+        string name, string role, IEnumerable<string> namespaces, (int Tls, int Http) ports, V1NetworkPolicyIngressRule more)
     {
         var (manager, users) = (PolicyBuilder.Operator(options.Namespace), PoolNames.Namespaces(namespaces));
         V1NetworkPolicyPeer[] prometheus = pool.Spec.Monitoring.PodMonitor ? [new() { NamespaceSelector = new() }] : [];
         V1NetworkPolicyPeer[] callers =
-        [
-            manager, new() { NamespaceSelector = new(), PodSelector = PoolNames.In(Names.RoleLabel, [PoolNames.Role]) },
-            new() { NamespaceSelector = users, PodSelector = PoolNames.In(Names.ManagedByLabel, [Names.ManagedBy]) },
-        ];
+            [manager, new() { NamespaceSelector = users, PodSelector = PoolNames.In(Names.ManagedByLabel, [Names.ManagedBy]) }];
         return new()
         {
-            Metadata = Metadata(Shared),
+            Metadata = Metadata(name, role: role),
             Spec = new()
             {
-                PodSelector = Pods,
+                PodSelector = PoolNames.Selector(pool.Name(), role),
                 PolicyTypes = ["Ingress"],
                 Ingress =
                 [
-                    new() { FromProperty = callers, Ports = [PolicyBuilder.Port(Ports.StorageGrpc)] },
-                    new() { FromProperty = [manager, .. prometheus], Ports = [PolicyBuilder.Port(Ports.StorageHttp)] },
+                    new() { FromProperty = callers, Ports = [PolicyBuilder.Port(ports.Tls)] },
+                    new() { FromProperty = [manager, .. prometheus], Ports = [PolicyBuilder.Port(ports.Http)] }, more,
                 ],
             },
         };

@@ -55,6 +55,9 @@ internal sealed class PoolDraft
     public List<Problem> Problems { get; } = [];
     public List<string> Activities { get; } = [];
 
+    /// <summary>Null while no cluster shares them.</summary>
+    public (int Ready, int Outdated)? Gateways { get; set; }
+
     /// <summary>Null: the pool is about to vanish.</summary>
     public StoragePoolStatus? Status { get; set; }
 

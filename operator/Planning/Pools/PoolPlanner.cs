@@ -34,6 +34,7 @@ internal static class PoolPlanner
         {
             new NodePlan(draft, id).Plan();
             new NodeRestartPlan(draft, id).Plan();
+            new SharedGatewayPlan(draft).Plan(id);
         }
 
         draft.Status = PoolStatusPlan.Tell(draft);
@@ -72,6 +73,7 @@ internal static class PoolPlanner
     private static void End(PoolDraft draft)
     {
         const string Why = "the pool is deleted";
+        new SharedGatewayPlan(draft).Remove(Why);
         DeleteShared(
             draft, ResourceType.PodMonitors, ResourceType.DisruptionBudgets, ResourceType.NetworkPolicies, ResourceType.ServiceAccounts);
         foreach (var secret in draft.View.Secrets)

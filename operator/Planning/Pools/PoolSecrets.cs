@@ -10,9 +10,25 @@ namespace Redoubt.Operator.Planning.Pools;
 internal static class PoolSecrets
 {
     public const string Key = "key", Id = "id", ManagerCertificate = "manager.crt", ManagerKey = "manager.key";
+    public const string GatewayCertificate = "gateway.crt", GatewayKey = "gateway.key";
 
     public static string? Text(V1Secret? secret, string key) =>
         secret?.Data?.TryGetValue(key, out byte[]? value) == true && value.Length > 0 ? Encoding.UTF8.GetString(value) : null;
+
+    /// <summary>The operator's credentials in a pool's Secret; null when that is missing or damaged.</summary>
+    public static TlsCredentials? Manager(V1Secret? secret)
+    {
+        try
+        {
+            return TlsCredentials.FromPem(Pem(Id), Pem(ManagerCertificate), Pem(ManagerKey), Pem(TlsIdentity.AuthoritiesFile));
+        }
+        catch (TlsFilesException)
+        {
+            return null;
+        }
+
+        string Pem(string key) => Text(secret, key) ?? "";
+    }
 
     /// <returns>The pool's id; null: it has none yet.</returns>
     public static string? Plan(PoolDraft draft)
@@ -55,6 +71,7 @@ internal static class PoolSecrets
         using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
         var node = signer.Issue(Names.Storage, id, serves: true, now, life * 0.9);
         var manager = signer.Issue(Names.Compute, id, serves: false, now, life * 0.9);
+        var gateway = signer.IssueServerOnly(Names.Gateway, id, now, life * 0.9);
         var values = new Dictionary<string, string>
         {
             [Id] = id,
@@ -63,6 +80,8 @@ internal static class PoolSecrets
             [TlsIdentity.KeyFile] = node.Key,
             [ManagerCertificate] = manager.Certificate,
             [ManagerKey] = manager.Key,
+            [GatewayCertificate] = gateway.Certificate,
+            [GatewayKey] = gateway.Key,
         };
         draft.Steps.Add(new PlanStep.Create(Secret(draft, name, values), "the pool needs certificates"));
     }

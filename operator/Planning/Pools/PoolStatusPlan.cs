@@ -33,6 +33,8 @@ internal static class PoolStatusPlan
                 : shortfall is null ? "Ready" : "Changing",
             Message = shortfall?.Message ?? ready,
             NodesReady = $"{nodes.Count(node => node.Answer is not null)}/{nodes.Count}",
+            GatewaysReady = draft.Gateways is { } gateways ? $"{gateways.Ready}/{pool.Spec.Gateway.Instances}" : null,
+            OutdatedGateways = draft.Gateways?.Outdated,
             Clusters = clusters.Count,
             Zones = [.. staying.CountBy(node => node.Zone).OrderByDescending(zone => zone.Value).Select(zone => zone.Key).Except([""])],
             Image = images.ToList() is [var only] ? only : null,

@@ -11,7 +11,18 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <param name="Now">UTC.</param>
 internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateTime Now)
 {
+    /// <summary>Those of its nodes.</summary>
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
+
+    public IReadOnlyList<V1Pod> Gateways { get; init; } = [];
+
+    public IReadOnlyList<V1Service> GatewayServices { get; init; } = [];
+
+    /// <summary>The clusters that its gateways shall serve. Of two with one gateway volume, the first is served.</summary>
+    public IReadOnlyList<DatabaseCluster> Sharers { get; init; } = [];
+
+    /// <summary>By gateway, how many lists in a row it has not answered.</summary>
+    public IReadOnlyDictionary<string, int> Misses { get; init; } = new Dictionary<string, int>();
     public IReadOnlyList<V1PersistentVolumeClaim> Disks { get; init; } = [];
     public IReadOnlyList<V1Service> Services { get; init; } = [];
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];

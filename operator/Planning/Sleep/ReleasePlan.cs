@@ -29,6 +29,9 @@ internal static class ReleasePlan
             : draft.Import.AwaitsAnswer ? "an import or export needs it"
             : draft.UpgradeNeedsPrimary ? "a major upgrade needs it"
             : old.ReleasedWith != Fingerprint(draft) ? "the spec or a password has changed"
+
+            // One silent gateway would wake all clusters of its pool, which takes it out of its Services instead.
+            : draft.Sharing.Pool is not null ? null
             : SilentGateway(draft) is { } silent ? $"{silent} does not answer the operator, and a client may wait there"
             : null;
     }

@@ -27,7 +27,18 @@ internal static class PoolNames
     /// <summary>What a cluster has because some of its copies are in a pool.</summary>
     public static string Routes(string cluster) => cluster + "-pooled";
 
-    public static V1LabelSelector Selector(string pool) => new() { MatchLabels = new Dictionary<string, string> { [Label] = pool } };
+    /// <summary>The Service for clients of its shared gateways, and their policies.</summary>
+    public static string Gateways(string pool) => pool + "-gateways";
+
+    public static string BranchGateways(string pool) => pool + "-gateways-branch";
+
+    public static string GatewayLinks(string pool) => pool + "-gateways-link";
+
+    /// <summary>The Secret with the logins of a cluster that sleeps behind shared gateways.</summary>
+    public static string Logins(string cluster) => cluster + "-gateway-logins";
+
+    public static V1LabelSelector Selector(string pool, string role) =>
+        new() { MatchLabels = new Dictionary<string, string> { [Label] = pool, [Names.RoleLabel] = role } };
 
     public static V1LabelSelector In(string label, IEnumerable<string> values) => new()
     {
@@ -36,7 +47,7 @@ internal static class PoolNames
 
     public static V1LabelSelector Namespaces(IEnumerable<string> names) => In("kubernetes.io/metadata.name", names);
 
-    /// <summary>The nodes of a pool, in a NetworkPolicy.</summary>
-    public static V1NetworkPolicyPeer Peer(ObjectKey pool) =>
-        new() { NamespaceSelector = Namespaces([pool.Namespace]), PodSelector = Selector(pool.Name) };
+    /// <summary>The nodes or the gateways of a pool, in a NetworkPolicy.</summary>
+    public static V1NetworkPolicyPeer Peer(ObjectKey pool, string role) =>
+        new() { NamespaceSelector = Namespaces([pool.Namespace]), PodSelector = Selector(pool.Name, role) };
 }

@@ -89,7 +89,7 @@ internal sealed class TenantPlan(PlanDraft draft)
         if (Wanted is not null && draft.OldStatus.ObservedGeneration != draft.Cluster.Generation()
             && string.Join(", ", Unused()) is [_, ..] unused)
         {
-            draft.Event("NoEffectInPool", $"StoragePool {Wanted} decides this for the copies that it holds: {unused}", warning: true);
+            draft.Event("NoEffectInPool", $"StoragePool {Wanted} decides this for the pods that it runs: {unused}", warning: true);
         }
     }
 
@@ -114,6 +114,7 @@ internal sealed class TenantPlan(PlanDraft draft)
     private IEnumerable<string> Unused()
     {
         var (spec, storage) = (draft.Spec, draft.Spec.Storage);
+        var shared = spec.Gateway is { Shared: true } ? spec.Gateway : null;
         (string Field, bool IsSet)[] fields =
         [
             ("storage.resources", storage.Resources is not null), ("storage.podTemplate", storage.PodTemplate is not null),
@@ -121,6 +122,9 @@ internal sealed class TenantPlan(PlanDraft draft)
             ("storage.antiAffinity", storage.AntiAffinity == "Required"), ("images.storage", spec.Images.Storage is not null),
             ("scheduling", spec.Scheduling is not null),
             ("monitoring.podMonitor", spec.Monitoring.PodMonitor && Pool?.Spec.Monitoring.PodMonitor == false),
+            ("gateway.instances", shared is { Instances: not 2 }), ("gateway.resources", shared?.Resources is not null),
+            ("gateway.preferSameZone", shared?.PreferSameZone == false),
+            .. TuningVariables.For(ProcessRoles.Gateway, spec.Settings).Select(setting => ($"settings.{setting.Key}", shared is not null)),
             .. TuningVariables.For(ProcessRoles.Storage, spec.Settings)
                 .Select(setting => ($"settings.{setting.Key}", !TenantVariables.All.Contains(setting.Key))),
         ];

@@ -68,7 +68,7 @@ internal static class TenantRoutes
     {
         var pods = PoolNames.In(Names.ClusterLabel, [draft.Name, draft.OldStatus.Restore?.Cluster ?? draft.Name]);
         pods.MatchLabels = new Dictionary<string, string> { [Names.ComponentLabel] = Names.Storage };
-        var nodes = claims.Select(claim => claim.Pool()).Distinct().Select(PoolNames.Peer);
+        var nodes = claims.Select(claim => claim.Pool()).Distinct().Select(pool => PoolNames.Peer(pool, PoolNames.Role));
         return new V1NetworkPolicy
         {
             Metadata = Owners.Owned(draft.Cluster, name, Names.Storage),
@@ -92,21 +92,25 @@ internal static class TenantRoutes
             NamespaceSelector = new() { ["matchNames"] = [.. claims.Select(claim => claim.Pool().Namespace).Distinct()] },
             PodMetricsEndpoints = [.. claims.Where(claim => claim.Spec is { Node: not null, Run: not null }).Select(EndpointOf)],
         };
+        if (draft.Sharing.Pool is { } pool)
+        {
+            monitor.Spec.PodMetricsEndpoints.Add(
+                Endpoint($"{ObjectKey.Of(draft.Cluster)}", $"{pool.Namespace};{PoolNames.Gateways(pool.Name)}-[0-9]+"));
+        }
+
         return monitor;
 
-        PodMetricsEndpoint EndpointOf(PoolClaim claim) => new()
+        PodMetricsEndpoint EndpointOf(PoolClaim claim) =>
+            Endpoint(claim.Volume(), $"{claim.Pool().Namespace};{claim.Spec.Node}", Set("pod", claim.Name()));
+
+        PodMetricsEndpoint Endpoint(string tenant, string pods, params Dictionary<string, object>[] more) => new()
         {
             Port = usual.Port,
-            Path = $"/tenants/{claim.Volume()}/metrics",
+            Path = $"/tenants/{tenant}/metrics",
             Relabelings =
             [
-                new Dictionary<string, object>
-                {
-                    ["action"] = "keep",
-                    ["sourceLabels"] = (string[])["namespace", "pod"],
-                    ["regex"] = $"{claim.Pool().Namespace};{claim.Spec.Node}",
-                },
-                Set("namespace", claim.Namespace()), Set("pod", claim.Name()), .. usual.Relabelings,
+                new Dictionary<string, object> { ["action"] = "keep", ["sourceLabels"] = (string[])["namespace", "pod"], ["regex"] = pods },
+                Set("namespace", draft.Cluster.Namespace()), .. more, .. usual.Relabelings,
             ],
         };
 

@@ -14,9 +14,11 @@ internal sealed class RouteController(BranchServices services, RouteKeeper route
     public Task RunAsync(CancellationToken cancel)
     {
         _caches.Branches.Changed += (old, now) => _queue.Add(ObjectCaches.ClusterOf((now ?? old)!));
+        _caches.SharedGateways.Changed += _queue.Add;
         _caches.Clusters.Changed += (old, now) =>
         {
-            if (old?.Metadata.Annotation(Names.OperatorAnnotation) != now?.Metadata.Annotation(Names.OperatorAnnotation) || now is null)
+            if (old?.Metadata.Annotation(Names.OperatorAnnotation) != now?.Metadata.Annotation(Names.OperatorAnnotation) || now is null
+                || !SharedGateways.PoolsOf(old).SequenceEqual(SharedGateways.PoolsOf(now)))
             {
                 _queue.Add(ObjectKey.Of((now ?? old)!));
             }
@@ -40,9 +42,10 @@ internal sealed class RouteController(BranchServices services, RouteKeeper route
 
     private Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
     {
-        bool isOurs = _caches.Clusters.Get(key) is not null && !services.IsForeign(key);
-        var branches = isOurs ? _caches.Branches.OwnedBy(key) : [];
-        routes.Track(key, isOurs ? _caches.Pods.OwnedBy(key) : [], BranchHostPlan.Routes(branches));
+        var cluster = services.IsForeign(key) ? null : _caches.Clusters.Get(key);
+        var branches = cluster is null ? [] : _caches.Branches.OwnedBy(key);
+        var pods = cluster is null ? [] : _caches.Pods.OwnedBy(key).Concat(_caches.SharedGateways.Serving(cluster));
+        routes.Track(key, pods, BranchHostPlan.Routes(branches));
         var phases = branches.ToLookup(b => b.Status?.Phase ?? BranchPhases.Creating);
         foreach (string phase in BranchPhases.All)
         {

@@ -89,7 +89,8 @@ public sealed class RouteKeeper(
 
     private Poll PollOf(ObjectKey cluster, V1Pod pod, RouteSet list)
     {
-        var poll = new Poll(new GatewayRoutes(http, $"http://{pod.Host()}:{Ports.GatewayHttp}", message => sign(cluster, message), list)
+        string address = $"http://{pod.Host()}:{Ports.GatewayHttp}{TenantPod.PathOf(pod)}";
+        var poll = new Poll(new GatewayRoutes(http, address, message => sign(cluster, message), list)
         {
             Timeout = TimeSpan.FromSeconds(5),
             WaitSeconds = 20,

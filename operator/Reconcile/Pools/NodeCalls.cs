@@ -7,7 +7,6 @@ using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Pools;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
-using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Reconcile.Pools;
@@ -107,20 +106,7 @@ internal sealed class NodeCalls(OrderWriter writer) : IDisposable
         }
 
         Dispose();
-        _client = null;
-        try
-        {
-            var credentials = TlsCredentials.FromPem(
-                Text(PoolSecrets.Id), Text(PoolSecrets.ManagerCertificate), Text(PoolSecrets.ManagerKey),
-                Text(TlsIdentity.AuthoritiesFile));
-            _client = (purpose, new StorageClient(
-                () => [], () => new SocketsHttpHandler { UseProxy = false, ConnectCallback = credentials.ConnectAsync }));
-        }
-        catch (TlsFilesException)
-        {
-            // All nodes count as silent.
-        }
-
-        string Text(string key) => PoolSecrets.Text(secret, key) ?? throw new TlsFilesException($"{key} is missing");
+        _client = PoolSecrets.Manager(secret) is not { } credentials ? null : (purpose, new StorageClient(
+            () => [], () => new SocketsHttpHandler { UseProxy = false, ConnectCallback = credentials.ConnectAsync }));
     }
 }

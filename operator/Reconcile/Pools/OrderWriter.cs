@@ -59,7 +59,8 @@ internal sealed class OrderWriter(KubeApi api, ObjectCaches caches, TimeProvider
         return order;
     }
 
-    private async Task<ByteString?> ReadAsync(string ns, TenantFile file, CancellationToken cancel)
+    /// <returns>Null: the file is missing.</returns>
+    public async Task<ByteString?> ReadAsync(string ns, TenantFile file, CancellationToken cancel)
     {
         if (file.Secret is null)
         {

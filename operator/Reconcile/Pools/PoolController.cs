@@ -22,7 +22,7 @@ internal sealed partial class PoolController(
     private readonly WorkQueue<ObjectKey> _queue = new(time, TimeSpan.FromMilliseconds(50), Quiet);
     private readonly Expectations _expectations = new(TimeProvider.System);
     private readonly Refusals _refusals = new(time);
-    private readonly ConcurrentDictionary<ObjectKey, NodeCalls> _calls = new();
+    private readonly ConcurrentDictionary<ObjectKey, (NodeCalls Nodes, GatewayCalls Gateways)> _calls = new();
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -33,6 +33,7 @@ internal sealed partial class PoolController(
         Follow(caches.PoolClaims, claim => [claim.Pool()]);
         Follow(caches.Pods, PoolOf);
         Follow(caches.Claims, PoolOf);
+        Follow(caches.Services, PoolOf);
         Follow(caches.Secrets, file => [.. PoolOf(file), .. ReadersOf(file)]);
         Follow(caches.ConfigMaps, ReadersOf);
         var executor = new PlanExecutor(api, caches, _expectations, _refusals, agents, new Repeats(time), log);
@@ -74,10 +75,15 @@ internal sealed partial class PoolController(
             return pool is null ? null : OperatorClaim.Renewal;
         }
 
-        var calls = _calls.GetOrAdd(key, _ => new NodeCalls(new OrderWriter(api, caches, time)));
+        var (calls, gateways) = _calls.GetOrAdd(key, _ => (
+            new NodeCalls(new OrderWriter(api, caches, time)),
+            new GatewayCalls(caches.SharedGateways, new GatewayOrders(caches, new OrderWriter(api, caches, time)))));
         var view = await observer.ObserveAsync(pool, cancel);
-        var answers = await calls.AskAsync(view.Pods, caches.Secrets.Get(key with { Name = PoolNames.TlsSecret(key.Name) }), cancel);
-        var plan = PoolPlanner.Plan(view with { Answers = answers, Orders = calls.Results, Refusals = _refusals.Of(key) });
+        var certificates = caches.Secrets.Get(key with { Name = PoolNames.TlsSecret(key.Name) });
+        var (answers, owesOrders) = (calls.AskAsync(view.Pods, certificates, cancel), gateways.SendAsync(view, certificates, cancel));
+        await Task.WhenAll(answers, owesOrders);
+        var plan = PoolPlanner.Plan(
+            view with { Answers = await answers, Orders = calls.Results, Misses = gateways.Misses, Refusals = _refusals.Of(key) });
         foreach (var done in await executor.DoAsync(pool, plan.Steps, cancel))
         {
             await events.RecordAsync(pool, done, cancel);
@@ -87,7 +93,7 @@ internal sealed partial class PoolController(
         await TellAsync(plan, cancel);
         PoolSeries.Publish(metrics, key, plan);
         bool isStarting = plan.ClaimStatuses.Values.Any(status => status is { Phase: ClaimPhases.Starting, Message: null });
-        return hasOrdered ? Soon : isStarting ? Busy : Quiet;
+        return hasOrdered || await owesOrders ? Soon : isStarting ? Busy : Quiet;
     }
 
     private async Task TellAsync(PoolDraft plan, CancellationToken cancel)
@@ -130,7 +136,8 @@ internal sealed partial class PoolController(
         PoolSeries.Publish(metrics, key, null);
         if (_calls.TryRemove(key, out var calls))
         {
-            calls.Dispose();
+            calls.Nodes.Dispose();
+            caches.SharedGateways.Set(key, []);
         }
     }
 }

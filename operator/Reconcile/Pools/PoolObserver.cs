@@ -17,12 +17,17 @@ internal sealed class PoolObserver(OperatorOptions options, KubeApi api, ObjectC
     public async Task<PoolView> ObserveAsync(StoragePool pool, CancellationToken cancel)
     {
         var (parts, claims) = (ObjectCaches.PoolPartsKey(ObjectKey.Of(pool)), caches.PoolClaims.OwnedBy(ObjectKey.Of(pool)));
+        var pods = caches.Pods.OwnedBy(parts).Where(pod => pod is not TenantPod).ToLookup(pod => pod.Role() == Names.Gateway);
+        var services = caches.Services.OwnedBy(parts).ToLookup(service => service.GetLabel(Names.RoleLabel) == Names.Gateway);
         return new PoolView(pool, options, DateTimeOffset.FromUnixTimeSeconds(time.GetUtcNow().ToUnixTimeSeconds()).UtcDateTime)
         {
             Released = (await ReleasedAsync(claims, cancel)).Select(ObjectKey.Of).ToHashSet(),
-            Pods = [.. caches.Pods.OwnedBy(parts).Where(pod => pod is not TenantPod)],
+            Pods = [.. pods[false]],
+            Gateways = [.. pods[true]],
+            GatewayServices = [.. services[true]],
+            Sharers = [.. SharersOf(pool, claims)],
             Disks = [.. caches.Claims.OwnedBy(parts).Where(disk => disk is not PooledClaim)],
-            Services = caches.Services.OwnedBy(parts),
+            Services = [.. services[false]],
             Secrets = caches.Secrets.OwnedBy(parts),
             Machines = [.. caches.Nodes.All],
             StorageClasses = [.. caches.StorageClasses.All],
@@ -45,6 +50,18 @@ internal sealed class PoolObserver(OperatorOptions options, KubeApi api, ObjectC
         }
 
         return released;
+    }
+
+    /// <summary>A cluster is served from its first admitted copy on, until its Services lead elsewhere.</summary>
+    private IEnumerable<DatabaseCluster> SharersOf(StoragePool pool, IEnumerable<PoolClaim> claims)
+    {
+        var inside = claims.Where(claim => claim.Status?.QuotaBytes is not null).Select(claim => claim.Cluster()).ToHashSet();
+        return from cluster in caches.SharedGateways.Users(ObjectKey.Of(pool))
+               let isServed = cluster.PresentGateways() == ObjectKey.Of(pool)
+               where cluster is { Metadata.DeletionTimestamp: null, Status.VolumeId: not null }
+               where isServed || inside.Contains(ObjectKey.Of(cluster))
+               orderby isServed descending, cluster.CreationTimestamp(), cluster.Uid()
+               select cluster;
     }
 
     private IEnumerable<PoolVolume> VolumesOf(IGrouping<ObjectKey, string> ids) =>

@@ -18,4 +18,6 @@ namespace Redoubt.Control.Gateway;
 [JsonDerivedType(typeof(FloorAnswer), "floorAnswer")]
 [JsonDerivedType(typeof(SignalRequest), "signal")]
 [JsonDerivedType(typeof(SignalAnswer), "signalled")]
+[JsonDerivedType(typeof(TenantList), "tenants")]
+[JsonDerivedType(typeof(TenantListAnswer), "tenantsAnswer")]
 public record LinkMessage;

@@ -7,7 +7,7 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Hosting;
 
 /// <summary>Delivers cancel requests. One may reach any gateway of the cluster, so an unknown key goes to the others, once.</summary>
-internal sealed class CancelRouter(GatewayOptions options, ISessions sessions, GatewayMetrics metrics)
+internal sealed class CancelRouter(GatewayOptions options, IClusters clusters, GatewayMetrics metrics)
 {
     private const int MaxForwards = 64;
     private int _forwards;
@@ -16,7 +16,9 @@ internal sealed class CancelRouter(GatewayOptions options, ISessions sessions, G
     public async Task CancelAsync(Opening request, bool tls, CancellationToken cancellation)
     {
         var key = CancelKey.Parse(request.Body.Span);
-        bool matched = key is not null && await sessions.CancelAsync(key);
+        var holders = clusters.All.Select(cluster => cluster.Sessions).Where(sessions => sessions.Count > 0);
+        bool matched = key is not null
+            && (await Task.WhenAll(holders.Select(sessions => sessions.CancelAsync(key))).WaitAsync(cancellation)).Contains(true);
         bool forwarded = key is not null && !matched && request.Code == RequestCodes.Cancel && await ForwardAsync(key, tls, cancellation);
         metrics.Cancels.WithLabels(matched ? "matched" : forwarded ? "forwarded" : "unknown").Inc();
     }

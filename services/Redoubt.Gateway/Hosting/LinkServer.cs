@@ -1,8 +1,7 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
@@ -14,25 +13,22 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Gateway.Hosting;
 
 /// <summary>Serves the links of agents: it passes their states to the routes, and their requests to the sessions.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "No member holds a handle or a timer.")]
 internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISessions sessions, GatewayMetrics metrics, ILogger logger)
 {
-    private const int MaxHandshakes = 64;
     private const int MaxLoginWaitMs = 1000;
-    private readonly ConnectionPlaces _handshakes = new(MaxHandshakes);
+    private readonly CancellationTokenSource _closing = new();
     private readonly LogLimit _logLimit = new();
 
     /// <summary>Whether an agent of the cluster itself has ever linked.</summary>
     public bool HasLinked { get; private set; }
 
-    public async Task ServeAsync(Socket socket, CancellationToken closing)
+    /// <summary>Ends all links, later ones too.</summary>
+    public Task EndAsync() => _closing.CancelAsync();
+
+    public async Task ServeAsync(Socket socket, Stream stream, GatewayLink link, AgentLink agent, LinkMessage? greeting)
     {
-        var address = Listener.AddressOf(socket.RemoteEndPoint);
-        TcpLiveness.Apply(socket);
-        Stream stream = new NetworkStream(socket, ownsSocket: true);
-        stream = options.Tls is null ? stream : new SslStream(stream);
-        using var link = new GatewayLink(stream);
-        var agent = new AgentLink(link, address);
-        var greeting = await AcceptAsync(stream, link, agent, closing);
+        var closing = _closing.Token;
         if (greeting is ReplicaState { Name: not null, Port: > 0 and <= IPEndPoint.MaxPort } replica)
         {
             var identity = new ComputeState(replica.Name, Epoch: 0, State: "", replica.Port)
@@ -102,39 +98,6 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         }
 
         return problem is null ? route : null;
-    }
-
-    /// <summary>Makes the handshake and reads the first state; null when the peer is no agent of this cluster or its branches.</summary>
-    private async Task<LinkMessage?> AcceptAsync(Stream stream, GatewayLink link, AgentLink agent, CancellationToken closing)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(closing);
-        timeout.CancelAfter(options.LoginTimeout);
-        using var place = _handshakes.Enter(stream.Dispose, out _);
-        try
-        {
-            if (stream is SslStream tls)
-            {
-                await options.Tls!.Current.AuthenticateAgentAsync(tls, timeout.Token);
-            }
-
-            var first = await link.ReceiveAsync(timeout.Token);
-            if (first is Logins logins)
-            {
-                agent.Logins = logins;
-                first = await link.ReceiveAsync(timeout.Token);
-            }
-
-            return first;
-        }
-        catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException or ObjectDisposedException)
-        {
-            if (e is AuthenticationException && _logLimit.Allows())
-            {
-                logger.LinkRefused(agent.Address, e.Message);
-            }
-
-            return null;
-        }
     }
 
     private async Task ReceiveAsync(GatewayLink link, AgentLink agent, Route route, ComputeState first, CancellationToken closing)

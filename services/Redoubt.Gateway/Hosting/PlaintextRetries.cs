@@ -20,7 +20,7 @@ internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
 
     private readonly List<(byte[] Notice, long At, RefusedException Refusal)> _refusals = [];
 
-    /// <summary>For a refused login whose server name selects a branch. It must complete before the client gets the refusal.</summary>
+    /// <summary>For a refused login that would lead elsewhere without its server name. It must precede the refusal.</summary>
     public async Task ExpectAsync(IPAddress address, ReadOnlyMemory<byte> startup, RefusedException refusal)
     {
         byte[] notice = [.. RandomNumberGenerator.GetBytes(IdBytes), .. DigestOf(address, startup.Span)];
@@ -36,7 +36,7 @@ internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
             && (await ResolvePeersAsync(cancellation)).Exists(peer => peer.Address.Equals(sender)))
         {
             Remember(notice.ToArray(), new RefusedException(
-                SqlStates.ConnectionRejected, "a branch has just refused this login; connect with sslmode=require to see why"));
+                SqlStates.ConnectionRejected, "this login was just refused with TLS; connect with sslmode=require to see why"));
         }
     }
 

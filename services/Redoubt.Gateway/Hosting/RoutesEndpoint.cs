@@ -9,26 +9,25 @@ namespace Redoubt.Gateway.Hosting;
 
 /// <summary><c>PUT /routes</c>. Anybody can reach the status port, so a list counts only with the signature of the cluster's CA.</summary>
 /// <remarks>Without TLS there is no CA, and every list is taken, as every agent is.</remarks>
-internal sealed class RoutesEndpoint(GatewayServer gateway, GatewayOptions options)
+internal sealed class RoutesEndpoint(int maxUploads)
 {
     private const string NotSigned = "the list is not signed by a CA that this process trusts, or not for the current routesNonce";
 
     // A body is in memory before its signature can be checked. One more upload ends the oldest, so slow ones block nobody.
-    private const int MaxUploads = 4;
-    private readonly ConnectionPlaces _uploads = new(MaxUploads);
+    private readonly ConnectionPlaces _uploads = new(maxUploads);
 
-    public async Task<IResult> PutAsync(HttpContext context)
+    public async Task<IResult> PutAsync(ClusterGateway gateway, HttpContext context)
     {
         string header = context.Request.Headers[AgentOrder.SignatureHeader].ToString();
         byte[] signature = new byte[header.Length];
-        if (!Convert.TryFromBase64String(header, signature, out int length) || (length == 0 && options.Tls is not null))
+        if (!Convert.TryFromBase64String(header, signature, out int length) || (length == 0 && gateway.Options.Tls is not null))
         {
             return Refuse(StatusCodes.Status403Forbidden, NotSigned);
         }
 
         try
         {
-            return Take(await ReadAsync(context), signature[..length]);
+            return Take(gateway, await ReadAsync(context), signature[..length]);
         }
         catch (BadHttpRequestException e) when (e.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -56,16 +55,16 @@ internal sealed class RoutesEndpoint(GatewayServer gateway, GatewayOptions optio
         return body.ToArray();
     }
 
-    private IResult Take(byte[] body, byte[] signature)
+    private static IResult Take(ClusterGateway gateway, byte[] body, byte[] signature)
     {
-        string? nonce = options.Tls is null ? null : gateway.Routes.State.Nonce;
-        if (nonce is not null && !options.Tls!.Current.IsSignedByAuthority(RouteList.SignedBytes(nonce, body), signature))
+        string? nonce = gateway.Options.Tls is null ? null : gateway.Routes.State.Nonce;
+        if (nonce is not null && !gateway.Options.Tls!.Current.IsSignedByAuthority(RouteList.SignedBytes(nonce, body), signature))
         {
             return Refuse(StatusCodes.Status403Forbidden, NotSigned);
         }
 
         var list = RouteList.Parse(body);
-        return list.ProblemFor(options.Volume) is { } problem ? Refuse(StatusCodes.Status400BadRequest, problem)
+        return list.ProblemFor(gateway.Options.Volume) is { } problem ? Refuse(StatusCodes.Status400BadRequest, problem)
             : gateway.TakeRoutes(list, RouteList.Hash(body), nonce) ? Results.Json(gateway.Report(), StatusJson.Gateway)
             : Refuse(StatusCodes.Status403Forbidden, NotSigned);
     }

@@ -10,21 +10,29 @@ internal static class StatusEndpoints
 {
     private const int MaxWaitSeconds = 300;
 
-    public static void MapStatus(
-        this IEndpointRouteBuilder routes, GatewayServer gateway, GatewayOptions options, CancellationToken stopping)
+    public static void MapProbes(this IEndpointRouteBuilder routes, GatewayServer gateway)
     {
         routes.MapGet("/healthz", () => Results.Text("ok\n"));
         routes.MapGet("/readyz", () => gateway.State is var state && state == ProcessStates.Ready
             ? Results.Text("ready\n")
             : Results.Text($"{state}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
-        routes.MapGet(
-            "/status", (string? wait, string? seen, CancellationToken aborted) => GetStatusAsync(gateway, wait, seen, aborted, stopping));
-        var lists = new RoutesEndpoint(gateway, options);
-        routes.MapPut(RouteList.Path, (HttpRequest request) => lists.PutAsync(request.HttpContext));
+    }
+
+    /// <summary>The routes about the cluster that <paramref name="find"/> gives for a request.</summary>
+    public static void MapCluster(
+        this IEndpointRouteBuilder routes, Func<HttpRequest, ClusterGateway?> find, int maxUploads, CancellationToken stopping)
+    {
+        var lists = new RoutesEndpoint(maxUploads);
+        routes.MapGet("/status", (HttpRequest request, string? wait, string? seen, CancellationToken aborted) =>
+            With(request, cluster => GetStatusAsync(cluster, wait, seen, aborted, stopping)));
+        routes.MapPut(RouteList.Path, (HttpRequest request) => With(request, cluster => lists.PutAsync(cluster, request.HttpContext)));
+
+        Task<IResult> With(HttpRequest request, Func<ClusterGateway, Task<IResult>> answer) =>
+            find(request) is { } cluster ? answer(cluster) : Task.FromResult(Results.NotFound());
     }
 
     private static async Task<IResult> GetStatusAsync(
-        GatewayServer gateway, string? wait, string? seen, CancellationToken aborted, CancellationToken stopping)
+        ClusterGateway gateway, string? wait, string? seen, CancellationToken aborted, CancellationToken stopping)
     {
         if (!int.TryParse(wait ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out int seconds) || seconds > MaxWaitSeconds)
         {
@@ -34,7 +42,7 @@ internal static class StatusEndpoints
 
         if (seconds > 0)
         {
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping, gateway.Routes.Cluster.Closing);
             timeout.CancelAfter(TimeSpan.FromSeconds(seconds));
             var news = seen is null ? gateway.Routes.WhenWantedAsync(timeout.Token) : gateway.Routes.WhenChangedAsync(seen, timeout.Token);
             await news.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -30,6 +30,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     private volatile Primary? _primary;
     private volatile bool _isReady;
     private volatile Logins? _logins;
+    private Logins? _given;
     private int _elections;
     private volatile string? _closedBecause;
     private string? _refusal;
@@ -74,6 +75,9 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
 
     /// <summary>The last one that a primary has sent.</summary>
     public LoginPolicy Policy { get; private set; } = LoginPolicy.Default;
+
+    /// <summary>What the primary sent when it fell asleep; null when it has been ready since.</summary>
+    public KeptLogins? Kept { get; private set; }
 
     /// <summary>Clients that wait for a ready primary.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
@@ -168,6 +172,19 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     public RoleLogin? FindSleepingLogin(string role) => _logins is { } logins
         ? logins.Roles.FirstOrDefault(login => login.Name == role) ?? new RoleLogin(role, CanLogIn: false, Verifier: null, logins.Others)
         : null;
+
+    /// <summary>Takes another gateway's <see cref="Kept"/>, unless an agent has told this one as much. Null takes them back.</summary>
+    public void Remember(KeptLogins? kept)
+    {
+        lock (_lock)
+        {
+            _logins = ReferenceEquals(_logins, _given) ? null : _logins;
+            if (kept is not null && _primary is null && !(_floor.Newest?.Epoch > kept.Epoch))
+            {
+                (_logins, _given, Policy) = (kept.Logins, kept.Logins, kept.Policy);
+            }
+        }
+    }
 
     /// <summary>Waits for a ready primary. It wakes a sleeping one, and marks the route as wanted while there is none.</summary>
     /// <exception cref="RefusedException">57P03: the timeout has passed. See also <see cref="ThrowIfRefused"/>.</exception>
@@ -307,6 +324,8 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         Policy = elected?.State!.Policy ?? Policy;
         _isReady = elected is { State.State: ProcessStates.Ready, Drain: null };
         _logins = _isReady ? null : elected?.Logins ?? _logins;
+        Kept = elected is { Logins: { } logins, State: { State: ProcessStates.Sleeping } asleep }
+            ? new KeptLogins(asleep.Name, asleep.Epoch, logins, Policy) : _isReady ? null : Kept;
         IsLocal = elected is null ? IsLocal : IPAddress.IsLoopback(elected.Address);
         if (_isReady && _wakingSince is { } since)
         {

@@ -26,15 +26,11 @@ internal static class BranchOption
 
     /// <summary>The name of the route that a client selects; empty for the cluster.</summary>
     /// <exception cref="RefusedException">The server name and the parameter disagree.</exception>
-    public static string SelectRoute(string serverName, IReadOnlyList<string> domains, string? branch)
-    {
-        string? named = NamedBy(serverName, domains);
-        return named is null || branch is null || named == branch
-            ? named ?? branch ?? ""
-            : throw new RefusedException(
-                SqlStates.InvalidParameterValue,
-                $"the server name selects branch {UserText.Quote(named)} and {Name} selects {UserText.Quote(branch)}; use one of them");
-    }
+    public static string SelectRoute(string? named, string? branch) => named is null || branch is null || named == branch
+        ? named ?? branch ?? ""
+        : throw new RefusedException(
+            SqlStates.InvalidParameterValue,
+            $"the server name selects branch {UserText.Quote(named)} and {Name} selects {UserText.Quote(branch)}; use one of them");
 
     /// <summary>The branch that a server name selects; null: none.</summary>
     public static string? NamedBy(string serverName, IReadOnlyList<string> domains)
@@ -65,16 +61,17 @@ internal static class BranchOption
         }
     }
 
-    /// <summary>Removes every setting of the parameter from the startup parameter <c>options</c>.</summary>
+    /// <summary>Removes every setting of the parameter, and of <c>redoubt.cluster</c>, from <c>options</c>.</summary>
     /// <param name="options">Command-line switches for the backend.</param>
     /// <param name="branches">Gets the values.</param>
+    /// <param name="clusters">Gets those of <c>redoubt.cluster</c>.</param>
     /// <returns>The other switches, with their escapes as they were.</returns>
     /// <exception cref="RefusedException">Another switch looks as if it was meant to select a branch.</exception>
-    public static string Remove(string options, List<string> branches)
+    public static string Remove(string options, List<string> branches, List<string> clusters)
     {
         var words = Split(options);
         List<string> kept = [];
-        int found = branches.Count, next = 0;
+        int found = branches.Count + clusters.Count, next = 0;
         while (next < words.Count && words[next].Text != "--")
         {
             int first = next;
@@ -85,9 +82,9 @@ internal static class BranchOption
             string? argument = letter == 0 ? null : letter + 1 < word.Length ? word[(letter + 1)..]
                 : next < words.Count ? words[next++].Text : null;
             if (argument?.Split('=', 2) is [var name, .. var value] && word[letter] is 'c' or '-'
-                && name.Equals(Name, StringComparison.OrdinalIgnoreCase))
+                && name.ToLowerInvariant() is (Name or ClusterOption.Name) and var parameter)
             {
-                branches.Add(value is [var branch] ? branch : "");
+                (parameter == Name ? branches : clusters).Add(value is [var given] ? given : "");
                 if (letter > 1)
                 {
                     kept.Add(string.Concat(word[..letter].Select(c => IsSpace(c) || c == '\\' ? $"\\{c}" : $"{c}")));
@@ -108,7 +105,7 @@ internal static class BranchOption
         }
 
         // PostgreSQL refuses all that follows "--".
-        return branches.Count == found ? options : string.Join(' ', kept.Concat(words[next..].Select(w => w.Raw)));
+        return branches.Count + clusters.Count == found ? options : string.Join(' ', kept.Concat(words[next..].Select(w => w.Raw)));
     }
 
     private static RefusedException Mistyped(string problem) =>

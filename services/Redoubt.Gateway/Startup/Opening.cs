@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net.Security;
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Wire;
@@ -22,19 +23,19 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
     /// <returns>Null when the peer speaks another protocol; it gets no answer.</returns>
     /// <exception cref="RefusedException">The client violates the protocol.</exception>
     public static async Task<Opening?> ReadAsync(
-        Connection client, GatewayOptions options, LoginPolicy policy, CancellationToken cancellation)
+        Connection client, GatewayOptions options, Func<string, (ServerCertificate, LoginPolicy)> forName, CancellationToken cancellation)
     {
         var (serverName, sslDone, gssDone) = ("", false, false);
         ServerCertificate? certificate = null;
         if (await client.Transport.PeekAsync(cancellation) == TlsHandshake)
         {
-            if ((certificate = options.ServerTls?.Current) is null)
+            if (options.ServerTls is null)
             {
                 return null;
             }
 
             // ALPN keeps a connection that was meant for another protocol from being read as PostgreSQL's.
-            serverName = await client.AcceptTlsAsync(certificate.Context, policy, cancellation);
+            await client.AcceptTlsAsync(Select, cancellation);
             if (client.Tls!.NegotiatedApplicationProtocol != Connections.Alpn)
             {
                 return null;
@@ -57,17 +58,22 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
                     SqlStates.ProtocolViolation, $"received unencrypted data after {(ssl ? "SSL" : "GSSAPI encryption")} request");
             }
 
-            var offered = ssl && client.Tls is null ? options.ServerTls?.Current : null;
-            await client.WriteAsync(new[] { offered is null ? (byte)'N' : (byte)'S' }, cancellation);
-            (sslDone, gssDone) = (sslDone || ssl, gssDone || !ssl || offered is not null);
-            if (offered is not null)
+            bool isOffered = ssl && client.Tls is null && options.ServerTls is not null;
+            await client.WriteAsync(new[] { isOffered ? (byte)'S' : (byte)'N' }, cancellation);
+            (sslDone, gssDone) = (sslDone || ssl, gssDone || !ssl || isOffered);
+            if (isOffered)
             {
-                certificate = offered;
-                serverName = await client.AcceptTlsAsync(offered.Context, policy, cancellation);
+                await client.AcceptTlsAsync(Select, cancellation);
             }
         }
 
         return null;
+
+        (SslStreamCertificateContext, LoginPolicy) Select(string name)
+        {
+            (certificate, var policy) = forName(serverName = name);
+            return (certificate.Context, policy);
+        }
     }
 
     private static async Task<byte[]?> ReadPacketAsync(Connection client, int maxBytes, CancellationToken cancellation)

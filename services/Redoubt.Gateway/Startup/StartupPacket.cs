@@ -35,6 +35,9 @@ internal sealed class StartupPacket
     /// <summary>The value of <c>redoubt.branch</c>; null without one.</summary>
     public required string? Branch { get; init; }
 
+    /// <summary>The value of <c>redoubt.cluster</c>; null without one.</summary>
+    public required string? Cluster { get; init; }
+
     /// <summary>The NegotiateProtocolVersion that the client must get first; null when it asked for nothing unknown.</summary>
     public required byte[]? Negotiation { get; init; }
 
@@ -71,7 +74,7 @@ internal sealed class StartupPacket
     {
         RequireMajorVersion(version);
         var (user, database, options, walSender, logical) = ("", "", "", false, false);
-        List<string> extensions = [], branches = [];
+        List<string> extensions = [], branches = [], clusters = [];
         List<(string Name, string Value)> others = [];
         foreach (var (name, value) in Split(body))
         {
@@ -85,7 +88,7 @@ internal sealed class StartupPacket
                     break;
                 case "options":
                     // The last one counts, as in PostgreSQL, but a branch in an earlier one is not dropped.
-                    options = BranchOption.Remove(value, branches);
+                    options = BranchOption.Remove(value, branches, clusters);
                     break;
                 case "replication":
                     logical |= value == "database";
@@ -97,6 +100,9 @@ internal sealed class StartupPacket
                     break;
                 case var _ when name.Equals(BranchOption.Name, StringComparison.OrdinalIgnoreCase):
                     branches.Add(value);
+                    break;
+                case var _ when name.Equals(ClusterOption.Name, StringComparison.OrdinalIgnoreCase):
+                    clusters.Add(value);
                     break;
                 default:
                     BranchOption.RefuseMistyped(name, value);
@@ -125,7 +131,8 @@ internal sealed class StartupPacket
             User = user,
             Database = database,
             Replication = !walSender ? ReplicationMode.None : logical ? ReplicationMode.Logical : ReplicationMode.Physical,
-            Branch = SingleBranch(branches),
+            Branch = SingleValue(branches, "branch"),
+            Cluster = SingleValue(clusters, "cluster"),
             Negotiation = version == protocol && extensions.Count == 0 ? null : Negotiate(protocol, extensions),
         };
     }
@@ -182,12 +189,12 @@ internal sealed class StartupPacket
                 SqlStates.InvalidAuthorization, "the gateway needs user and database names whose first 63 bytes are valid UTF-8");
     }
 
-    private static string? SingleBranch(List<string> branches) => branches.Distinct(StringComparer.Ordinal).ToArray() switch
+    private static string? SingleValue(List<string> values, string kind) => values.Distinct(StringComparer.Ordinal).ToArray() switch
     {
         [] => null,
-        [{ Length: > 0 } branch] => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(branch)),
-        [_] => throw new RefusedException(SqlStates.InvalidParameterValue, $"{BranchOption.Name} is empty; name a branch or omit it"),
-        _ => throw new RefusedException(SqlStates.InvalidParameterValue, $"{BranchOption.Name} has different values; give it once"),
+        [{ Length: > 0 } value] => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(value)),
+        [_] => throw new RefusedException(SqlStates.InvalidParameterValue, $"redoubt.{kind} is empty; name a {kind} or omit it"),
+        _ => throw new RefusedException(SqlStates.InvalidParameterValue, $"redoubt.{kind} has different values; give it once"),
     };
 
     private static byte[] Negotiate(int protocol, List<string> extensions)

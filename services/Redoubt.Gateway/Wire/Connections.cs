@@ -61,31 +61,14 @@ internal static class Connections
     public static SslProtocols TlsVersions(LoginPolicy policy) =>
         (policy.AllowsTls12 ? SslProtocols.Tls12 : 0) | (policy.AllowsTls13 ? SslProtocols.Tls13 : 0);
 
-    /// <summary>Makes the server's side of a TLS handshake.</summary>
-    /// <returns>The server name that the client asked for; empty without one.</returns>
-    public static async Task<string> AcceptTlsAsync(
-        this Connection connection, SslStreamCertificateContext certificate, LoginPolicy policy, CancellationToken cancellation)
+    /// <summary>Makes the server's side of a TLS handshake, with what suits the client's server name. That may be empty.</summary>
+    public static async Task AcceptTlsAsync(
+        this Connection connection, Func<string, (SslStreamCertificateContext, LoginPolicy)> select, CancellationToken cancellation)
     {
-        string serverName = "";
-        var options = new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext = certificate,
-            EnabledSslProtocols = policy is { AllowsTls12: true, AllowsTls13: true } ? SslProtocols.None : TlsVersions(policy),
-            ApplicationProtocols = [Alpn],
-            AllowRenegotiation = false,
-            AllowTlsResume = OpenSslTuning.IsInForce,
-        };
         var tls = connection.BeginTls();
         try
         {
-            await tls.AuthenticateAsServerAsync(
-                (_, hello, _, _) =>
-                {
-                    serverName = hello.ServerName ?? "";
-                    return ValueTask.FromResult(options);
-                },
-                null,
-                cancellation);
+            await tls.AuthenticateAsServerAsync((_, hello, _, _) => new(OptionsFor(hello.ServerName ?? "")), null, cancellation);
         }
         catch (NotSupportedException e)
         {
@@ -93,7 +76,18 @@ internal static class Connections
             throw new AuthenticationException("the handshake does not begin with a ClientHello", e);
         }
 
-        return serverName;
+        SslServerAuthenticationOptions OptionsFor(string serverName)
+        {
+            var (certificate, policy) = select(serverName);
+            return new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = certificate,
+                EnabledSslProtocols = policy is { AllowsTls12: true, AllowsTls13: true } ? SslProtocols.None : TlsVersions(policy),
+                ApplicationProtocols = [Alpn],
+                AllowRenegotiation = false,
+                AllowTlsResume = OpenSslTuning.IsInForce,
+            };
+        }
     }
 
     /// <summary>Reads one typed message whose body has at most <paramref name="maxBytes"/>.</summary>

@@ -19,6 +19,10 @@ internal static class ClusterState
     public static string WriteService(this DatabaseCluster cluster) =>
         $"{cluster.Name()}-{(cluster.Spec.GatewayInForce() is null || cluster.IsStandby() ? "rw" : "gateway")}";
 
+    /// <summary>The StoragePool whose gateways serve it; null: none.</summary>
+    public static (string Namespace, string Name)? GatewayPool(this DatabaseCluster cluster) =>
+        cluster.Status?.Gateway?.StoragePool?.Split('/') is [var ns, var name] ? (ns, name) : null;
+
     /// <summary>What the operator is doing about the cluster, or else how the cluster is.</summary>
     public static string Progress(this DatabaseCluster cluster) =>
         cluster.Is(ConditionTypes.Progressing) && !cluster.Is(ConditionTypes.Degraded)

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
+using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.Tools;
 
@@ -10,14 +12,19 @@ namespace Redoubt.Kubectl.Operations;
 internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string service) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kubectl-redoubt");
-    private readonly Dictionary<string, string> _environment = new() { ["PGHOST"] = "localhost", ["PGHOSTADDR"] = "127.0.0.1" };
+    private readonly Dictionary<string, string> _environment = new() { ["PGHOSTADDR"] = "127.0.0.1" };
     private Process? _forward;
 
     /// <summary>Reads the credentials from a Secret, and returns once the port is forwarded.</summary>
     public static async Task<DatabaseTunnel> OpenAsync(
-        ClusterApi api, KubectlProgram kubectl, string secret, string service, Deadline deadline)
+        ClusterApi api, KubectlProgram kubectl, DatabaseCluster cluster, string secret, string service, Deadline deadline)
     {
-        var tunnel = new DatabaseTunnel(kubectl, $"service/{service}");
+        // kubectl cannot forward to a Service that is another name of the pool's.
+        var pool = service == $"{cluster.Name()}-gateway" ? cluster.GatewayPool() : null;
+        var tunnel = pool is var (ns, name)
+            ? new DatabaseTunnel(kubectl with { Namespace = ns }, $"service/{name}-gateways")
+            : new DatabaseTunnel(kubectl, $"service/{service}");
+        tunnel._environment["PGHOST"] = pool is null ? "localhost" : $"{service}.{cluster.Namespace()}.svc";
         try
         {
             tunnel.UseCredentials(secret, (await api.SecretAsync(secret)).Data ?? new Dictionary<string, byte[]>());

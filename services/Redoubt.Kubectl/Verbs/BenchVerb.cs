@@ -42,7 +42,8 @@ internal sealed class BenchVerb : Verb
         string pgbench = ChildProcess.Locate("pgbench", Remedy);
         var deadline = invocation.Deadline;
         var api = await invocation.ApiAsync();
-        using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, $"{name}-superuser", cluster.WriteService(), deadline);
+        using var tunnel = await DatabaseTunnel.OpenAsync(
+            api, invocation.Kubectl, cluster, $"{name}-superuser", cluster.WriteService(), deadline);
         string database = $"redoubt_bench_{Guid.NewGuid():N}";
         string[] create = ["-qX", "-c", $"CREATE DATABASE {database}"];
 

@@ -50,7 +50,7 @@ internal sealed class PsqlVerb : Verb
             : invocation.Value(At) is { } entry ? PointInTimeService(cluster, entry)
             : branch is null ? cluster.WriteService() : $"{cluster.Name()}-gateway";
         var api = await invocation.ApiAsync();
-        using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, secret, service, invocation.Deadline);
+        using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, cluster, secret, service, invocation.Deadline);
         return await ChildProcess.RunAsync(tunnel.Client(psql, invocation.Passed), invocation.Signals);
     }
 

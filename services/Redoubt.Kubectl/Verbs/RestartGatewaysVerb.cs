@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
 using Redoubt.Kubectl.Tools;
@@ -23,6 +24,13 @@ internal sealed class RestartGatewaysVerb : Verb
     {
         var (cluster, api) = (await invocation.ClusterAsync(), await invocation.ApiAsync());
         string name = cluster.Name();
+        if (cluster.GatewayPool() is var (ns, pool))
+        {
+            throw new PluginException(
+                $"{name} shares its gateways; to replace them for all their clusters: "
+                + $"kubectl annotate dbpool {pool} -n {ns} --overwrite {GatewayStatus.RestartAnnotation}=\"$(date +%s)\"");
+        }
+
         string request = await OneTimeRequest.SendAsync(api, cluster, GatewayStatus.RestartAnnotation);
         int wanted = cluster.Spec.GatewayInForce()!.Instances;
         var wait = new Wait(

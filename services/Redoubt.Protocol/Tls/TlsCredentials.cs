@@ -120,11 +120,19 @@ public sealed class TlsCredentials
 
     /// <summary>A gateway's handshake with an agent of its cluster or of a branch, also after a major upgrade.</summary>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
-    public Task AuthenticateAgentAsync(SslStream stream, CancellationToken cancellation)
+    public Task AuthenticateAgentAsync(SslStream stream, CancellationToken cancellation) =>
+        AuthenticateAgentByNameAsync(stream, _ => this, cancellation);
+
+    /// <summary>The same with the credentials for the agent's server name, which is its gateway volume.</summary>
+    internal static Task AuthenticateAgentByNameAsync(SslStream stream, Func<string, TlsCredentials> select, CancellationToken cancellation)
     {
         string? why = null;
-        var options = ForServer(w => why = w, peer => IsSame(peer.GatewayVolume ?? peer.Root, Identity.Root));
-        return Explain(stream.AuthenticateAsServerAsync(options, cancellation), () => why);
+        var handshake = stream.AuthenticateAsServerAsync(
+            (_, hello, _, _) => ValueTask.FromResult(OptionsOf(select(hello.ServerName))), state: null, cancellation);
+        return Explain(handshake, () => why);
+
+        SslServerAuthenticationOptions OptionsOf(TlsCredentials own) =>
+            own.ForServer(w => why = w, peer => IsSame(peer.GatewayVolume ?? peer.Root, own.Identity.Root));
     }
 
     /// <summary>The agent's side of <see cref="AuthenticateAgentAsync"/>.</summary>

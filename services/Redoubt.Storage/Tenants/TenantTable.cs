@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Authentication;
+using Redoubt.Hosting;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Storage.Nodes;

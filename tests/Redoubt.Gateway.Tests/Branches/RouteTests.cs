@@ -35,9 +35,9 @@ public sealed class RouteTests(LoginDatabase shared) : LinkedGatewayTest(shared)
             Assert.Null(await Wait.ForAsync("the link to end", link.ReceiveAsync(default)));
         });
         Assert.True(failure is null or IOException or System.Security.Authentication.AuthenticationException, failure?.ToString());
-        Assert.Null(Gateway.Server.Routes.Find("unlisted"));
-        Assert.All(Gateway.Server.Routes.Branches, each => Assert.Equal((null, null), (each.Primary, each.FindSleepingLogin("app"))));
-        Assert.Equal("compute", Gateway.Server.Report().Primary);
+        Assert.Null(Gateway.Served.Routes.Find("unlisted"));
+        Assert.All(Gateway.Served.Routes.Branches, each => Assert.Equal((null, null), (each.Primary, each.FindSleepingLogin("app"))));
+        Assert.Equal("compute", Gateway.Served.Report().Primary);
         Assert.Null(await TryLogInAsync("app"));
     }
 
@@ -47,15 +47,15 @@ public sealed class RouteTests(LoginDatabase shared) : LinkedGatewayTest(shared)
         await using var gateway = new TestGateway(options => options with { StartTimeout = TimeSpan.FromDays(1) });
         gateway.List(Dev);
         using var branch = await TestAgent.LinkAsync(gateway, Database, "branch", epoch: 99, Dev);
-        Assert.Equal((ProcessStates.Starting, null), (gateway.Server.State, gateway.Server.Report().Primary));
+        Assert.Equal((ProcessStates.Starting, null), (gateway.Server.State, gateway.Served.Report().Primary));
         Assert.Equal((0, 1), (gateway.Metrics.Links.Value, gateway.Metrics.BranchLinks.Value));
 
         using var cluster = await TestAgent.LinkAsync(gateway, Database);
         await using var session = await gateway.OpenAsync();
         await branch.SetAsync(branch.State with { Route = null });
         await branch.DrainAsync();
-        Assert.Equal("compute", gateway.Server.Report().Primary);
-        Assert.True(gateway.Server.Routes.Cluster.IsReady);
+        Assert.Equal("compute", gateway.Served.Report().Primary);
+        Assert.True(gateway.Served.Routes.Cluster.IsReady);
         Assert.Equal([session.ProcessID], (await cluster.GetActivityAsync()).Backends);
     }
 
@@ -64,13 +64,13 @@ public sealed class RouteTests(LoginDatabase shared) : LinkedGatewayTest(shared)
     {
         var (listed, unlisted) = (LogInAsync("dev"), LogInAsync("typo"));
         Assert.Equal("08004", (await LogInAsync("No_Name")).SqlState);
-        await Eventually.TrueAsync(() => Gateway.Server.Logins == 2);
-        Assert.Empty(Gateway.Server.Routes.Branches);
-        Assert.Empty(Gateway.Server.Report().Wanted!);
+        await Eventually.TrueAsync(() => Gateway.Served.Logins.Count == 2);
+        Assert.Empty(Gateway.Served.Routes.Branches);
+        Assert.Empty(Gateway.Served.Report().Wanted!);
 
         Gateway.List(Dev);
         Assert.Equal("08004", (await unlisted).SqlState);
-        await Eventually.TrueAsync(() => Gateway.Server.Report().Wanted is ["dev"]);
+        await Eventually.TrueAsync(() => Gateway.Served.Report().Wanted is ["dev"]);
         using var branch = await TestAgent.LinkAsync(Gateway, Database, route: Dev);
         Assert.Null((await listed).SqlState);
     }
@@ -99,7 +99,7 @@ public sealed class RouteTests(LoginDatabase shared) : LinkedGatewayTest(shared)
         await Eventually.TrueAsync(() => Gateway.Metrics.BranchLinks.Value == 1);
 
         Gateway.List(renewed, Test);
-        Assert.Null(Gateway.Server.Routes.Find("dev")!.FindSleepingLogin("app"));
+        Assert.Null(Gateway.Served.Routes.Find("dev")!.FindSleepingLogin("app"));
         using var fresh = await TestAgent.LinkAsync(Gateway, Database, epoch: 1, route: renewed);
         Assert.Null((await LogInAsync("dev")).SqlState);
     }
@@ -109,9 +109,9 @@ public sealed class RouteTests(LoginDatabase shared) : LinkedGatewayTest(shared)
     {
         Gateway.List(Dev);
         var waiting = LogInAsync("dev");
-        await Eventually.TrueAsync(() => Gateway.Server.Report().Wanted is ["dev"]);
+        await Eventually.TrueAsync(() => Gateway.Served.Report().Wanted is ["dev"]);
         Gateway.List(Dev with { Refusal = "it is being detached" });
-        Assert.Empty(Gateway.Server.Report().Wanted!);
+        Assert.Empty(Gateway.Served.Report().Wanted!);
         Assert.Equal(("57P03", "the database is not accepting connections: it is being detached"), await waiting);
         Assert.Equal(await waiting, await LogInAsync("dev"));
 
@@ -119,7 +119,7 @@ public sealed class RouteTests(LoginDatabase shared) : LinkedGatewayTest(shared)
         using var branch = await TestAgent.LinkAsync(Gateway, Database, route: Dev);
         await branch.SetAsync(branch.State with { State = ProcessStates.Recovering });
         waiting = LogInAsync("dev");
-        await Eventually.TrueAsync(() => Gateway.Server.Routes.Find("dev")!.Waiting == 1);
+        await Eventually.TrueAsync(() => Gateway.Served.Routes.Find("dev")!.Waiting == 1);
         await branch.SetAsync(branch.State with { State = ProcessStates.Failed, Refusal = "line 3" });
         Assert.EndsWith("line 3", (await waiting).Message, StringComparison.Ordinal);
         await branch.SetAsync(branch.State with { State = ProcessStates.Ready, Refusal = null });

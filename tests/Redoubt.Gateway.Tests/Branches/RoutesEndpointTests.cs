@@ -52,7 +52,7 @@ public sealed class RoutesEndpointTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await PutAsync(empty, signature)).Status);
         Assert.Contains(RouteList.Hash(Thousand), (await PutAsync(Thousand)).Text, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.Forbidden, (await PutAsync(empty, signature)).Status);
-        Assert.Equal(1000, _gateway.Server.Routes.Branches.Count);
+        Assert.Equal(1000, _gateway.Served.Routes.Branches.Count);
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed class RoutesEndpointTests : IAsyncLifetime
         var (status, text) = await PutAsync(Encoding.UTF8.GetBytes(body));
         Assert.Equal(HttpStatusCode.BadRequest, status);
         Assert.Contains(words, text, StringComparison.Ordinal);
-        Assert.False(_gateway.Server.Routes.IsListed);
+        Assert.False(_gateway.Served.Routes.IsListed);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class RoutesEndpointTests : IAsyncLifetime
         using var second = await RawClient.ConnectAsync(_gateway.Port);
         foreach (var (client, name) in new[] { (first, "pr-1"), (second, "pr-2") })
         {
-            Assert.False(_gateway.Server.Routes.WhenChangedAsync(report.Version!, default).IsCompleted);
+            Assert.False(_gateway.Served.Routes.WhenChangedAsync(report.Version!, default).IsCompleted);
             var poll = StatusAsync($"?wait=300&seen={report.Version}");
             await client.SendAsync(RawClient.Startup("app", RequestCodes.Protocol30, "redoubt.branch", name));
             report = await poll;
@@ -119,7 +119,7 @@ public sealed class RoutesEndpointTests : IAsyncLifetime
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, _gateway.Options.HttpListen));
         builder.Services.AddRoutingCore();
         _app = builder.Build();
-        _app.MapStatus(_gateway.Server, _gateway.Options, default);
+        _app.MapCluster(_ => _gateway.Served, maxUploads: 4, default);
         await _app.StartAsync();
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = Timeout.InfiniteTimeSpan })
         {

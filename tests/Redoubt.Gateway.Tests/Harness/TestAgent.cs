@@ -84,7 +84,7 @@ internal sealed class TestAgent : IDisposable
     public Task UnlinkAsync()
     {
         Dispose();
-        return Eventually.TrueAsync(() => _gateway.Server.Routes.Find(State.Route ?? "")!.Primary?.State != State);
+        return Eventually.TrueAsync(() => _gateway.Served.Routes.Find(State.Route ?? "")!.Primary?.State != State);
     }
 
     public void Dispose() => _link.Dispose();

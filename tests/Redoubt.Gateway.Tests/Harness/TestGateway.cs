@@ -5,6 +5,7 @@ using Npgsql;
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Hosting;
 using Redoubt.Gateway.Startup;
+using Redoubt.Gateway.Tenants;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Tests.Harness;
@@ -33,12 +34,17 @@ internal sealed class TestGateway : IAsyncDisposable, ILogger
             StopDelay = TimeSpan.Zero,
         };
         Options = configure?.Invoke(options) ?? options;
-        Server = new GatewayServer(Options, Metrics, this);
+        Clusters = Options.TenantsDir is null ? new SingleCluster(new(Options, Metrics, this)) : new TenantTable(Options, this);
+        Server = new GatewayServer(Options, Clusters, Metrics, this);
     }
 
     public GatewayOptions Options { get; }
 
     public GatewayServer Server { get; }
+
+    public IClusters Clusters { get; }
+
+    public ClusterGateway Served => Clusters.All.Single();
 
     public GatewayMetrics Metrics { get; } = new();
 
@@ -52,7 +58,7 @@ internal sealed class TestGateway : IAsyncDisposable, ILogger
     public int Port => Server.ClientAddress.Port;
 
     /// <summary>Puts a list of branches in force.</summary>
-    public void List(params BranchRoute[] routes) => Assert.True(Server.TakeRoutes(new RouteList(routes), "", nonce: null));
+    public void List(params BranchRoute[] routes) => Assert.True(Served.TakeRoutes(new RouteList(routes), "", nonce: null));
 
     /// <summary>Opens an Npgsql connection without pooling.</summary>
     /// <param name="user">The role.</param>

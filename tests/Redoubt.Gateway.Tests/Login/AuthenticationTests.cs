@@ -147,10 +147,10 @@ public sealed class AuthenticationTests(LoginDatabase shared) : LinkedGatewayTes
         using var client = await RawClient.ConnectAsync(((IPEndPoint)listener.LocalEndpoint).Port);
         using var connection = new Connection(new WireStream(await listener.AcceptSocketAsync()), null);
         var options = new GatewayOptions { Volume = "v", Listen = new(0, 0), LinkListen = new(0, 0), HttpListen = new(0, 0) };
-        var route = Gateway.Server.Routes.Cluster;
+        var route = Gateway.Served.Routes.Cluster;
         var startup = StartupPacket.Parse(RequestCodes.Protocol30, RawClient.Startup("rotating").AsSpan(8));
         var request = new HbaRequest(IPAddress.Parse(LoginDatabase.Elsewhere), Tls: false, "postgres");
-        var connector = new BackendConnector(route, startup, request, Gateway.Server.Sessions, options);
+        var connector = new BackendConnector(route, startup, request, Gateway.Served.Sessions, options);
         var answering = client.LogInAsync([]);
         (await connector.LogInAsync(new ClientPrompt(connection, null, options, default), () => { }, default)).Dispose();
         route.EndLogin();

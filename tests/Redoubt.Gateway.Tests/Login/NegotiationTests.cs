@@ -49,10 +49,10 @@ public sealed class NegotiationTests(LoginDatabase shared) : LinkedGatewayTest(s
     {
         string first = await ThumbprintAsync();
         await File.WriteAllTextAsync(Path.Combine(Gateway.ServerTlsFolder, "tls.crt"), "broken");
-        await Eventually.TrueAsync(async () => await ThumbprintAsync() == first && Gateway.Server.Report().Message != "");
+        await Eventually.TrueAsync(async () => await ThumbprintAsync() == first && Gateway.Served.Report().Message != "");
         TestCertificates.WriteServer(Gateway.ServerTlsFolder);
         await Eventually.TrueAsync(async () => await ThumbprintAsync() != first);
-        Assert.Equal("", Gateway.Server.Report().Message);
+        Assert.Equal("", Gateway.Served.Report().Message);
 
         async Task<string> ThumbprintAsync()
         {

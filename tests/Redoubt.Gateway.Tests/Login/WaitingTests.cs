@@ -21,8 +21,8 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
         Assert.Equal(0, Gateway.Metrics.Wakes.Value);
 
         var logins = Task.WhenAll(TryLogInAsync("app"), TryLogInAsync("trusting"));
-        await Eventually.TrueAsync(() => Agent.WakeRequests > 0 && Gateway.Server.Routes.Cluster.Waiting == 2);
-        Assert.Empty(Gateway.Server.Report().Wanted!);
+        await Eventually.TrueAsync(() => Agent.WakeRequests > 0 && Gateway.Served.Routes.Cluster.Waiting == 2);
+        Assert.Empty(Gateway.Served.Report().Wanted!);
         await Agent.ReadyAsync();
         Assert.All(await logins, Assert.Null);
         Assert.Equal((1, 1d, 1L), (Agent.WakeRequests, Gateway.Metrics.Wakes.Value, Gateway.Metrics.WakeSeconds.Count));
@@ -44,16 +44,16 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     {
         await Agent.SleepAsync();
         await Agent.UnlinkAsync();
-        var wanted = Gateway.Server.Routes.WhenWantedAsync(default);
+        var wanted = Gateway.Served.Routes.WhenWantedAsync(default);
         Assert.Equal("28P01", await TryLogInAsync("app", "wrong"));
         Assert.False(wanted.IsCompleted);
 
         var login = TryLogInAsync("app");
         await Wait.ForAsync("the route to be wanted", wanted);
-        Assert.Equal([""], Gateway.Server.Report().Wanted!);
+        Assert.Equal([""], Gateway.Served.Report().Wanted!);
         using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
         Assert.Null(await login);
-        Assert.Empty(Gateway.Server.Report().Wanted!);
+        Assert.Empty(Gateway.Served.Report().Wanted!);
     }
 
     [Fact]
@@ -62,12 +62,12 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
         await Agent.SetAsync(Agent.State with { Epoch = 9, LeaseMs = int.MaxValue });
         var upgraded = TestCertificates.ForAgent(Guid.NewGuid().ToString(), gatewayVolume: TestCertificates.Volume);
         using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 1, credentials: upgraded);
-        Assert.Equal("successor", Gateway.Server.Routes.Cluster.Primary!.State.Name);
+        Assert.Equal("successor", Gateway.Served.Routes.Cluster.Primary!.State.Name);
         Assert.Null(await TryLogInAsync("app"));
 
         await successor.UnlinkAsync();
         await Agent.ReadyAsync();
-        Assert.Null(Gateway.Server.Routes.Cluster.Primary);
+        Assert.Null(Gateway.Served.Routes.Cluster.Primary);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     {
         await RestartAsync(options => options with { WaitTimeout = TimeSpan.FromMilliseconds(50) });
         await Agent.SetAsync(Agent.State with { LeaseMs = int.MaxValue });
-        var former = Gateway.Server.Routes.Cluster.Primary!;
+        var former = Gateway.Served.Routes.Cluster.Primary!;
         using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
         await successor.SetAsync(successor.State with { State = ProcessStates.Recovering, Message = "no read quorum" });
         using var client = await RawClient.ConnectAsync(Gateway.Port);
@@ -84,7 +84,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
 
         await successor.UnlinkAsync();
         Assert.Equal("57P03", await TryLogInAsync("app"));
-        Assert.True(Gateway.Server.Routes.Cluster.IsSuperseded(former));
+        Assert.True(Gateway.Served.Routes.Cluster.IsSuperseded(former));
     }
 
     [Theory]
@@ -92,7 +92,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     [InlineData(ProcessStates.Sleeping)]
     public async Task Lower_epoch_is_the_primary_once_the_higher_has_had_no_link_for_a_lease(string state)
     {
-        var route = Gateway.Server.Routes.Cluster;
+        var route = Gateway.Served.Routes.Cluster;
         await Agent.SetAsync(Agent.State with { Epoch = 9 });
         var former = route.Primary!;
         using var isolated = await TestAgent.LinkAsync(Gateway, Database, "isolated", epoch: 8);
@@ -114,7 +114,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     {
         Assert.Equal(0, (await Agent.DrainAsync(force)).Remaining);
         var login = TryLogInAsync("app");
-        await Eventually.TrueAsync(() => Gateway.Server.Routes.Cluster.Waiting == 1 && (force || Agent.WakeRequests == 1));
+        await Eventually.TrueAsync(() => Gateway.Served.Routes.Cluster.Waiting == 1 && (force || Agent.WakeRequests == 1));
         Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
         Assert.Equal(force ? 0 : 1, Agent.WakeRequests);
         await Agent.ReadyAsync();
@@ -126,7 +126,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     {
         await Agent.DrainAsync();
         var login = TryLogInAsync("app");
-        await Eventually.TrueAsync(() => Gateway.Server.Routes.Cluster.Waiting == 1);
+        await Eventually.TrueAsync(() => Gateway.Served.Routes.Cluster.Waiting == 1);
 
         // The line is logged before the error is written.
         int? awaited = null;
@@ -134,7 +134,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
         {
             if (text.StartsWith("Refused a client", StringComparison.Ordinal))
             {
-                awaited = Gateway.Server.Logins;
+                awaited = Gateway.Served.Logins.Count;
             }
         };
         await Gateway.Server.StopAsync();
@@ -148,7 +148,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
         await Agent.SetAsync(Agent.State with { Port = FreePorts.Take(1)[0] });
         using var client = await RawClient.ConnectAsync(Gateway.Port);
         var login = client.LogInAsync(RawClient.Startup("trusting"));
-        await Eventually.TrueAsync(() => Gateway.Server.Routes.Cluster.LoggingIn > 0);
+        await Eventually.TrueAsync(() => Gateway.Served.Routes.Cluster.LoggingIn > 0);
         using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
         Assert.Null(await login);
     }
@@ -170,6 +170,6 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
             await link.SendAsync(new ComputeState("stranger", 99, ProcessStates.Ready, Database.Server.Port), default);
         });
         await Eventually.TrueAsync(() => Gateway.Lines.Any(line => line.Text.StartsWith("Refused a link", StringComparison.Ordinal)));
-        Assert.Equal("compute", Gateway.Server.Report().Primary);
+        Assert.Equal("compute", Gateway.Served.Report().Primary);
     }
 }

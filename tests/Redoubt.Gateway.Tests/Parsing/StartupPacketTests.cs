@@ -18,7 +18,7 @@ public sealed class StartupPacketTests
     public void Branch_is_removed_from_options_and_the_rest_stays(string options, string? branch, string rest)
     {
         List<string> branches = [];
-        Assert.Equal(rest, BranchOption.Remove(options, branches));
+        Assert.Equal(rest, BranchOption.Remove(options, branches, []));
         Assert.Equal(branch, branches.SingleOrDefault());
     }
 

@@ -129,7 +129,7 @@ public sealed class PoolLifeTests(ShimDatabases databases) : PoolTestBase(databa
         await b.SendAsync(Query("execute p"));
         await WaitingAsync(1);
         var drain = Agent.DrainAsync();
-        await Eventually.TrueAsync(() => !Gateway.Server.Routes.Cluster.IsReady);
+        await Eventually.TrueAsync(() => !Gateway.Served.Routes.Cluster.IsReady);
         await Agent.GetActivityAsync();
         await WaitingAsync(1);
         await a.ScalarAsync("commit");

@@ -13,7 +13,7 @@ public abstract class PoolTestBase(ShimDatabases databases, int major) : Session
     internal Task PoolAsync(int size = 1, int queueLength = 100, int timeoutMs = 600_000) =>
         Agent.SetAsync(Agent.State with { Pool = new PoolPolicy(size, queueLength, timeoutMs) });
 
-    internal Task<GatewayReport> ReportAsync() => Gateway.Server.ReportWithPoolsAsync(default);
+    internal Task<GatewayReport> ReportAsync() => Gateway.Served.ReportWithPoolsAsync(default);
 
     internal Task WaitingAsync(int count) =>
         Eventually.TrueAsync(async () => (await ReportAsync()).Pools?.Sum(pool => pool.Waiting) == count);

@@ -77,7 +77,7 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
         await client.SendAsync(Query("select pg_advisory_xact_lock(7)"));
         await Eventually.TrueAsync(async () => await Database.ScalarAsync("select count(*) from pg_locks where not granted") == "1");
 
-        await (stops ? Gateway.Server.Sessions.StopAsync(TimeSpan.Zero) : Agent.DrainAsync(force: true, deadlineMs: 0));
+        await (stops ? Gateway.Served.Sessions.StopAsync(TimeSpan.Zero) : Agent.DrainAsync(force: true, deadlineMs: 0));
         Assert.Equal("N", (await client.ReadUntilReadyAsync()).Types());
         await AssertEndedAsync(open, "terminating connection");
         await Eventually.TrueAsync(async () => await Database.ScalarAsync("select count(*) from pg_locks where objid = 7") == "0");

@@ -56,7 +56,7 @@ public sealed class HeldRequestTests(ShimDatabases databases) : SessionTestBase(
         await Agent.DrainAsync(force: false, deadlineMs: behindAnother ? 0 : 60_000);
         await client.SendAsync(Query(Mark + new string(' ', padding)));
         client.Dispose();
-        await Eventually.TrueAsync(() => Gateway.Server.Sessions.Count == 0);
+        await Eventually.TrueAsync(() => Gateway.Served.Sessions.Count == 0);
         await Database.ExecuteAsync("select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
     }
 

@@ -34,7 +34,7 @@ public sealed class IdleMemoryTests
                 await client.ScalarAsync($"set app.tenant = {i}; select repeat('x', 100000)");
             });
             await agent.DrainAsync();
-            Assert.Equal(clients.Length, gateway.Server.Sessions.Count);
+            Assert.Equal(clients.Length, gateway.Served.Sessions.Count);
             Assert.InRange((GC.GetTotalMemory(forceFullCollection: true) - before) / clients.Length, long.MinValue, 32 << 10);
         }
         finally

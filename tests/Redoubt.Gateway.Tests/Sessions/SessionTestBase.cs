@@ -49,7 +49,7 @@ public abstract class SessionTestBase(ShimDatabases databases, int major) : IAsy
         return client;
     }
 
-    internal Task LoginsEndedAsync() => Eventually.TrueAsync(() => Gateway.Server.Logins == 0);
+    internal Task LoginsEndedAsync() => Eventually.TrueAsync(() => Gateway.Served.Logins.Count == 0);
 
     internal async Task<RawClient> LogInBesideOthersAsync(string user, bool tls = false, params string[] parameters)
     {

@@ -49,7 +49,9 @@ internal sealed class PoolWorld
 
     public static void Delete(IMetadata<V1ObjectMeta> value) => value.Metadata.DeletionTimestamp = Now;
 
-    public PoolDraft Plan() => PoolPlanner.Plan(new PoolView(Pool, Options, Now)
+    public PoolDraft Plan() => PoolPlanner.Plan(View());
+
+    public PoolView View() => new(Pool, Options, Now)
     {
         Secrets = Secrets,
         Disks = Disks,
@@ -58,7 +60,7 @@ internal sealed class PoolWorld
         Volumes = Volumes,
         Answers = Answers,
         Released = Claims.Where(claim => claim.DeletionTimestamp() is not null).Select(ObjectKey.Of).ToHashSet(),
-    });
+    };
 
     /// <summary>An unbound claim.</summary>
     public PoolClaim Ask(string ns, string cluster, string volume, int copy, string size = "1Gi")

@@ -9,6 +9,9 @@ public sealed class GatewaySpec
     /// <summary>Value of <see cref="ReleasePodAfter"/> that keeps the pod.</summary>
     public const string Never = "never";
 
+    /// <summary>Whether the gateways of the cluster's StoragePool serve it; null: it has its own.</summary>
+    [JsonPropertyName("shared")] public bool? Shared { get; set; }
+
     /// <summary>Number of pods.</summary>
     [JsonPropertyName("instances")] public int Instances { get; set; } = 2;
 

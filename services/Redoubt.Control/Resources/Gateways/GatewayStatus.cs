@@ -11,6 +11,9 @@ public sealed record GatewayStatus
     /// <summary><c>host:port</c> for clients.</summary>
     [JsonPropertyName("endpoint")] public string? Endpoint { get; init; }
 
+    /// <summary><c>NAMESPACE/NAME</c> of the StoragePool to whose gateways the endpoint leads; null: to its own.</summary>
+    [JsonPropertyName("storagePool")] public string? StoragePool { get; init; }
+
     /// <summary>Gateways that accept connections.</summary>
     [JsonPropertyName("readyInstances")] public int ReadyInstances { get; init; }
 

@@ -17,6 +17,8 @@ internal sealed record StoragePoolSpec
     [JsonPropertyName("topologyKey")] public string TopologyKey { get; init; } = "topology.kubernetes.io/zone";
     [JsonPropertyName("zones")] public IList<string>? Zones { get; init; }
     [JsonPropertyName("resources")] public ContainerResources? Resources { get; init; }
+    [JsonPropertyName("gateway")] public SharedGatewaySpec Gateway { get; init; } = new();
+
     [JsonPropertyName("image")] public string? Image { get; init; }
     [JsonPropertyName("pullSecrets")] public IList<string>? PullSecrets { get; init; }
     [JsonPropertyName("nodeSelector")] public IDictionary<string, string>? NodeSelector { get; init; }

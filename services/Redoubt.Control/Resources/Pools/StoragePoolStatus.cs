@@ -9,6 +9,10 @@ internal sealed record StoragePoolStatus
     [JsonPropertyName("phase")] public string? Phase { get; init; }
     [JsonPropertyName("message")] public string? Message { get; init; }
     [JsonPropertyName("nodesReady")] public string? NodesReady { get; init; }
+    [JsonPropertyName("gatewaysReady")] public string? GatewaysReady { get; init; }
+
+    [JsonPropertyName("outdatedGateways")] public int? OutdatedGateways { get; init; }
+
     [JsonPropertyName("clusters")] public int? Clusters { get; init; }
     [JsonPropertyName("zones")] public IList<string>? Zones { get; init; }
     [JsonPropertyName("image")] public string? Image { get; init; }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Redoubt.Hosting;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Volumes;

@@ -1,4 +1,6 @@
-namespace Redoubt.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Redoubt.Hosting;
 
 /// <summary>Puts the name of a tenant or a branch before each of its messages.</summary>
 internal sealed class PrefixedLogger(ILogger inner, string prefix) : ILogger

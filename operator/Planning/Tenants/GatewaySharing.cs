@@ -1,0 +1,83 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Tenants;
+
+/// <summary>A cluster's use of its pool's gateways. It keeps those that it has until the wanted ones serve it.</summary>
+internal sealed class GatewaySharing(PlanDraft draft)
+{
+    public ObjectKey? Wanted => draft.Cluster.WantedGateways();
+
+    /// <summary>The pool to whose gateways its Services lead; null: to its own.</summary>
+    public ObjectKey? Pool => draft.Spec.Paused ? draft.Cluster.PresentGateways()
+        : Wanted is null || Of(Wanted).Any(Serves) ? Wanted : draft.Cluster.PresentGateways();
+
+    public IEnumerable<V1Pod> Ready => Of(Pool).Where(Serves);
+
+    public int Instances => draft.Snapshot.Pools.FirstOrDefault(pool => ObjectKey.Of(pool) == (Pool ?? Wanted))?.Spec.Gateway.Instances
+        ?? Of(Pool).Count();
+
+    /// <summary>Makes the cluster's Services other names of the pool's, so Kubernetes alone follows the gateways' readiness.</summary>
+    public void Route(ObjectKey pool)
+    {
+        Alias(Names.GatewayService(draft.Name), PoolNames.Gateways(pool.Name));
+        Alias(Names.GatewayLinkService(draft.Name), PoolNames.GatewayLinks(pool.Name));
+        if (draft.HostsBranches)
+        {
+            Alias(Names.BranchService(draft.Name), PoolNames.BranchGateways(pool.Name));
+        }
+
+        void Alias(string name, string target) => draft.Apply(new V1Service
+        {
+            Metadata = Owners.Owned(draft.Cluster, name, Names.Gateway),
+            Spec = new() { Type = "ExternalName", ExternalName = $"{target}.{pool.Namespace}.svc.{draft.Snapshot.Options.ClusterDomain}" },
+        });
+    }
+
+    /// <summary>Keeps the logins of a primary without a pod, for gateways that start during its sleep.</summary>
+    public void KeepLogins()
+    {
+        string name = PoolNames.Logins(draft.Name);
+        string? sleep = Pool is null ? null : SharedGatewayPod.SleepOf(draft.Cluster);
+        var kept = draft.Snapshot.Secrets.FirstOrDefault(secret => secret.Name() == name);
+        if (kept is not null && kept.Metadata.Annotation(SharedGatewayPod.SleepAnnotation) != sleep)
+        {
+            draft.Steps.Add(new PlanStep.Delete(ResourceType.Secrets, draft.Key(name), kept.Uid(), null, "its sleep has ended"));
+        }
+        else if (kept is null && sleep is not null && Of(Pool).FirstOrDefault(pod => pod.Served?.Sleep == sleep) is { } source)
+        {
+            var data = new Dictionary<string, byte[]> { [SharedGatewayPod.LoginsKey] = source.Served!.Logins! };
+            var secret = new V1Secret { Metadata = Owners.Owned(draft.Cluster, name, Names.Gateway), Data = data };
+            secret.SetAnnotation(SharedGatewayPod.SleepAnnotation, sleep);
+            draft.Create(secret, "the primary sleeps without a pod");
+        }
+    }
+
+    /// <summary>Adds why the wanted gateways do not serve it as asked. The loss of some of them is the pool's problem.</summary>
+    public void Tell(string reason, TimeSpan patience)
+    {
+        var pool = (Wanted ?? Pool)!.Value;
+        var pods = Of(pool).ToList();
+        string? problem = pods.Select(pod => pod.Served?.Problem).FirstOrDefault(said => said is not null);
+        if (!pods.Exists(Serves))
+        {
+            draft.Activities.Add($"Waiting for the gateways of StoragePool {pool}");
+            bool isLate = pods.Count == 0 ? Pool == pool
+                : !pods.Exists(pod => pod.IsReady()) && !draft.Waits(pods.Max(p => p.CreationTimestamp()) + patience - draft.Snapshot.Now);
+            problem ??= isLate ? $"none is ready; see kubectl describe dbpool {pool.Name} -n {pool.Namespace}" : null;
+        }
+
+        if (problem is not null)
+        {
+            draft.Problems.Add(new Problem(
+                reason, $"The gateways of StoragePool {pool} do not serve the cluster as asked: {problem}",
+                Blocks: draft.Sleep?.Since is not null && Pool is not null && !Ready.Any()));
+        }
+    }
+
+    private IEnumerable<SharedGatewayPod> Of(ObjectKey? pool) => draft.Snapshot.SharedGateways.Where(pod => pod.Pool == pool);
+
+    private bool Serves(SharedGatewayPod pod) => pod.IsReady() && pod.Served?.Volume == draft.GatewayVolumeId;
+}

@@ -1,0 +1,81 @@
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Pools;
+using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Operator.Reconcile.Pools;
+
+/// <summary>Reads what a cluster's own gateways would mount, for those of its pool.</summary>
+internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
+{
+    private const int MaxPemBytes = 32 << 10;
+
+    /// <summary>An entry with its order for each cluster, and by name why one has none.</summary>
+    public async Task<(List<ListedTenant> Tenants, Dictionary<string, string> Problems)> ListAsync(
+        IEnumerable<DatabaseCluster> clusters, CancellationToken cancel)
+    {
+        (List<ListedTenant> tenants, Dictionary<string, string> problems, HashSet<string> volumes) = ([], [], []);
+        files.Expire();
+        foreach (var cluster in clusters)
+        {
+            var listed = new ListedTenant(ObjectKey.Of(cluster).ToString(), SharedGatewayPod.VolumeOf(cluster)!, Hash: null);
+            if (!volumes.Add(listed.Volume))
+            {
+                // Its agents would serve the other's clients.
+                problems[listed.Name] = "they serve another cluster with the same gateway volume; remove spec.gateway.shared";
+                continue;
+            }
+
+            try
+            {
+                listed = await WithOrderAsync(listed, cluster, cancel);
+            }
+            catch (Exception e) when (e is InvalidDataException or KubeApiException or HttpRequestException)
+            {
+                problems[listed.Name] = e.Message;
+            }
+
+            tenants.Add(listed);
+        }
+
+        return (tenants, problems);
+    }
+
+    private async Task<ListedTenant> WithOrderAsync(ListedTenant listed, DatabaseCluster cluster, CancellationToken cancel)
+    {
+        string own = Names.TlsSecret(cluster.Name(), Names.GatewayGeneration(cluster)), issued = Names.ServerCertificate(cluster.Name());
+        if (PoolSecrets.Text(Cached(own), Names.Gateway + ".crt") is null)
+        {
+            // The cluster's next plan writes it.
+            return listed;
+        }
+
+        string? given = cluster.Spec.Tls.IssuerRef is null ? cluster.Spec.Tls.SecretName
+            : PoolSecrets.Text(Cached(issued), TlsIdentity.CertificateFile) is null ? null : issued;
+        var (sleep, kept) = (SharedGatewayPod.SleepOf(cluster), Cached(PoolNames.Logins(cluster.Name())));
+        byte[]? logins = null;
+        _ = sleep is not null && kept?.GetAnnotation(SharedGatewayPod.SleepAnnotation) == sleep
+            && kept.Data?.TryGetValue(SharedGatewayPod.LoginsKey, out logins) == true;
+        var order = new GatewayOrder(
+            await PemAsync(own, TlsIdentity.AuthoritiesFile), await PairAsync(own, Names.Gateway),
+            await PairAsync(given ?? own, given is null ? "server" : "tls"), logins);
+        string hash = PodParts.Hash(listed.Volume + KubernetesJson.Serialize(order));
+        return listed with { Hash = hash, Order = order, WantedLogins = kept is null ? sleep : null };
+
+        V1Secret? Cached(string name) => caches.Secrets.Get(new(cluster.Namespace(), name));
+
+        async Task<IssuedCertificate> PairAsync(string secret, string stem) =>
+            new(await PemAsync(secret, stem + ".crt"), await PemAsync(secret, stem + ".key"));
+
+        async Task<string> PemAsync(string secret, string key) =>
+            await files.ReadAsync(cluster.Namespace(), new() { Secret = secret, Key = key }, cancel) is { Length: <= MaxPemBytes } text
+                ? text.ToStringUtf8()
+                : throw new InvalidDataException($"Secret {secret} needs a {key} of at most {MaxPemBytes} bytes");
+    }
+}

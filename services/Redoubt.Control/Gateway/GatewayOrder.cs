@@ -1,0 +1,10 @@
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Control.Gateway;
+
+/// <summary>What a shared gateway needs to serve one cluster.</summary>
+/// <param name="Authorities">The cluster's CAs, as PEM.</param>
+/// <param name="Link">What its agents are shown.</param>
+/// <param name="Server">What its clients are shown.</param>
+/// <param name="Logins">A <see cref="ServedTenant.Logins"/> of its present sleep; null or empty: there is none.</param>
+internal sealed record GatewayOrder(string Authorities, IssuedCertificate Link, IssuedCertificate Server, byte[]? Logins);

@@ -1,0 +1,149 @@
+using System.Diagnostics;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Sessions;
+
+namespace Redoubt.Gateway.Hosting;
+
+/// <summary>One cluster's part of a gateway: its routes, logins, links and sessions. The sessions have a thread of their own.</summary>
+internal sealed class ClusterGateway : IAsyncDisposable
+{
+    private static readonly TimeSpan PoolsTimeout = TimeSpan.FromMilliseconds(500);
+
+    private readonly long _started = Stopwatch.GetTimestamp();
+    private volatile bool _isStopping;
+
+    public ClusterGateway(GatewayOptions options, GatewayMetrics metrics, ILogger logger)
+    {
+        (Options, Metrics) = (options, metrics);
+        Routes = new RouteTable(options.Volume, metrics);
+        Sessions = new SessionHost(options, metrics, logger);
+        Logins = new LoginServer(options, Routes, Sessions, metrics, logger);
+        Links = new LinkServer(options, Routes, Sessions, metrics, logger);
+        options.Tls?.Tell = logger.CertificateRefused;
+        options.ServerTls?.Report = logger.CertificateRefused;
+        metrics.Registry.AddBeforeCollectCallback(() => Collect(metrics));
+        metrics.Registry.AddBeforeCollectCallback(cancellation => CollectPoolsAsync(metrics, cancellation));
+    }
+
+    public GatewayOptions Options { get; }
+
+    public GatewayMetrics Metrics { get; }
+
+    public RouteTable Routes { get; }
+
+    public ISessions Sessions { get; }
+
+    public LoginServer Logins { get; }
+
+    public LinkServer Links { get; }
+
+    /// <summary>Without any agent it becomes ready too, since only a client can ask for a released pod.</summary>
+    public string State => _isStopping ? ProcessStates.Stopping
+        : Links.HasLinked || Stopwatch.GetElapsedTime(_started) >= Options.StartTimeout ? ProcessStates.Ready
+        : ProcessStates.Starting;
+
+    public GatewayReport Report() => Report(Routes.State);
+
+    public async Task<GatewayReport> ReportWithPoolsAsync(CancellationToken cancellation)
+    {
+        var report = Report();
+        return (await GetPoolsAsync(cancellation))?.AddTo(report) ?? report;
+    }
+
+    /// <summary>Puts a valid list in force, and ends the sessions of the routes that it removes.</summary>
+    /// <returns>False when the nonce is not the current one; null stands for any.</returns>
+    public bool TakeRoutes(RouteList list, string hash, string? nonce)
+    {
+        if (Routes.Replace(list, hash, nonce) is not { } removed)
+        {
+            return false;
+        }
+
+        foreach (var route in removed)
+        {
+            Sessions.PrimaryChanged(route);
+        }
+
+        return true;
+    }
+
+    public void ReportStopping() => _isStopping = true;
+
+    /// <summary>Ends the logins, and then the sessions.</summary>
+    public async Task StopAsync(TimeSpan timeout)
+    {
+        await Logins.EndAsync();
+        await Sessions.StopAsync(timeout);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Logins.EndAsync();
+        await Links.EndAsync();
+        await Sessions.DisposeAsync();
+    }
+
+    private GatewayReport Report(RoutesState routes) => new()
+    {
+        Name = Options.Name,
+        State = State,
+        Message = State == ProcessStates.Starting ? "no agent has linked yet" : Options.ServerTls?.Problem ?? Options.Tls?.Problem ?? "",
+        Sessions = Sessions.Count,
+        Primary = Routes.Cluster.Primary?.State.Name,
+        Wanted = routes.Wanted,
+        RoutesHash = routes.Hash,
+        RoutesNonce = routes.Nonce,
+        Version = routes.Version,
+        Reads = Routes.Cluster.Primary?.State.Reads is null or GatewayReads.Primary ? null : new ReadsReport
+        {
+            Mode = Routes.Cluster.Primary?.State.Reads.ToString(),
+            Replicas = ServingReplicas(),
+            OnReplicas = (long)Metrics.ReadsOnReplicas.Value,
+            OnPrimary = (long)Metrics.ReadsOnPrimary.Value,
+            Reasons = Metrics.ReadFallbacks.GetAllLabelValues()
+                .ToDictionary(labels => labels[0], labels => (long)Metrics.ReadFallbacks.WithLabels(labels).Value),
+        },
+    };
+
+    private string[] ServingReplicas() =>
+        [.. Routes.Cluster.Replicas.All.Where(r => r.Serves(Routes.Cluster.Primary)).Select(r => r.Name).Order(StringComparer.Ordinal)];
+
+    // Status and metrics must answer also when the relay does not.
+    private async Task<PoolStatus?> GetPoolsAsync(CancellationToken cancellation)
+    {
+        Task<PoolStatus> pools = Sessions.GetPoolsAsync();
+        await ((Task)pools).WaitAsync(PoolsTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return pools.IsCompleted ? await pools : null;
+    }
+
+    private async Task CollectPoolsAsync(GatewayMetrics metrics, CancellationToken cancellation)
+    {
+        if (await GetPoolsAsync(cancellation) is { Pools: var pools })
+        {
+            metrics.PoolBackends.WithLabels("busy").Set(pools.Sum(pool => pool.Busy));
+            metrics.PoolBackends.WithLabels("idle").Set(pools.Sum(pool => pool.Backends - pool.Busy));
+            metrics.PoolPinned.Set(pools.Sum(pool => pool.Pinned));
+            metrics.PoolWaiting.Set(pools.Sum(pool => pool.Waiting));
+            metrics.PoolLongestWait.Set(pools.Select(pool => pool.LongestWaitMs).DefaultIfEmpty().Max() / 1000.0);
+        }
+    }
+
+    private void Collect(GatewayMetrics metrics)
+    {
+        metrics.Sessions.Set(Sessions.Count);
+        metrics.Waiting.Set(Routes.Cluster.Waiting + Routes.Branches.Sum(route => route.Waiting));
+        metrics.ReadReplicas.Set(ServingReplicas().Length);
+        metrics.Branches.Set(Routes.Branches.Count);
+        if (Options.ServerTls is { } server)
+        {
+            metrics.CertificateExpiry.WithLabels("server").Set(server.Current.NotAfter.ToUnixTimeSeconds());
+        }
+
+        if (Options.Tls is { } link)
+        {
+            metrics.CertificateExpiry.WithLabels("link").Set(link.Current.NotAfter.ToUnixTimeSeconds());
+        }
+    }
+}

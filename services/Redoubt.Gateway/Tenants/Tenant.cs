@@ -1,0 +1,106 @@
+using System.Text;
+using System.Text.Json;
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Hosting;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Startup;
+using Redoubt.Processes;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Gateway.Tenants;
+
+/// <summary>One cluster of a shared gateway. Its folder lets a restarted process go on without the operator.</summary>
+internal sealed class Tenant(string folder, GatewayOptions options, ILogger logger)
+{
+    public const string OrderFile = "order.json";
+
+    private volatile ClusterGateway? _gateway;
+    private string? _hash, _problem;
+
+    public string Volume => options.Volume;
+
+    /// <summary>Null until an order is usable.</summary>
+    public ClusterGateway? Gateway => _gateway;
+
+    public bool AwaitsAgent => _gateway is { Links.HasLinked: false } gateway && gateway.Routes.Cluster.FindSleepingLogin("") is null;
+
+    /// <summary>An order with unusable certificates leaves the last ones in force.</summary>
+    public void Take(ListedTenant listed, GatewayOrder order)
+    {
+        (_hash, _problem) = (listed.Hash, null);
+        try
+        {
+            string link = Write("link", order.Link, order.Authorities), server = Write("server", order.Server, "");
+            var own = options with { Tls = TlsIdentity.Open(link, Volume), ServerTls = new ServerCertificateFiles(server) };
+            _gateway ??= new ClusterGateway(own, new GatewayMetrics(), logger);
+            byte[] json = JsonSerializer.SerializeToUtf8Bytes(listed, TenantJson.Default.ListedTenant);
+            DurableFile.Replace(Path.Combine(folder, OrderFile), json);
+        }
+        catch (Exception e) when (e is TlsFilesException or IOException)
+        {
+            _problem = e.Message;
+        }
+
+        _gateway?.Routes.Cluster.Remember(Parse(order.Logins));
+    }
+
+    /// <param name="sleep">See <see cref="ListedTenant.WantedLogins"/>.</param>
+    public ServedTenant Describe(string? sleep)
+    {
+        var served = new ServedTenant(_gateway?.Options.Volume, _hash, _problem);
+        return _gateway?.Routes.Cluster.Kept is { } kept && ListedTenant.SleepId(kept.Agent, kept.Epoch) == sleep
+            && JsonSerializer.SerializeToUtf8Bytes(kept, TenantJson.Default.KeptLogins) is { Length: <= TenantList.MaxLoginsBytes } logins
+            ? served with { Sleep = sleep, Logins = logins }
+            : served;
+    }
+
+    /// <summary>No client gets a backend once it returns. The sessions end in the background.</summary>
+    public void Remove()
+    {
+        if (_gateway is { } gateway)
+        {
+            foreach (var route in gateway.Routes.Branches.Append(gateway.Routes.Cluster))
+            {
+                route.Close("the cluster was deleted or restored, or has other gateways now");
+                gateway.Sessions.PrimaryChanged(route);
+            }
+
+            _ = EndAsync(gateway);
+        }
+
+        if (Directory.Exists(folder))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private static async Task EndAsync(ClusterGateway gateway)
+    {
+        await gateway.StopAsync(TimeSpan.Zero);
+        await gateway.DisposeAsync();
+    }
+
+    private static KeptLogins? Parse(byte[]? logins)
+    {
+        try
+        {
+            return logins is null or [] ? null : JsonSerializer.Deserialize(logins, TenantJson.Default.KeptLogins);
+        }
+        catch (JsonException)
+        {
+            // PostgreSQL is woken to judge the client.
+            return null;
+        }
+    }
+
+    private string Write(string name, IssuedCertificate issued, string authorities)
+    {
+        string path = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
+        Put(TlsIdentity.AuthoritiesFile, authorities);
+        Put(TlsIdentity.CertificateFile, issued.Certificate);
+        Put(TlsIdentity.KeyFile, issued.Key);
+        return path;
+
+        void Put(string file, string text) => DurableFile.Replace(Path.Combine(path, file), Encoding.UTF8.GetBytes(text));
+    }
+}
