@@ -91,6 +91,7 @@ internal sealed class KeptVolumePlan
 
         if (steps.Contains(KeptUpkeep.Step.Stop) && view.IsWhole)
         {
+            _draft.Steps.AddRange(_volume.Moves.Prove());
             _claims.RecordChecked();
             if (steps.Contains(KeptUpkeep.Step.RecordScrub) || _claims.ScrubbedAt is null)
             {

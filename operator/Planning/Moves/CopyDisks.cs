@@ -4,8 +4,8 @@ using k8s.Models;
 namespace Redoubt.Operator.Planning.Moves;
 
 /// <summary>
-/// The disks of one copy, each by the name of its claim and its pod. The claims' names and roles are the whole record of a move
-/// (docs/decisions/0257).
+/// The disks of one copy, each by the name of its claim and its pod. The claims' names, roles and <see cref="MemberProof"/>s are the
+/// whole record of a move (docs/decisions/0257).
 /// </summary>
 /// <param name="Holder">The one that the cluster has for the copy. Its claim may not exist yet.</param>
 /// <param name="Successor">The one that it moves to; null: none.</param>
@@ -20,8 +20,8 @@ internal sealed record CopyDisks(string Holder, string? Successor, IReadOnlyList
 
     /// <summary>Those of each copy of one of a cluster's volumes.</summary>
     /// <remarks>
-    /// A copy that has lost its claim and its pod keeps its name in <paramref name="known"/>. If its number went back, a claim from an
-    /// older backup would take its place.
+    /// A copy that has lost its claim and its pod keeps its name in <paramref name="known"/>. If its number went back, a pool could
+    /// not lead a claim from an older backup to it.
     /// </remarks>
     public static List<CopyDisks> Of(
         string cluster, int generation, int copies, IEnumerable<V1PersistentVolumeClaim> claims, IEnumerable<V1Pod> pods,
@@ -43,7 +43,8 @@ internal sealed record CopyDisks(string Holder, string? Successor, IReadOnlyList
     private static CopyDisks Of(string last, List<V1ObjectMeta> claims, List<V1ObjectMeta> pods)
     {
         string? successor = claims.FindLast(c => c.Label(Names.RoleLabel) == Names.Successor && c.DeletionTimestamp is null)?.Name;
-        string holder = claims.FindLast(IsHolder)?.Name ?? successor ?? pods.FindLast(IsHolder)?.Name ?? last;
+        string holder = claims.OrderBy(claim => MemberProof.Rank(claim, claims)).LastOrDefault(IsHolder)?.Name
+            ?? successor ?? pods.FindLast(IsHolder)?.Name ?? last;
         successor = successor is not null && NumberOf(successor) > NumberOf(holder) ? successor : null;
         return new(holder, successor, [.. claims.Concat(pods).Select(disk => disk.Name).Except([holder, successor ?? holder])]);
 

@@ -125,7 +125,15 @@ internal sealed class CopyMove
             return false;
         }
 
-        SetRole(Names.Storage, new PlannedEvent(false, "CopyMoved", $"{Successor!.Name} has taken the place of {_holder.Name}"));
+        if (!MemberProof.IsOn(Successor!.Claim))
+        {
+            // With the role alone it would count as leaving.
+            _draft.Steps.Add(MemberProof.Record(Successor));
+            _draft.Activities.Add($"Ending the move of {_holder.Name}");
+            return true;
+        }
+
+        SetRole(Names.Storage, new PlannedEvent(false, "CopyMoved", $"{Successor.Name} has taken the place of {_holder.Name}"));
         return true;
     }
 
@@ -133,11 +141,16 @@ internal sealed class CopyMove
     public void GiveUp(string why) =>
         SetRole(Names.Leaving, new PlannedEvent(false, "MoveCancelled", $"{_holder.Name} does not move to {Successor!.Name}: {why}"));
 
+    /// <summary>Records which disk is the member, unless the holder is proven. That disk is the holder from then on.</summary>
+    public IEnumerable<PlanStep> Prove() => MemberProof.IsOn(_holder.Claim) ? []
+        : _leaving.Prepend(_holder).Where(disk => MayHold(disk) && IsMember(disk)).Take(1).Select(MemberProof.Record);
+
     /// <summary>Leads the copy's host name to the holder, and removes the disks that the copy does not need any more.</summary>
     public void Tidy()
     {
+        _draft.Steps.AddRange(Prove());
         SetRole(_holder.Pod, Names.Storage);
-        foreach (var disk in _leaving)
+        foreach (var disk in _leaving.Where(disk => MemberProof.IsOn(_holder.Claim) || !MayBeMember(disk)))
         {
             if (disk.Pod is { } pod)
             {
@@ -160,6 +173,11 @@ internal sealed class CopyMove
         }
     }
 
+    private static bool MayHold(CopyState disk) => disk.Claim?.Metadata.Label(Names.RoleLabel) == Names.Storage;
+
+    private static bool MayBeMember(CopyState disk) =>
+        MayHold(disk) && disk.IsReady && disk.Segment(0)?.Membership != MembershipStates.Learner;
+
     private static bool HasNodeDown(CopyState disk) => disk.Claim is PooledClaim { Stored.Status.Phase: ClaimPhases.Unreachable };
 
     private static bool LacksSpace(CopyState disk) => disk.Report?.Storage?.Disk?.State is DiskStates.Tight or DiskStates.Full;
@@ -175,10 +193,17 @@ internal sealed class CopyMove
     /// <summary>A write quorum has stored the configuration in which it votes, and no copy has a newer one.</summary>
     private bool IsMember(CopyState disk) => Votes(disk) && disk.Report!.Storage!.Segments.All(own =>
     {
-        var others = _draft.Copies.Where(copy => copy != _holder).Select(copy => copy.Segment(own.Group)).OfType<SegmentReport>().ToList();
-        return others.TrueForAll(other => other.Generation <= own.Generation) && _draft.Shape.WriteQuorum
-            <= 1 + others.Count(other => other.Generation == own.Generation && other.Membership == MembershipStates.Member);
+        var others = _draft.Copies.Where(copy => copy != _holder).Select(copy => SegmentsOf(copy, own.Group)).ToList();
+        return others.SelectMany(copy => copy).All(other => other.Generation <= own.Generation) && _draft.Shape.WriteQuorum
+            <= 1 + others.Count(copy => copy.Exists(s => s.Generation == own.Generation && s.Membership == MembershipStates.Member));
     });
+
+    /// <summary>Until a copy's holder is proven, its member may be any of its disks.</summary>
+    private List<SegmentReport> SegmentsOf(CopyState holder, int group)
+    {
+        var rivals = MemberProof.IsOn(holder.Claim) ? [] : _draft.Disks[holder.Index].Leaving.Select(Observe).Where(MayHold);
+        return [.. rivals.Append(holder).Select(disk => disk.Segment(group)).OfType<SegmentReport>()];
+    }
 
     private string Describe(Move move) => $"Moving {_holder.Name} to {Successor!.Name}"
         + $"{(Successor.Zone == _draft.ZoneOf(_holder) ? "" : $" in zone {Successor.Zone}")}, because {move.Why}";

@@ -50,6 +50,9 @@ internal sealed class MovePlan
     /// <inheritdoc cref="MoveChoice.LocalNode"/>
     public V1Node? LocalNode(CopyState copy) => _choice.LocalNode(copy);
 
+    /// <inheritdoc cref="CopyMove.Prove"/>
+    public IEnumerable<PlanStep> Prove() => _copies.SelectMany(copy => copy.Prove());
+
     public void Plan()
     {
         _copies.ForEach(copy => copy.Tidy());
