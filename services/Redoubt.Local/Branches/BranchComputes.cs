@@ -125,15 +125,18 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
         }
     }
 
-    /// <summary>Tells the computes of a storage process's new address. A sleeping one learns it only by waking.</summary>
-    public Task MoveAsync(string segments) => Task.WhenAll(All.Select(c => c.Process).OfType<ManagedProcess>().Select(async process =>
+    /// <summary>Tells the computes of a storage process's new address. A sleeping one learns it at its next poll or wake.</summary>
+    public Task MoveAsync(string segments, bool wakes) =>
+        Task.WhenAll(All.Select(c => c.Process).OfType<ManagedProcess>().Select(process => MoveAsync(process, segments, wakes)));
+
+    private async Task MoveAsync(ManagedProcess process, string segments, bool wakes)
     {
         process.Become(process.Is with
         {
             Environment = new Dictionary<string, string>(process.Is.Environment) { [Variables.Segments] = segments },
         });
-        await WakeAsync(process).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }));
+        await (wakes ? WakeAsync(process) : Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     /// <summary>Shuts all down, and starts no more.</summary>
     public Task CloseAsync()

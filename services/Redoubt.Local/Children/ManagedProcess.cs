@@ -56,6 +56,9 @@ internal class ManagedProcess(ManagedProcess.Definition definition, Spawner spaw
 
     public Definition Is { get; private set; } = definition;
 
+    /// <summary>It is started again after it has refused its settings or its folder, too.</summary>
+    public bool AlwaysRetries { get; init; }
+
     /// <summary>It has changed its role by itself, or shall at its next start.</summary>
     public virtual void Become(Definition next) => Is = next;
 
@@ -249,7 +252,7 @@ internal class ManagedProcess(ManagedProcess.Definition definition, Spawner spaw
             }
 
             _exits.Exited(status);
-            if (status is ExitConfiguration or ExitFenced)
+            if (status is ExitConfiguration or ExitFenced && !AlwaysRetries)
             {
                 State = status == ExitFenced ? ProcessStates.Fenced : ProcessStates.Failed;
                 return;

@@ -90,7 +90,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
             _ = FreePorts.TryKeep(node.Port) & FreePorts.TryKeep(node.HttpPort);
             var log = new LogFile(paths.Common.LogOf(node.Name));
             var programs = _build.Copy is { } copy ? ProgramCopy.Hold(copy) : null;
-            _nodes[node.Name] = (new ManagedProcess(Define(spec, node), _spawner, log), log, programs);
+            _nodes[node.Name] = (new ManagedProcess(Define(spec, node), _spawner, log) { AlwaysRetries = true }, log, programs);
             await _nodes[node.Name].Process.StartAsync();
         }
 

@@ -10,9 +10,13 @@ namespace Redoubt.Local.Supervision;
 /// <content>A storage process gives its place to a new one at another address, with another folder (docs/decisions/0115).</content>
 internal sealed partial class Supervisor
 {
+    /// <summary>A sleeping agent has polled storage within this time, even if a copy is silent.</summary>
+    private const int SleepingPollMs = 15_000;
+
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(300);
     private readonly SemaphoreSlim _replacing = new(1);
     private volatile ManagedProcess? _successor;
+    private long _addressKnownAtMs;
 
     /// <summary>Starts a new process for a copy, waits until it has copied everything while the old one serves, and lets it take over.</summary>
     /// <param name="target">storage-N.</param>
@@ -129,9 +133,11 @@ internal sealed partial class Supervisor
         _successor = null;
         StorageSuccessor.Announce(successor, ProcessesAndReplicas());
 
-        // A sleeping agent learns of the new address only when it wakes, from the copies that it knows.
-        await WakeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Branches.Computes.MoveAsync(next.Environment[Variables.Segments]);
+        // A sleeping agent learns the new address from the copies that it knows. Moves in quick succession could leave it none.
+        bool wakes = Environment.TickCount64 < _addressKnownAtMs;
+        _addressKnownAtMs = Environment.TickCount64 + SleepingPollMs;
+        await (wakes ? WakeAsync() : Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Branches.Computes.MoveAsync(next.Environment[Variables.Segments], wakes);
         await Streams.FollowClusterAsync();
     }
 

@@ -1,5 +1,4 @@
 using Redoubt.Local;
-using Redoubt.Local.Children;
 using Redoubt.Local.Pools;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
@@ -30,7 +29,7 @@ public sealed class NodeChangeTests : IAsyncLifetime
         Assert.Equal("node-0:2 node-1:4 node-2:4 node-3:2", await SpreadAsync());
         await Task.WhenAll(names.Select(_pool.ReadyAsync));
 
-        await LoseAsync("node-1");
+        await _pool.LoseAsync("node-1");
         await _pool.OnAsync("add-node", "--zone", "b");
         await _pool.OnAsync("add-node", "--zone", "b");
         Assert.Contains("node-1 cannot start", await _pool.RefusedAsync("restart"));
@@ -50,7 +49,7 @@ public sealed class NodeChangeTests : IAsyncLifetime
         await _pool.ReadyAsync("shop");
         await _pool.OnAsync("add-node", "--zone", "b");
         var copy = (await _pool.StatusAsync()).Tenants.Single(tenant => tenant.Node == "node-1");
-        await LoseAsync("node-1");
+        await _pool.LoseAsync("node-1");
 
         // Without a write quorum the move begins, and cannot end.
         await DrillAsync(copy.Dir, "stop", $"storage-{(copy.Copy + 1) % 3}");
@@ -96,16 +95,34 @@ public sealed class NodeChangeTests : IAsyncLifetime
         Assert.Empty(await blog.FinishAsync());
     }
 
+    [Fact]
+    public async Task A_node_starts_by_itself_once_its_folder_is_repaired()
+    {
+        await _pool.LoseAsync("node-1");
+        await Wait.ForAsync("it to fail", _pool.StatusAsync, pool => pool.Processes[1].Message?.Contains("delete that file") == true);
+
+        File.Delete(Path.Combine(_pool.Paths.DataOf("node-1"), "node.json"));
+
+        await Wait.ForAsync("it to start", _pool.StatusAsync, pool => pool.Phase == "Ready");
+    }
+
+    [Fact]
+    public async Task A_cluster_sleeps_through_a_drain_and_finds_its_copies_after_all_have_moved()
+    {
+        await ExecuteAsync(await _pool.CreateAsync("shop", "--gateway"), "CREATE TABLE marks AS SELECT 1 AS i");
+        await _pool.Clusters.OnAsync("shop", "sleep");
+        await _pool.OnAsync("add-node");
+        await _pool.OnAsync("drain", "node-0");
+        Assert.Equal("Sleeping", (await _pool.Clusters.StatusAsync("shop")).Phase);
+
+        await _pool.Clusters.OnAsync("shop", "up", "--storage-pool", "none");
+
+        await _pool.Clusters.OnAsync("shop", "wake");
+        Assert.Equal("2", await _pool.Clusters.SqlAsync("shop", "INSERT INTO marks SELECT i + 1 FROM marks RETURNING i::text"));
+    }
+
     private static int StartedTogether(string output) => output.Split('\n')
         .TakeWhile(line => !line.EndsWith(" now", StringComparison.Ordinal)).Count(line => line.Contains(" moves from "));
-
-    /// <summary>It has no data, and cannot start again.</summary>
-    private async Task LoseAsync(string node)
-    {
-        await File.WriteAllTextAsync(Path.Combine(_pool.Paths.DataOf(node), "node.json"), "damaged");
-        ProcessTree.Kill((await _pool.StatusAsync()).Processes.Single(each => each.Name == node).Pid!.Value);
-        _ = Folders.Delete(Path.Combine(_pool.Paths.DataOf(node), "tenants"));
-    }
 
     private async Task<int[]> PidsAsync() => [.. (await _pool.StatusAsync()).Processes.Select(node => node.Pid!.Value)];
 

@@ -1,5 +1,7 @@
+using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Pools;
+using Redoubt.Processes;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.StoragePools;
@@ -25,16 +27,25 @@ internal sealed class TestPool : IAsyncDisposable
 
     public Task<PoolStatus> StatusAsync() => PoolStatus.ReadAsync(Paths, default);
 
-    /// <summary>Creates a cluster of three copies in it.</summary>
+    /// <summary>Creates a cluster in it, by default of three copies.</summary>
     /// <returns>Its URI.</returns>
     public async Task<string> CreateAsync(string name, params string[] options)
     {
-        await Clusters.OnAsync(name, ["up", "--storage-pool", Paths.Folder, "--copies", "3", "--port", FreePort(), "--detach", .. options]);
+        string[] copies = options.Contains("--copies") ? [] : ["--copies", "3"];
+        await Clusters.OnAsync(name, ["up", "--storage-pool", Paths.Folder, .. copies, "--port", FreePort(), "--detach", .. options]);
         return await UriAsync(Clusters.Dir(name));
     }
 
     public Task ReadyAsync(string name) =>
         Wait.ForAsync($"{name} to be ready", () => Clusters.StatusAsync(name), status => status.Phase == "Ready");
+
+    /// <summary>The node has no data, and cannot start again.</summary>
+    public async Task LoseAsync(string node)
+    {
+        await File.WriteAllTextAsync(Path.Combine(Paths.DataOf(node), "node.json"), "damaged");
+        ProcessTree.Kill((await StatusAsync()).Processes.Single(each => each.Name == node).Pid!.Value);
+        _ = Folders.Delete(Path.Combine(Paths.DataOf(node), "tenants"));
+    }
 
     public async ValueTask DisposeAsync()
     {
