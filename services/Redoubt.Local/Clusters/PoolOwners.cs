@@ -26,6 +26,13 @@ internal sealed class PoolOwners(PoolPaths pool)
     /// <inheritdoc cref="Find(TenantClaim)"/>
     public ClusterPaths? Find(string volume) => Of(Guid.Parse(volume)) is { } owner ? Find(owner) : null;
 
+    /// <summary>One claim for each volume that the pool has had.</summary>
+    public List<TenantClaim> All() => !Directory.Exists(pool.Owners) ? [] :
+    [
+        .. Directory.GetFiles(pool.Owners, "*.json").Select(file => PoolJson.Read(file, PoolJson.Default.TenantClaim))
+            .OfType<TenantClaim>(),
+    ];
+
     public void Register(TenantClaim claim)
     {
         lock (Writing)

@@ -50,26 +50,13 @@ internal static class TenantClaims
         }
     }
 
-    /// <summary>Before a start. A folder that was moved, or put back from a backup, becomes the owner of its volumes.</summary>
-    /// <exception cref="CliException">It is a copy of another cluster's, and would share its data.</exception>
-    public static void TakeOver(ClusterPaths paths)
-    {
-        var foreign = All(paths).Select(each => each.Claim).Where(claim => !claim.IsOf(paths)).ToList();
-        if (foreign.Select(claim => Find(claim.Registered())).FirstOrDefault(found => found is not null) is { } owner)
-        {
-            throw new CliException($"{paths.Folder} is a copy of {owner.Folder}, whose data is in a storage pool and was not copied; "
-                + "to get a second cluster, use ./redoubt snapshot restore.");
-        }
-
-        foreign.ForEach(claim => new PoolOwners(claim.Pool()).Register(claim with { Owner = paths.Folder, OwnerId = IdOf(paths) }));
-    }
-
     public static void Write(this TenantClaim claim, string folder) =>
         PoolJson.Write(Path.Combine(folder, FileName), claim, PoolJson.Default.TenantClaim);
 
-    private static TenantClaim? Read(string folder) => PoolJson.Read(Path.Combine(folder, FileName), PoolJson.Default.TenantClaim);
+    /// <summary>The claim of its volume's owner.</summary>
+    public static TenantClaim Registered(this TenantClaim claim) => new PoolOwners(claim.Pool()).Of(claim.Volume) ?? claim;
 
-    private static TenantClaim Registered(this TenantClaim claim) => new PoolOwners(claim.Pool()).Of(claim.Volume) ?? claim;
+    private static TenantClaim? Read(string folder) => PoolJson.Read(Path.Combine(folder, FileName), PoolJson.Default.TenantClaim);
 
     private static bool IsOf(this TenantClaim claim, ClusterPaths paths) => claim.Registered().OwnerId == IdOf(paths);
 }

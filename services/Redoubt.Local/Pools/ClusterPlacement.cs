@@ -13,7 +13,7 @@ internal static class ClusterPlacement
     /// <exception cref="CliException">Its pool does not run, or has no room for it.</exception>
     public static async Task<ClusterSpec> PrepareAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
-        TenantClaims.TakeOver(paths);
+        new FolderOwnership(paths, spec).Require();
         var down = spec.Disks.Select(disk => spec.Placements?.GetValueOrDefault(disk)?.Pool).OfType<string>()
             .Where(pool => PoolSupervisor.PidOf(new(pool)) is null).ToList();
         if (spec.Copies - down.Count < spec.WriteQuorum)

@@ -64,7 +64,8 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
             .Select(id => new DiskPlacement(paths.Folder, node.Name, Guid.Parse(id.Placement)))).ToList();
         var owner = copies.Count > 0 ? new PoolOwners(paths).Find(volume) : throw new CliException(
             $"The pool has no volume {UserText.Quote(volume)}; ./redoubt storage-pool status {paths.Options} lists them.");
-        var claimed = (owner is null ? null : ClusterSpec.Load(owner.Spec)?.Placements?.Values) ?? [];
+        var spec = owner is null ? null : ClusterSpec.Load(owner.Spec);
+        var claimed = spec is not null && new FolderOwnership(owner!, spec).Knows(Guid.Parse(volume)) ? spec.Placements?.Values ?? [] : [];
         var unclaimed = copies.ExceptBy(claimed.Select(disk => disk.Id), disk => disk.Id).ToList();
         if (unclaimed.Count == 0 || !force)
         {

@@ -11,11 +11,11 @@ namespace Redoubt.Local.Pools;
 /// <param name="Copies">By index.</param>
 internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOnlyList<NodeRoll.Copy> Copies)
 {
-    /// <summary>The clusters with a copy on any node's disk, whether they and the node run or not.</summary>
+    /// <summary>The clusters that have a place on any node, whether they run and its disk is there or not.</summary>
     public static List<ClusterPaths> All(PoolPaths pool) =>
     [
-        .. pool.Load().Present.SelectMany(node => pool.TenantsOf(node.Name).List()).Select(id => id.Volume).Distinct()
-            .Select(new PoolOwners(pool).Find).OfType<ClusterPaths>().Distinct(),
+        .. new PoolOwners(pool).All().Select(PoolOwners.Find).OfType<ClusterPaths>().Distinct()
+            .Where(paths => paths.TryLoad() is not { } spec || spec.Placements?.Values.Any(disk => disk.Pool == pool.Folder) == true),
     ];
 
     /// <summary>Asks those of some clusters that run.</summary>

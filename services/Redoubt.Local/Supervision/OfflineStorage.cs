@@ -22,7 +22,7 @@ internal sealed class OfflineStorage(ClusterSpec spec, ClusterPaths paths, FileS
             return running;
         }
 
-        TenantClaims.TakeOver(paths);
+        new FolderOwnership(paths, spec).Require();
         var volume = With(id);
         VolumeSwitch.Prepare(paths, volume);
         if (volume.RestoredFrom is { IsOwn: true } from)

@@ -35,6 +35,7 @@ internal sealed partial class Supervisor
         var replacer = Replacer(old, CopyReplacement.Stage.Wanted, node);
         try
         {
+            await RequireNextDiskIsSpareAsync(old);
             await replacer.RunAsync(_stop.Token);
             await _kept.DrillAsync("start", old.Is.Name); // its new disk is there, whatever a drill did to the old one
             await _kept.Reports.AwaitMovedAsync(old.Is.Name);
@@ -102,6 +103,21 @@ internal sealed partial class Supervisor
         StartSuccessor = () => StartSuccessorAsync(holder, node),
         Switch = successor => SwitchAsync(holder, successor),
     };
+
+    /// <summary>What lies there is left from an interrupted move, or it is the real copy and <c>cluster.json</c> is outdated.</summary>
+    private async Task RequireNextDiskIsSpareAsync(ManagedProcess old)
+    {
+        string folder = _paths.For(_spec).DataOf(NextDisk(old.Is));
+        if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any(entry => Path.GetFileName(entry) != "lost+found")
+            && (await KeptStorage.AskAsync(_status, StorageProcesses().Copies)).Count(IsMember) < _spec.WriteQuorum)
+        {
+            throw new CliException(
+                $"{folder} holds a copy that may be needed, because no write quorum serves without it; check that {_paths.Spec} is the newest.");
+        }
+
+        static bool IsMember(InventoryCopy copy) =>
+            copy.Report?.Segments is [_, ..] segments && segments.All(s => s.State is SegmentStates.Complete or SegmentStates.Behind);
+    }
 
     private async Task StartSuccessorAsync(ManagedProcess old, string? node)
     {

@@ -169,9 +169,11 @@ public sealed class StoragePoolTests : IAsyncLifetime
         Assert.Equal(0, (await Tool.RunAsync("cp", ["-a", renamed, Clusters.Dir("shop")])).ExitCode);
         Assert.Contains("is a copy of", await TestPool.FailAsync("up", "--dir", Clusters.Dir("shop"), "--detach"));
 
-        // With the original out of sight the copy takes over, and the original is then the copy.
+        // The copy takes over only when it is told to, and the original is then the copy.
         Directory.Move(renamed, away);
         Assert.Contains("add --force", await _pool.RefusedAsync("delete-volume", tenants[0].Volume));
+        Assert.Contains("storage-pool adopt", await TestPool.FailAsync("up", "--dir", Clusters.Dir("shop"), "--detach"));
+        await _pool.OnAsync("adopt", Clusters.Dir("shop"));
         await Clusters.OnAsync("shop", "up", "--detach");
         await SucceedAsync("down", "--destroy", "--dir", away);
         Assert.Equal(3, (await _pool.StatusAsync()).Tenants.Count);

@@ -16,7 +16,7 @@ internal static class StoragePoolCommand
 
     public static Command Create() => new("storage-pool", $"Run storage nodes that many clusters share.{Example}up --detach")
     {
-        Up(), Down(), Status(), AddNode(), Drain(), Restart(), DeleteVolume(),
+        Up(), Down(), Status(), AddNode(), Drain(), Restart(), Adopt(), DeleteVolume(),
     };
 
     private static Command Up()
@@ -108,6 +108,21 @@ internal static class StoragePoolCommand
     private static Command Restart() => OnPool(
         new Command("restart", $"Restart the nodes from this build, one at a time, while their clusters serve.{Example}restart"),
         (_, paths, cancellation) => new PoolRestart(paths, cancellation).RunAsync(timeout: TimeSpan.FromMinutes(10)));
+
+    private static Command Adopt()
+    {
+        var folder = new Argument<string>("FOLDER") { Description = "A cluster's folder, from a backup or another file system." };
+        string text = $"Give a cluster's data to a folder that replaces its original.{Example}adopt /srv/orders";
+        return OnPool(new Command("adopt", text) { folder }, (parsed, paths, _) =>
+        {
+            string given = parsed.GetValue(folder)!;
+            var cluster = new ClusterPaths(Path.TrimEndingDirectorySeparator(Path.GetFullPath(given, Environment.CurrentDirectory)));
+            var spec = ClusterSpec.Load(cluster.Spec) ?? throw new CliException($"{UserText.Quote(given)} is no cluster's folder.");
+            new FolderOwnership(cluster, spec).Adopt(paths);
+            Console.WriteLine($"{cluster.Folder} owns the data of {spec.Name} now, and destroying it deletes that data.");
+            return Task.CompletedTask;
+        });
+    }
 
     private static Command DeleteVolume()
     {
