@@ -39,6 +39,11 @@ try
 {
     var settings = new Settings(args, Environment.GetEnvironmentVariable);
     SystemAuthorities.LeaveUnread(settings);
+    if (settings.Optional(Variables.Namespace) is { } home && home != settings.Optional(Variables.PodNamespace))
+    {
+        throw new ConfigurationException($"This pod is a copy of one in namespace {home}, whose storage it would open; delete it.");
+    }
+
     options = ComputeOptions.Read(settings);
     account = OsAccount.ForPostgres(options.OsUser);
 }

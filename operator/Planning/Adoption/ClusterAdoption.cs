@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Health;
+using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Adoption;
@@ -41,6 +42,13 @@ public static class ClusterAdoption
         {
             string anew = ObjectRecord.MarkNewCommand("dbc", cluster.Name());
             return Wait(seen, $"{volume}: restore them. To go on with the claims that exist, or else with a new database: {anew}", null);
+        }
+
+        // Its certificates would also open the volume of a cluster that still runs there.
+        if (present?.Claims.OfType<PooledClaim>().ToList() is [var pooled, ..] all && all.TrueForAll(claim => claim.Capacity() is null))
+        {
+            string why = pooled.Stored?.Status?.Message ?? "it has not answered";
+            return Wait(seen, $"StoragePool {pooled.Pool} to serve {pooled.Name()}: {why}", null);
         }
 
         var arrived = seen.Claims.Select(c => c.CreationTimestamp()).Append(cluster.CreationTimestamp()).Max();

@@ -26,6 +26,7 @@ internal static class UnhashedParts
         {
             Default(container, Variables.DiskKeepFreePercent, KeepFreePercent);
             RequestDisk(container, cluster, refusals);
+            BindToNamespace(container, cluster);
             ZoneFile.AddTo(pod, container);
         }
 
@@ -51,6 +52,16 @@ internal static class UnhashedParts
         var requests = container.Resources?.Requests?.ToDictionary() ?? [];
         requests.TryAdd(EphemeralStorage, new ResourceQuantity($"{mb}Mi"));
         container.Resources = new V1ResourceRequirements { Requests = requests, Limits = container.Resources?.Limits };
+    }
+
+    /// <summary>A pod restored into another namespace still has the addresses and certificates of the original's storage.</summary>
+    private static void BindToNamespace(V1Container container, DatabaseCluster cluster)
+    {
+        if (Default(container, Variables.Namespace, cluster.Namespace()))
+        {
+            var own = new V1EnvVarSource { FieldRef = new() { ApiVersion = "v1", FieldPath = "metadata.namespace" } };
+            container.Env.Add(new V1EnvVar { Name = Variables.PodNamespace, ValueFrom = own });
+        }
     }
 
     private static void Trace(V1Container container, V1ObjectMeta pod, string cluster, OperatorOptions options)

@@ -57,6 +57,9 @@ internal static class SilencePlan
         }
 
         var silence = witness.HasLostLease ? witness.Silence!.Value : draft.Snapshot.Now - since;
+
+        // After a sleep, storage has heard nobody for much longer than the new pod exists.
+        silence = Durations.Min(silence, draft.Snapshot.Now - pod.RunsSince() ?? silence);
         var limit = witness.Lease * (pod.IsReady() && !(witness.Silence >= witness.Lease) ? LeasesWhenReady : 1);
         bool isStarved = IsStarved(draft, pod) && !(witness.HasLostLease && HasSuccessorElsewhere(draft, pod));
         if (isJudged && IsOver(draft, pod, silence, isStarved ? LimitOnStarvedNode : limit))

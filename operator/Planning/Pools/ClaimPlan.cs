@@ -76,7 +76,9 @@ internal sealed class ClaimPlan(PoolDraft draft)
         var (node, old) = (draft.Node(claim.Spec.Node), claim.Status ?? new());
         if (draft.Admission.Against(claim) is { } why)
         {
-            return old with { Phase = old.Phase ?? ClaimPhases.Pending, Message = why };
+            // A status that was restored with the claim must not lead to another's copy.
+            return node?.Find(IdOf(claim)) is { Owner: [_, ..] owner } && owner != ObjectKey.Of(claim).ToString() ? Waiting(why)
+                : old with { Phase = old.Phase ?? ClaimPhases.Pending, Message = why };
         }
 
         if (node?.Answer is null)

@@ -27,6 +27,11 @@ internal static class TenantRoutes
         {
             draft.Apply(Hosts(draft, name, placed));
         }
+        else
+        {
+            // One from a backup may lead to the copies of another cluster.
+            draft.Steps.Add(new PlanStep.Delete(ResourceType.EndpointSlices, draft.Key(name), null, null, "no node serves a copy"));
+        }
 
         if (draft.Spec.Monitoring.PodMonitor)
         {

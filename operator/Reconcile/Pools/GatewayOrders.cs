@@ -36,7 +36,7 @@ internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
             {
                 listed = await WithOrderAsync(listed, cluster, cancel);
             }
-            catch (Exception e) when (e is InvalidDataException or KubeApiException or HttpRequestException)
+            catch (Exception e) when (e is KubeApiException or HttpRequestException)
             {
                 problems[listed.Name] = e.Message;
             }
@@ -63,8 +63,10 @@ internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
         _ = sleep is not null && kept?.GetAnnotation(SharedGatewayPod.SleepAnnotation) == sleep
             && kept.Data?.TryGetValue(SharedGatewayPod.LoginsKey, out logins) == true;
         var order = new GatewayOrder(
-            await PemAsync(own, TlsIdentity.AuthoritiesFile), await PairAsync(own, Names.Gateway),
-            await PairAsync(given ?? own, given is null ? "server" : "tls"), logins);
+            await PemAsync(own, TlsIdentity.AuthoritiesFile), await PairAsync(own, Names.Gateway), await PairAsync(own, "server"), logins)
+        {
+            Given = given is null ? null : await PairAsync(given, "tls"),
+        };
         string hash = PodParts.Hash(listed.Volume + KubernetesJson.Serialize(order));
         return listed with { Hash = hash, Order = order, WantedLogins = kept is null ? sleep : null };
 
@@ -75,7 +77,6 @@ internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
 
         async Task<string> PemAsync(string secret, string key) =>
             await files.ReadAsync(cluster.Namespace(), new() { Secret = secret, Key = key }, cancel) is { Length: <= MaxPemBytes } text
-                ? text.ToStringUtf8()
-                : throw new InvalidDataException($"Secret {secret} needs a {key} of at most {MaxPemBytes} bytes");
+                ? text.ToStringUtf8() : "";
     }
 }

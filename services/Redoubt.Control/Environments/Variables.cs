@@ -78,6 +78,7 @@ public static class Variables
     public const string InitDbLocale = "REDOUBT_INITDB_LOCALE";
     public const string InitDbProvider = "REDOUBT_INITDB_PROVIDER";
     public const string InitDbProviderLocale = "REDOUBT_INITDB_PROVIDER_LOCALE";
+    internal const string Namespace = "REDOUBT_NAMESPACE", PodNamespace = "REDOUBT_POD_NAMESPACE";
     public const string GatewayFile = "REDOUBT_GATEWAY_FILE";
     public const string Branch = "REDOUBT_BRANCH";
     public const string BranchScriptsFile = "REDOUBT_BRANCH_SCRIPTS_FILE";

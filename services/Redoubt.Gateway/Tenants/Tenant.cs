@@ -30,7 +30,7 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
         (_hash, _problem) = (listed.Hash, null);
         try
         {
-            string link = Write("link", order.Link, order.Authorities), server = Write("server", order.Server, "");
+            string link = Write("link", order.Link, order.Authorities), server = WriteServer(order);
             var own = options with { Tls = TlsIdentity.Open(link, Volume), ServerTls = new ServerCertificateFiles(server) };
             _gateway ??= new ClusterGateway(own, new GatewayMetrics(), logger);
             byte[] json = JsonSerializer.SerializeToUtf8Bytes(listed, TenantJson.Default.ListedTenant);
@@ -54,28 +54,25 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
             : served;
     }
 
-    /// <summary>No client gets a backend once it returns. The sessions end in the background.</summary>
-    public void Remove()
+    /// <summary>Its sessions end in the background. Open transactions may finish, unless the cluster has another volume now.</summary>
+    public void Remove(bool isReplaced)
     {
-        if (_gateway is { } gateway)
-        {
-            foreach (var route in gateway.Routes.Branches.Append(gateway.Routes.Cluster))
-            {
-                route.Close("the cluster was deleted or restored, or has other gateways now");
-                gateway.Sessions.PrimaryChanged(route);
-            }
-
-            _ = EndAsync(gateway);
-        }
-
+        _ = _gateway is { } gateway ? EndAsync(gateway, isReplaced) : null;
         if (Directory.Exists(folder))
         {
             Directory.Delete(folder, recursive: true);
         }
     }
 
-    private static async Task EndAsync(ClusterGateway gateway)
+    private static async Task EndAsync(ClusterGateway gateway, bool isReplaced)
     {
+        await (isReplaced ? Task.CompletedTask : gateway.StopAsync(gateway.Options.StopTimeout));
+        foreach (var route in gateway.Routes.Branches.Append(gateway.Routes.Cluster))
+        {
+            route.Close("the gateway no longer serves this volume");
+            gateway.Sessions.PrimaryChanged(route);
+        }
+
         await gateway.StopAsync(TimeSpan.Zero);
         await gateway.DisposeAsync();
     }
@@ -90,6 +87,21 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
         {
             // PostgreSQL is woken to judge the client.
             return null;
+        }
+    }
+
+    private string WriteServer(GatewayOrder order)
+    {
+        const string Name = "server";
+        try
+        {
+            _ = order.Given is null ? null : new ServerCertificateFiles(Write("given", order.Given, ""));
+            return Write(Name, order.Given ?? order.Server, "");
+        }
+        catch (TlsFilesException)
+        {
+            _problem = "the Secret of spec.tls needs a tls.crt and its tls.key; clients see the last usable one, or the cluster's own";
+            return Directory.Exists(Path.Combine(folder, Name)) ? Path.Combine(folder, Name) : Write(Name, order.Server, "");
         }
     }
 

@@ -75,7 +75,7 @@ internal sealed class TenantTable : IClusters
         {
             var volumes = list.Tenants.ToDictionary(listed => listed.Name, listed => listed.Volume);
             var tenants = _byName.Where(each => volumes.GetValueOrDefault(each.Key) == each.Value.Volume).ToDictionary();
-            _byName.Values.Except(tenants.Values).ToList().ForEach(tenant => tenant.Remove());
+            _byName.Keys.Except(tenants.Keys).ToList().ForEach(name => _byName[name].Remove(isReplaced: volumes.ContainsKey(name)));
             foreach (var listed in list.Tenants.Where(listed => listed.Order is not null))
             {
                 (tenants[listed.Name] = tenants.GetValueOrDefault(listed.Name) ?? Create(listed)).Take(listed, listed.Order!);

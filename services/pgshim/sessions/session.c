@@ -207,6 +207,15 @@ static _Bool check_branch(char **value, void **extra, int source)
 
 static const char *show_branch(void) { raise_error(ABI_ERROR, "55P02", branch_is_not_here, NULL); }
 
+/* The same for a client that would believe itself in another cluster. */
+static _Bool check_cluster(char **value, void **extra, int source)
+{
+    (void)value;
+    (void)extra;
+    if (source >= ABI_PGC_S_CLIENT) raise_error(ABI_ERROR, "55P02", "redoubt.cluster is an option for a shared gateway's address", NULL);
+    return 1;
+}
+
 /* ---- start ---- */
 
 /* The postmaster calls this once, after it has read its configuration and loaded shared_preload_libraries. */
@@ -216,6 +225,9 @@ static void define_parameters(void)
     find_essential_api();
     pg.DefineCustomStringVariable("redoubt.branch", "Selects a branch at the gateway.", NULL, &branch_value, "", ABI_PGC_USERSET,
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_branch, NULL, show_branch);
+    static char *cluster_value;
+    pg.DefineCustomStringVariable("redoubt.cluster", "Selects a cluster at a shared gateway.", NULL, &cluster_value, "", ABI_PGC_USERSET,
+                                  internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_cluster, NULL, NULL);
     if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_statements()
           && start_activity())) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;

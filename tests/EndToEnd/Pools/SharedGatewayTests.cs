@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Npgsql;
@@ -48,6 +49,36 @@ public sealed class SharedGatewayTests(InstalledFixture installed, ITestOutputHe
         await shop.PatchAsync("""{"gateway": {"shared": null}}""");
         await pool.UntilAsync("the pool's gateways to go", async () => await GatewaysAsync(pool) is []);
         await using var own = await shop.ConnectPatientlyAsync(service: "gateway");
+    });
+
+    [Fact]
+    [Soak]
+    public Task Objects_that_are_restored_beside_their_cluster_do_not_open_its_volume() => RunAsync("beside", async pool =>
+    {
+        var shop = await pool.AddAsync("shop", $"gateway: {{shared: true}}, {pool.Storage()}");
+        await shop.IsWholeAsync();
+        string before = await PsqlAsync(shop, "select pg_postmaster_start_time()");
+        const string Kinds = "serviceaccounts,secrets,configmaps,services,endpointslices,poolclaims,pods";
+        foreach (string[] what in (string[][])[[Kinds, "-l", "redoubt.dev/cluster=shop"], ["dbc"]])
+        {
+            var backup = JsonNode.Parse(await Target.KubectlAsync(null, ["-n", shop.Namespace, "get", .. what, "-o", "json"]))!;
+            foreach (var item in backup["items"]!.AsArray())
+            {
+                Array.ForEach(["namespace", "uid", "resourceVersion", "ownerReferences"], key => item!["metadata"]!.AsObject().Remove(key));
+                if ((string?)item!["spec"]?["clusterIP"] is not (null or "None"))
+                {
+                    Array.ForEach(["clusterIP", "clusterIPs"], key => item["spec"]!.AsObject().Remove(key));
+                }
+            }
+
+            await Target.KubectlAsync(backup.ToJsonString(), "-n", pool.Namespace, "create", "-f", "-");
+        }
+
+        var copy = new Database(Target, pool.Namespace, "shop");
+        await copy.IsDescribedAsync("waits for StoragePool .* belongs to other claims");
+        await copy.UntilAsync("its pod to end", async () => await copy.PodsAsync() is [{ Status.Phase: "Failed" }]);
+        Assert.Equal(before, await PsqlAsync(shop, "select pg_postmaster_start_time()"));
+        Assert.Equal("55P02", (await Assert.ThrowsAsync<PostgresException>(() => shop.SqlAsync("set redoubt.cluster = 'a/b'"))).SqlState);
     });
 
     private static async Task<string> PsqlAsync(Database database, string sql, params string[] more) =>

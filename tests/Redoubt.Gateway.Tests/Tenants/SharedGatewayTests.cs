@@ -101,7 +101,7 @@ public sealed class SharedGatewayTests(LoginDatabase shared) : IAsyncLifetime
     public async Task A_bad_certificate_ends_no_session_and_another_volume_only_those_of_its_cluster()
     {
         using RawClient first = await LogInAsync(A), second = await LogInAsync(B);
-        var bad = A.Listed with { Hash = "2", Order = A.Listed.Order! with { Server = new("no", "key") } };
+        var bad = A.Listed with { Hash = "2", Order = A.Listed.Order! with { Given = new("no", "key") } };
         Assert.NotNull((await ListAsync(bad, B.Listed))[bad.Name].Problem);
         using var later = await LogInAsync(A);
         Assert.Equal("1", await first.ScalarAsync("select 1"));
@@ -113,11 +113,21 @@ public sealed class SharedGatewayTests(LoginDatabase shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_transaction_may_finish_when_its_cluster_leaves()
+    {
+        using var client = await LogInAsync(A);
+        await client.ScalarAsync("begin");
+        await ListAsync(B.Listed);
+        await client.ScalarAsync("commit");
+        Assert.Equal(SqlStates.AdminShutdown, RawClient.ErrorOf(await client.ReadUntilReadyAsync()));
+    }
+
+    [Fact]
     public async Task A_new_gateway_and_its_restart_wake_a_sleeper_only_for_the_right_password()
     {
         await _a.SleepAsync();
         Assert.Null(await LoginsAsync(epoch: 2));
-        var order = A.Listed.Order! with { Logins = await LoginsAsync(epoch: 1) };
+        var order = A.Listed.Order! with { Logins = await LoginsAsync(epoch: 1), Given = new("", "") };
         await _gateway.DisposeAsync();
         _gateway = Start("second");
         await ListAsync(A.Listed with { Order = null });

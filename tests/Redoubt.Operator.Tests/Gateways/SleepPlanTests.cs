@@ -169,6 +169,18 @@ public sealed class SleepPlanTests
         Assert.Empty(seen.Reconcile().Acts());
     }
 
+    [Theory]
+    [InlineData(8, false)]
+    [InlineData(60, true)]
+    public void The_silence_of_a_sleep_does_not_count_against_the_next_pod(int seconds, bool isReplaced)
+    {
+        var seen = Of("ready").Asleep(Long);
+        var started = seen.Now.AddSeconds(-seconds);
+        seen.Pod(Primary).Status.ContainerStatuses =
+            [new() { Name = Names.Compute, State = new() { Running = new() { StartedAt = started } } }];
+        Assert.Equal(isReplaced, seen.Reporting(_ => new PodReport(null, null, started)).Reconcile().Created().Count > 0);
+    }
+
     private static ClusterSnapshot Released()
     {
         var seen = Of("ready").Asleep(Long);
