@@ -193,4 +193,7 @@ public enum Goal
 
     /// <summary>A roll restarted a node that had tenants.</summary>
     NodeRolled,
+
+    /// <summary>A copy closed its log files although it had a writer.</summary>
+    ParkedUnderWriter,
 }

@@ -26,6 +26,14 @@ internal sealed class SimulatedFile(SimulatedDisk disk, FileImage file, bool isD
         }
     }
 
+    /// <summary>Like a write of zeros, it is not durable by itself.</summary>
+    public bool TryDeallocate(long from)
+    {
+        disk.Change();
+        file.Write(new byte[Math.Max(0, file.Length - from)], from);
+        return true;
+    }
+
     public void DataSync()
     {
         disk.Change();

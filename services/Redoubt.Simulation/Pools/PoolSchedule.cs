@@ -12,6 +12,10 @@ namespace Redoubt.Simulation.Pools;
 internal sealed class PoolSchedule
 {
     private const int VolumeCount = 3;
+
+    /// <summary>On average, a copy parks after so many events.</summary>
+    private const int EventsPerParking = 200;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly SimulatedTime _time = new();
@@ -52,6 +56,7 @@ internal sealed class PoolSchedule
         {
             for (var left = Volumes.ToList(); left.Count > 0 && Volumes.TrueForAll(volume => volume.Violation is null) && _time.Step();)
             {
+                ParkByChance();
                 Volumes.ForEach(volume => volume.CheckEvent());
                 left.RemoveAll(volume => IsPeace && _planner.WaitsFor is null && volume.IsOver());
             }
@@ -63,6 +68,22 @@ internal sealed class PoolSchedule
 
         int broken = Volumes.FindIndex(volume => volume.Violation is not null);
         return broken < 0 ? null : $"volume {broken}: {Volumes[broken].Violation}";
+    }
+
+    /// <summary>A real copy must be idle, but any call may arrive between that check and the parking.</summary>
+    private void ParkByChance()
+    {
+        if (IsPeace || _random.Next(EventsPerParking) != 0)
+        {
+            return;
+        }
+
+        var processes = Volumes[_random.Next(VolumeCount)].Processes;
+        processes.All[_random.Next(processes.All.Count)].Do(group =>
+        {
+            group.Park();
+            processes.Probes.Reach(Goal.ParkedUnderWriter, group.Ledger.Log.IsParked && group.Ledger.Appends.HasWriter);
+        });
     }
 
     private void Plan()

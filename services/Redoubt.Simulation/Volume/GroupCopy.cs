@@ -186,7 +186,7 @@ internal sealed class GroupCopy
     }
 
     /// <summary>What <c>Housekeeper</c> does once a second: horizon, mark, flush, and removing log.</summary>
-    public void Upkeep(bool flush, bool trim, bool mark, bool waitsForArchive = true)
+    public void Upkeep(bool flush, bool trim, bool mark, bool waitsForArchive = true, bool parks = false)
     {
         (Ledger.Status.HasWork ? (Action)Budget.Wake : Budget.BeginIdleIfDue)();
         Ledger.Horizon.PersistHorizon();
@@ -202,13 +202,20 @@ internal sealed class GroupCopy
             Pages.Flush();
         }
 
-        var limit = _retention.Limits();
+        var limit = _retention.Limits(parked: parks ? (Ledger.Positions().Horizon, 0) : null);
         if (trim && Ledger.Trimming.BeginLogBehind(
             Ledger.Log.Finished(), Pages.Flushed, end => _archive is null || !waitsForArchive || end <= Ledger.Archive.Archived ? limit(end) : long.MaxValue) is var (last, begins))
         {
             Ledger.Log.RemoveUpTo(last, spares: 2);
             _logger.LogTrimmed(Group, new Lsn(begins), (long)Pages.Flushed);
         }
+    }
+
+    /// <summary>As <c>Housekeeper.Park</c>. The rows have no files to close.</summary>
+    public void Park()
+    {
+        Upkeep(flush: true, trim: true, mark: true, parks: true);
+        Ledger.Log.Park();
     }
 
     /// <summary>Reads some log back, as <c>Scrubber</c> does.</summary>
