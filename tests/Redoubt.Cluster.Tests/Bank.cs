@@ -40,6 +40,13 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
     /// <summary>Accounts of each branch. Only a soak needs as many as pgbench has.</summary>
     public int Accounts { get; init; } = Tier.IsSoak ? 100_000 : 10_000;
 
+    /// <summary>The longest time between two acknowledged commits, of those after a moment (UTC).</summary>
+    public TimeSpan LongestPause(DateTime since)
+    {
+        DateTime[] acked = [since, .. _committed.Values.Select(commit => commit.Acked).Where(at => at > since).Order()];
+        return acked.Zip(acked.Skip(1), (earlier, later) => later - earlier).Max();
+    }
+
     public async Task CreateAsync()
     {
         await using var connection = await connect();

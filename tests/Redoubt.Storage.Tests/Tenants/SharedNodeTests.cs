@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Google.Protobuf.Reflection;
@@ -110,6 +111,42 @@ public sealed class SharedNodeTests : IAsyncLifetime
         }
 
         await tenants[0].VerifyAsync();
+    }
+
+    [Fact]
+    [Full]
+    public async Task Tenants_that_write_at_full_speed_starve_neither_the_commits_nor_the_lease_of_a_neighbour()
+    {
+        var tenants = await AddAsync(7);
+        using var channel = tenants[0].Connect();
+        var client = new SegmentService.SegmentServiceClient(channel);
+        var request = new ConfirmEpochRequest { Segment = new() { Volume = tenants[0].Id }, Epoch = 1 };
+        var clock = Stopwatch.StartNew();
+        var floods = Task.WhenAll(tenants.Skip(1).Select(tenant => Task.Factory.StartNew(
+            () => Flood(tenant), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+
+        List<(TimeSpan Lease, TimeSpan Commit)> rounds = [];
+        while (!floods.IsCompleted)
+        {
+            var began = clock.Elapsed;
+            Assert.NotNull((await client.ConfirmEpochAsync(request)).Vote);
+            var confirmed = clock.Elapsed;
+            await tenants[0].CommitAsync();
+            rounds.Add((confirmed - began, clock.Elapsed - confirmed));
+        }
+
+        await floods;
+        var (lease, commit) = (rounds.Max(round => round.Lease), rounds.Max(round => round.Commit));
+        Console.WriteLine($"{rounds.Count} rounds in {clock.Elapsed}; the longest ConfirmEpoch: {lease}, commit and read: {commit}");
+        Assert.InRange(lease + commit, TimeSpan.Zero, clock.Elapsed / 3);
+
+        static void Flood(TestTenant tenant)
+        {
+            for (int batch = 0; batch < 4; batch++)
+            {
+                tenant.Append(1000).Dispose();
+            }
+        }
     }
 
     [Fact]
