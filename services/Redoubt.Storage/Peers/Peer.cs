@@ -18,6 +18,9 @@ internal sealed class Peer : IDisposable
     /// <summary>Longer than the archive's polls are apart: a handshake costs as much as ten calls.</summary>
     private static readonly TimeSpan QuietKept = TimeSpan.FromSeconds(70);
 
+    /// <summary>Longer than the polls of an idle tenant in a pool are apart. The server closes a connection after 130 s.</summary>
+    private static readonly TimeSpan SharedKept = TimeSpan.FromSeconds(120);
+
     private readonly MemberAddress _address;
     private readonly WorkBudget? _budget;
     private readonly PeerConnection _usual;
@@ -94,9 +97,9 @@ internal sealed class Peer : IDisposable
     public void Failed() => _quiet.Renew();
 
     /// <summary>Closes connections that have had no call lately; the next call opens one.</summary>
-    public void CloseIfUnused()
+    public void CloseIfUnused(bool isShared)
     {
-        _quiet.CloseIfUnused(QuietKept);
+        _quiet.CloseIfUnused(isShared ? SharedKept : QuietKept);
         if (_budget is { IsIdle: true })
         {
             _usual.CloseIfUnused(UsualKept);

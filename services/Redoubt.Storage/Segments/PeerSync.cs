@@ -19,6 +19,9 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     /// <summary>By so much the pause between two looks at a peer is longer while the process is idle.</summary>
     private const int IdleSlowdown = 40;
 
+    /// <summary>The same in a pool, where the longest pause must end before <see cref="Peer"/> closes the connection.</summary>
+    private const int SharedIdleSlowdown = 30;
+
     /// <summary>By copy: how often its page store was of no use. Another one is asked next.</summary>
     private readonly int[] _failedSources = new int[context.Options.Shape.Copies];
     private int _fetching;
@@ -37,7 +40,8 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 bool soon = ledger.Status.Need() != PeerNeed.None;
                 var pause = soon ? TimeSpan.FromMilliseconds(100 + random.Next(100)) : context.Options.Node.GossipEvery * (0.75 + (random.NextDouble() / 2));
                 pause = first && soon ? TimeSpan.Zero : pause;
-                await context.Budget.WaitAsync(ledger.PeersWanted, pause, soon ? pause : pause * IdleSlowdown, cancellation).ConfigureAwait(false);
+                int slowdown = context.Options.Node.IsShared ? SharedIdleSlowdown : IdleSlowdown;
+                await context.Budget.WaitAsync(ledger.PeersWanted, pause, soon ? pause : pause * slowdown, cancellation).ConfigureAwait(false);
                 first = false;
                 if (context.Drills.Partitioned || ledger.Status.Need() != PeerNeed.None)
                 {
@@ -71,7 +75,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 else if (context.Seat is null || ledger.Appends.HasWriter)
                 {
                     // A poll opens a branch on the peer, so copies without a writer would keep each other open.
-                    await LookAtAsync(peers.All[random.Next(peers.All.Count)], cancellation).ConfigureAwait(false);
+                    await LookAtAsync(NextToPoll(), cancellation).ConfigureAwait(false);
                 }
 
                 FinishRepairs();
@@ -86,6 +90,13 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             }
         }
     }
+
+    /// <summary>
+    /// Idle tenants that agree poll in a ring, so each keeps one connection and needs no handshake. If any differ, two neighbours do.
+    /// </summary>
+    private Peer NextToPoll() => context.Options.Node.IsShared && context.Budget.IsIdle && peers.KnownScl(context.Group) >= ledger.Scl
+        ? peers.All.FirstOrDefault(peer => peer.Index > context.Options.Index, peers.All[0])
+        : peers.All[context.Random.Next(peers.All.Count)];
 
     /// <summary>Answers when the log is complete to a target, or the call is cancelled.</summary>
     /// <exception cref="EpochRefusedException">The caller's epoch is not obeyed any more.</exception>

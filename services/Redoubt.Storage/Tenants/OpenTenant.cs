@@ -232,7 +232,7 @@ internal sealed class OpenTenant : IDisposable
 
         foreach (var copy in _volumes.Copies)
         {
-            copy.CloseIfUnused();
+            copy.CloseIfUnused(_options.Node.IsShared);
         }
     }
 }

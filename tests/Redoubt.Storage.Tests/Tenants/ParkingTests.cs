@@ -47,6 +47,19 @@ public sealed class ParkingTests : IDisposable
     }
 
     [Fact]
+    public async Task A_parked_copy_that_agrees_with_its_peers_polls_only_the_next_one()
+    {
+        await using var volume = await ParkedVolume.StartAsync(3, o => o with { GossipEvery = TimeSpan.FromMilliseconds(10) });
+        await SleeperAsync(volume);
+        string next = (await volume.StateAsync(2)).Disk;
+        int inARow = 0;
+
+        volume.Server(1).Host.Root.Peers.Heard += state => inARow = state.Disk == next ? inARow + 1 : 0;
+
+        await Wait.UntilAsync("twenty polls of the same peer", () => Volatile.Read(ref inARow) >= 20);
+    }
+
+    [Fact]
     public async Task Dedicated_storage_does_not_park()
     {
         await using var volume = await TestVolume.StartAsync(
