@@ -12,6 +12,6 @@ public sealed class StoragePoolBenchTests
         var report = await JsonAsync("bench", "storage-pool", "--databases", "1", "--seconds", "1", "-o", "json");
 
         var rows = report.GetProperty("rows").EnumerateArray().Where(row => row.GetProperty("unit").GetString() != "ms/s").ToList();
-        Assert.Equal(5, rows.Count(row => row.GetProperty("redoubt").GetDouble() > 0));
+        Assert.Equal(9, rows.Count(row => row.GetProperty("redoubt").GetDouble() > 0));
     }
 }

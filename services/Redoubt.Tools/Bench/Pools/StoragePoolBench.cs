@@ -1,8 +1,11 @@
+using System.Diagnostics;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Pools;
+using Redoubt.Processes;
 using Redoubt.Tools.Bench.Gateway;
 using Redoubt.Tools.Bench.Sizes;
+using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Pools;
 
@@ -10,7 +13,7 @@ namespace Redoubt.Tools.Bench.Pools;
 internal sealed class StoragePoolBench(BenchOptions options, CancellationToken cancellation)
 {
     public const int Copies = 3;
-    private const int Rounds = 3, Clients = 8, Scale = 8;
+    private const int Rounds = 3, Clients = 8, Scale = 8, Awake = 5, CopyBytes = 16 << 20;
     private const string Dedicated = "dedicated storage";
 
     private readonly BenchReport _report = new("storage-pool");
@@ -30,7 +33,7 @@ internal sealed class StoragePoolBench(BenchOptions options, CancellationToken c
             await CreateSleepersAsync(databases);
             await new SleepingCost(options, _report, cancellation).MeasureAsync(nodes, databases);
             _report.Notes.Add($"Copies that were not parked at the end of the sleep: {await CountUnparkedAsync()}.");
-            await CompareAsync(await StartAsync(_pool.Folder), await StartAsync(null));
+            await CompareAsync(nodes);
             _report.Notes.Add("A sleeping local cluster also has a supervisor, a gateway and an agent, which are not counted.");
             return _report;
         }
@@ -66,38 +69,106 @@ internal sealed class StoragePoolBench(BenchOptions options, CancellationToken c
         _report.Add("a new database, to its first commit", "s", BenchReport.Median(seconds)!.Value);
     }
 
-    private async Task<int> CountUnparkedAsync() => (await PoolStatus.ReadAsync(_pool, cancellation)).Tenants.Count(copy => !copy.Parked);
+    private async Task<int> CountUnparkedAsync(Guid? volume = null) => (await PoolStatus.ReadAsync(_pool, cancellation)).Tenants
+        .Count(copy => !copy.Parked && (volume is null || copy.Volume == $"{volume}"));
 
-    private async Task CompareAsync(BenchCluster pooled, BenchCluster dedicated)
+    private async Task CompareAsync(IReadOnlyList<ClusterStatus.Member> nodes)
     {
         options.Say("wakes and commits");
+        var sides = new Sides(await StartAsync(_pool.Folder), await StartAsync(null));
+        await CompareWakesAsync("a wake, to its first answer", sides);
+        await CompareCommitsAsync(sides, new Sides(await StartAsync(_pool.Folder), await StartAsync(null)));
+        await MeasureAwakeAsync(nodes);
+
+        // The pool's supervisor would start a node again that is only killed.
+        await File.WriteAllTextAsync(Path.Combine(nodes[0].DataDir, "node.json"), "", cancellation);
+        ProcessTree.Kill(nodes[0].Pid!.Value);
+        _ = await sides.Dedicated.Supervisor.DrillAsync("stop", "storage-0", 0);
+        await CompareWakesAsync("a wake with a node down", sides);
+    }
+
+    private async Task CompareWakesAsync(string name, Sides sides)
+    {
         List<int> unparked = [];
-        await AddAsync("a wake, to its first answer", "s", async cluster =>
+        await AddAsync(name, "s", sides, async cluster =>
         {
             _ = await cluster.Supervisor.SleepAsync();
             await Task.Delay(TimeSpan.FromSeconds(options.Seconds), cancellation);
-            unparked.AddRange(cluster == pooled ? [await CountUnparkedAsync()] : []);
+            unparked.AddRange(cluster == sides.Pooled ? [await CountUnparkedAsync(cluster.Volume)] : []);
             string gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster));
             return await SizeBench.SecondsAsync(() => BenchSql.QueryAsync<int>(gateway, "SELECT n FROM first", cancellation));
         });
-        _report.Notes.Add($"The same before each wake: {string.Join(", ", unparked)}.");
-        await new PgBench(pooled.ConnectionString).InitializeAsync(Scale, cancellation);
-        await new PgBench(dedicated.ConnectionString).InitializeAsync(Scale, cancellation);
-        await AddAsync($"pgbench, {Clients} clients", "tps", async cluster =>
+        _report.Notes.Add($"Its own copies that were not parked before {name}: {string.Join(", ", unparked)}.");
+    }
+
+    private async Task CompareCommitsAsync(Sides sides, Sides neighbours)
+    {
+        await new PgBench(sides.Pooled.ConnectionString).InitializeAsync(Scale, cancellation);
+        await new PgBench(sides.Dedicated.ConnectionString).InitializeAsync(Scale, cancellation);
+        await AddAsync($"pgbench, {Clients} clients", "tps", sides, async cluster =>
         {
-            await Task.WhenAll(pooled.SettleAsync(cancellation), dedicated.SettleAsync(cancellation));
-            return (await new PgBench(cluster.ConnectionString).TransactionsAsync(Clients, options.Seconds, cancellation)).Tps;
+            await sides.SettleAsync(cancellation);
+            return await CommitAsync(cluster);
         });
 
-        async Task AddAsync(string name, string unit, Func<BenchCluster, Task<double>> measure)
+        List<double> pooled = [], dedicated = [];
+        await AddAsync("pgbench beside a neighbour's COPY", "tps", sides, async cluster =>
         {
-            List<(double, double)> rounds = [];
-            while (rounds.Count < Rounds)
-            {
-                rounds.Add(await (options with { Round = rounds.Count }).InTurnAsync(() => measure(pooled), () => measure(dedicated)));
-            }
+            await Task.WhenAll(sides.SettleAsync(cancellation), neighbours.SettleAsync(cancellation));
+            var (neighbour, rates) = cluster == sides.Pooled ? (neighbours.Pooled, pooled) : (neighbours.Dedicated, dedicated);
+            var commits = CommitAsync(cluster);
+            rates.Add(await CopyAsync(neighbour, until: commits));
+            return await commits;
+        });
+        _report.Add("that COPY", "MB/s", pooled.Zip(dedicated), Dedicated);
+    }
 
-            _report.Add(name, unit, rounds, Dedicated);
+    private async Task<double> CommitAsync(BenchCluster cluster) =>
+        (await new PgBench(cluster.ConnectionString).TransactionsAsync(Clients, options.Seconds, cancellation)).Tps;
+
+    /// <returns>MB a second.</returns>
+    private async Task<double> CopyAsync(BenchCluster cluster, Task until)
+    {
+        await BenchSql.ExecuteAsync(cluster.ConnectionString, $"DROP TABLE IF EXISTS load; {CopyRows.Table}", cancellation);
+        var (bytes, clock) = (0L, Stopwatch.StartNew());
+        do
+        {
+            await CopyRows.SendAsync(cluster.ConnectionString, CopyBytes, cancellation);
+            bytes += CopyBytes;
         }
+        while (!until.IsCompleted);
+        return bytes / 1e6 / clock.Elapsed.TotalSeconds;
+    }
+
+    private async Task MeasureAwakeAsync(IReadOnlyList<ClusterStatus.Member> nodes)
+    {
+        List<BenchCluster> awake = [];
+        while (awake.Count < Awake)
+        {
+            awake.Add(await StartAsync(_pool.Folder));
+            await new PgBench(awake[^1].ConnectionString).InitializeAsync(1, cancellation);
+        }
+
+        _ = await Task.WhenAll(awake.Select(CommitAsync));
+        _report.Add($"pgbench on {Awake} more: memory of the largest node", "MiB", nodes.Max(n => ProcFile.MemoryMiB(n.Pid, "VmRSS")));
+        _ = await Task.WhenAll(awake.Select(cluster => cluster.Supervisor.SleepAsync()));
+    }
+
+    private async Task AddAsync(string name, string unit, Sides sides, Func<BenchCluster, Task<double>> measure)
+    {
+        List<(double, double)> rounds = [];
+        while (rounds.Count < Rounds)
+        {
+            var round = options with { Round = rounds.Count };
+            rounds.Add(await round.InTurnAsync(() => measure(sides.Pooled), () => measure(sides.Dedicated)));
+        }
+
+        _report.Add(name, unit, rounds, Dedicated);
+    }
+
+    private sealed record Sides(BenchCluster Pooled, BenchCluster Dedicated)
+    {
+        public Task SettleAsync(CancellationToken cancellation) =>
+            Task.WhenAll(Pooled.SettleAsync(cancellation), Dedicated.SettleAsync(cancellation));
     }
 }
