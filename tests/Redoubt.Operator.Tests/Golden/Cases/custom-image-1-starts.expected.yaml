@@ -432,6 +432,13 @@ objects:
               value: 11111111-2222-3333-4444-555555555555
             - name: REDOUBT_DISK_KEEP_FREE_PERCENT
               value: "20"
+            - name: REDOUBT_NAMESPACE
+              value: default
+            - name: REDOUBT_POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
             - name: REDOUBT_ZONE_FILE
               value: /etc/redoubt/zone/name
           image: registry.example.com/postgres:17-vector
