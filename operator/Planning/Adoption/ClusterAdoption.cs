@@ -167,7 +167,9 @@ public static class ClusterAdoption
         };
 
     private static ClusterPlan Wait(ClusterSnapshot seen, string what, TimeSpan? left) =>
-        new([], Tell(seen, new(), $"The cluster comes from a backup, and waits for {what}"), [], left);
+        new(
+            [.. RestoredHosts.Correct(seen.Secrets)], Tell(seen, new(), $"The cluster comes from a backup, and waits for {what}"), [],
+            left);
 
     private static DatabaseClusterStatus Tell(ClusterSnapshot seen, DatabaseClusterStatus status, string message)
     {

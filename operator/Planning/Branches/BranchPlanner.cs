@@ -51,6 +51,7 @@ public static class BranchPlanner
 
         if (BranchAdoption.Plan(draft))
         {
+            draft.Steps.AddRange(RestoredHosts.Correct(view.Secrets));
             return Finish(draft);
         }
 

@@ -26,32 +26,23 @@ internal static class GatewayPlan
 
         if (draft.Sharing.Pool is { } pool)
         {
-            const string Why = "the gateways of its pool serve the cluster";
             draft.Sharing.Route(pool);
+        }
+        else
+        {
+            RouteToOwn(draft, spec);
+        }
+
+        if (!HasOwn(draft))
+        {
+            const string Why = "the gateways of its pool serve the cluster";
             draft.Gateways.ToList().ForEach(pod => draft.DeletePod(pod, Why));
             Delete(draft, Living(draft).Count > 0 ? Policies(draft) : [], Why);
             return;
         }
 
-        var cluster = draft.Cluster;
-        var clients = GatewayBuilder.Clients(cluster);
-        clients.Spec.TrafficDistribution = GatewayBuilder.TrafficDistribution(spec, draft.Snapshot.Nodes);
-        ReachabilityPlan.Apply(draft, clients, Living(draft));
-        if (draft.HostsBranches)
-        {
-            var branches = GatewayBuilder.Branches(cluster);
-            (branches.Spec.Selector, branches.Spec.TrafficDistribution) = (clients.Spec.Selector, clients.Spec.TrafficDistribution);
-            draft.Apply(branches);
-        }
-
-        draft.Apply(GatewayBuilder.Links(cluster));
-        if (!HasOwn(draft))
-        {
-            return;
-        }
-
-        draft.Apply(GatewayBuilder.Disruptions(cluster, BudgetPlan.MinGateways(draft, spec.Instances)));
-        draft.Apply(GatewayBuilder.Network(cluster, draft.Snapshot.Options.Namespace));
+        draft.Apply(GatewayBuilder.Disruptions(draft.Cluster, BudgetPlan.MinGateways(draft, spec.Instances)));
+        draft.Apply(GatewayBuilder.Network(draft.Cluster, draft.Snapshot.Options.Namespace));
 
         var foreign = draft.Gateways.Where(p => p.Metadata.Label(Names.VolumeLabel) != draft.GatewayVolumeId).ToList();
         foreign.ForEach(pod => DeleteAtOnce(draft, pod, "the cluster has another volume now"));
@@ -97,7 +88,8 @@ internal static class GatewayPlan
     /// <summary>Reason and message of the condition <see cref="ConditionTypes.GatewayReady"/>.</summary>
     public static (string Reason, string Message) Describe(PlanDraft draft, GatewayStatus status, GatewaySpec spec)
     {
-        string all = HasOwn(draft) ? Plural.Of(spec.Instances, "gateway") : Plural.Of(draft.Sharing.Instances, "shared gateway");
+        string all = HasOwn(draft) && draft.Sharing.Pool is null ? Plural.Of(spec.Instances, "gateway")
+            : Plural.Of(draft.Sharing.Instances, "shared gateway");
         string ready = $"{status.ReadyInstances} of {all} ready at {status.Endpoint}"
             + (status.Reads is not null && draft.Spec.Replicas == 0 ? "; spec.gateway.reads has no effect without spec.replicas" : "");
         return status.ReadyInstances == 0 ? ("NoneReady", ready)
@@ -116,7 +108,23 @@ internal static class GatewayPlan
     }
 
     /// <summary>A cluster that waits for shared gateways starts none of its own.</summary>
-    private static bool HasOwn(PlanDraft draft) => draft.Sharing.Pool is null && (draft.Sharing.Wanted is null || draft.Gateways.Count > 0);
+    private static bool HasOwn(PlanDraft draft) => draft.Sharing.Wanted is null || (draft.Sharing.Pool is null && draft.Gateways.Count > 0);
+
+    private static void RouteToOwn(PlanDraft draft, GatewaySpec spec)
+    {
+        var cluster = draft.Cluster;
+        var clients = GatewayBuilder.Clients(cluster);
+        clients.Spec.TrafficDistribution = GatewayBuilder.TrafficDistribution(spec, draft.Snapshot.Nodes);
+        ReachabilityPlan.Apply(draft, clients, Living(draft));
+        if (draft.HostsBranches)
+        {
+            var branches = GatewayBuilder.Branches(cluster);
+            (branches.Spec.Selector, branches.Spec.TrafficDistribution) = (clients.Spec.Selector, clients.Spec.TrafficDistribution);
+            draft.Apply(branches);
+        }
+
+        draft.Apply(GatewayBuilder.Links(cluster));
+    }
 
     private static void TellOfOwn(PlanDraft draft, GatewaySpec spec, int ready)
     {

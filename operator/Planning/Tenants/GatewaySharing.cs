@@ -11,8 +11,7 @@ internal sealed class GatewaySharing(PlanDraft draft)
     public ObjectKey? Wanted => draft.Cluster.WantedGateways();
 
     /// <summary>The pool to whose gateways its Services lead; null: to its own.</summary>
-    public ObjectKey? Pool => draft.Spec.Paused ? draft.Cluster.PresentGateways()
-        : Wanted is null || Of(Wanted).Any(Serves) ? Wanted : draft.Cluster.PresentGateways();
+    public ObjectKey? Pool => !draft.Spec.Paused && AreWantedReady() ? Wanted : draft.Cluster.PresentGateways();
 
     public IEnumerable<V1Pod> Ready => Of(Pool).Where(Serves);
 
@@ -61,7 +60,11 @@ internal sealed class GatewaySharing(PlanDraft draft)
         var pool = (Wanted ?? Pool)!.Value;
         var pods = Of(pool).ToList();
         string? problem = pods.Select(pod => pod.Served?.Problem).FirstOrDefault(said => said is not null);
-        if (!pods.Exists(Serves))
+        if (Wanted is null)
+        {
+            draft.Activities.Add($"Leaving the gateways of StoragePool {pool}");
+        }
+        else if (!pods.Exists(Serves))
         {
             draft.Activities.Add($"Waiting for the gateways of StoragePool {pool}");
             bool isLate = pods.Count == 0 ? Pool == pool
@@ -76,6 +79,9 @@ internal sealed class GatewaySharing(PlanDraft draft)
                 Blocks: draft.Sleep?.Since is not null && Pool is not null && !Ready.Any()));
         }
     }
+
+    private bool AreWantedReady() => Wanted is not null ? Of(Wanted).Any(Serves)
+        : draft.Spec.GatewayInForce() is null || draft.Gateways.Any(pod => pod.IsReady());
 
     private IEnumerable<SharedGatewayPod> Of(ObjectKey? pool) => draft.Snapshot.SharedGateways.Where(pod => pod.Pool == pool);
 

@@ -77,6 +77,8 @@ public sealed class SharedGatewayTests(InstalledFixture installed, ITestOutputHe
         var copy = new Database(Target, pool.Namespace, "shop");
         await copy.IsDescribedAsync("waits for StoragePool .* belongs to other claims");
         await copy.UntilAsync("its pod to end", async () => await copy.PodsAsync() is [{ Status.Phase: "Failed" }]);
+        var secret = await Target.Client.ReadNamespacedSecretAsync("shop-app", pool.Namespace);
+        Assert.Contains($"@shop-gateway.{pool.Namespace}.svc:", Encoding.UTF8.GetString(secret.Data["uri"]), StringComparison.Ordinal);
         Assert.Equal(before, await PsqlAsync(shop, "select pg_postmaster_start_time()"));
         Assert.Equal("55P02", (await Assert.ThrowsAsync<PostgresException>(() => shop.SqlAsync("set redoubt.cluster = 'a/b'"))).SqlState);
     });

@@ -41,7 +41,7 @@ public sealed class SharedGatewayPlanTests
     }
 
     [Fact]
-    public void A_cluster_keeps_its_own_until_they_serve_it()
+    public void A_cluster_keeps_the_gateways_that_it_has_until_the_wanted_ones_serve_it()
     {
         var seen = Sharing(GatewayCases.Of("ready"), served => served with { Volume = null, Problem = "a key is missing" });
         var plan = seen.Reconcile();
@@ -52,6 +52,11 @@ public sealed class SharedGatewayPlanTests
         Assert.Equal(["delete demo-gateway-0", "delete demo-gateway-1"], plan.Acts());
         Assert.Contains(
             plan.Steps, step => step is PlanStep.Apply { Object: V1Service { Spec.ExternalName: "p-gateways.storage.svc.cluster.local" } });
+
+        seen.Cluster.Spec.Gateway!.Shared = null;
+        plan = seen.Without("demo-gateway-0").Without("demo-gateway-1").Reconcile();
+        Assert.Equal(("storage/p", 2), (plan.Status!.Gateway!.StoragePool, plan.Created().Count));
+        Assert.Null(seen.Reconcile().Status!.Gateway!.StoragePool);
     }
 
     [Fact]

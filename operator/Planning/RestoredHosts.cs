@@ -1,0 +1,28 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning;
+
+/// <summary>Credentials that are restored into another namespace lead to the original, which accepts them.</summary>
+internal static class RestoredHosts
+{
+    /// <summary>Points them at their own namespace, for as long as no plan writes them as a whole.</summary>
+    public static IEnumerable<PlanStep> Correct(IEnumerable<V1Secret> secrets)
+    {
+        foreach (var secret in secrets)
+        {
+            var texts = (secret.Data?.AsEnumerable() ?? []).Where(each => each.Key is "host" or "uri" or "jdbc-uri")
+                .ToDictionary(each => each.Key, each => Encoding.UTF8.GetString(each.Value));
+            if (texts.GetValueOrDefault("host")?.Split('.') is [.., var service, var ns, "svc"] && ns != secret.Namespace())
+            {
+                var (old, own) = ($"{service}.{ns}.svc", $"{service}.{secret.Namespace()}.svc");
+                var values = new JsonObject(texts.Select(
+                    each => KeyValuePair.Create(each.Key, (JsonNode?)each.Value.Replace(old, own, StringComparison.Ordinal))));
+                yield return new PlanStep.Patch(
+                    ResourceType.Secrets, ObjectKey.Of(secret), new() { ["stringData"] = values }, $"it led to namespace {ns}");
+            }
+        }
+    }
+}
