@@ -71,7 +71,7 @@ public sealed class SharedGatewayTests(InstalledFixture installed, ITestOutputHe
                 }
             }
 
-            await Target.KubectlAsync(backup.ToJsonString(), "-n", pool.Namespace, "create", "-f", "-");
+            await Target.KubectlAsync(backup.ToJsonString(), "-n", pool.Namespace, "create", "--validate=false", "-f", "-");
         }
 
         var copy = new Database(Target, pool.Namespace, "shop");

@@ -7,7 +7,7 @@ namespace Redoubt.Cluster.Tests.StoragePools;
 /// <summary>No limit of the WAL rate is needed to keep a neighbour going (docs/decisions/0285).</summary>
 public sealed class NeighbourLoadTests
 {
-    [Full]
+    [Soak]
     [Fact]
     public async Task A_cluster_commits_beside_COPY_at_full_speed()
     {

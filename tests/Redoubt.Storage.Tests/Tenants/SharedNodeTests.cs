@@ -114,7 +114,7 @@ public sealed class SharedNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    [Full]
+    [Soak]
     public async Task Tenants_that_write_at_full_speed_starve_neither_the_commits_nor_the_lease_of_a_neighbour()
     {
         var tenants = await AddAsync(7);
