@@ -115,7 +115,7 @@ internal static class ClusterPlacement
             taken.Add(placement.Choose($"{spec.Volume}", zone, spec.StorageSizeBytes ?? 0, taken) ?? throw new CliException(
                 $"The storage pool {pool.Title} has no node in zone {zone} for {spec.Name}: each of its "
                 + $"{Plural.Of(spec.Copies, "copy", "copies")} needs another node that runs and has room"
-                + $"{(spec.StorageSizeBytes is { } size ? $" for {size >> 20} MiB" : "")}. "
+                + $"{(spec.StorageSizeBytes is { } size ? $" for {size >> 20} MiB" : "")}. {string.Concat(placement.FullIn(zone))}"
                 + $"Add one with ./redoubt storage-pool add-node {pool.Options} --zone {zone}"
                 + (isNew && spec.Copies > 3 ? ", or use --copies 3." : "")));
             chosen.Add(new DiskPlacement(pool.Folder, taken[^1], Guid.NewGuid()));

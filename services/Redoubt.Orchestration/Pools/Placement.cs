@@ -31,6 +31,10 @@ internal sealed class Placement(IReadOnlyList<PoolMember> nodes, int overcommit)
         return Best(move.Volume, (move.IsOptional ? Worthwhile(move, targets) : targets).Where(to => !busy.Contains(to.Node.Name)));
     }
 
+    /// <summary>A sentence for each node of a zone whose disk is too full for a new copy.</summary>
+    public IEnumerable<string> FullIn(string zone) => In(zone).Select(load => load.Node).Where(node => node.Status.DiskMessage.Length > 0)
+        .Select(node => $"{node.Name}: {node.Status.DiskMessage}. ");
+
     /// <summary>Bytes that a move's source has left; 0 if it gets no copies.</summary>
     public long RoomAtSource(WantedMove move) => SourceOf(move)?.Room ?? 0;
 
