@@ -74,6 +74,7 @@ public static class ClusterPlanner
             ArchitecturePlan.Check(draft);
             ComputePlan.Plan(draft);
             FollowPlan.Plan(draft);
+            PeerPlan.Plan(draft);
         }
 
         draft.Apply(ServiceBuilder.ReadWrite(draft.Cluster, HandoverPlan.Writer(draft)));

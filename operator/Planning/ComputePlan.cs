@@ -105,6 +105,7 @@ internal static class ComputePlan
         // After the hash too, and on every pod: the file appears when the cluster gets gateways, and no pod is replaced for that.
         pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.GatewayFile, "/etc/redoubt/postgres/" + PostgresConfigBuilder.GatewayKey));
         draft.Import.AddTo(pod);
+        PeerPlan.AddTo(draft, pod);
         SuccessorParts.AddTurn(draft.Cluster.Metadata.Uid, pod, isReplica ? null : generation);
         SuccessorParts.AvoidSilentNodes(draft, pod);
         pod.Metadata.Annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);

@@ -19,7 +19,7 @@ internal static class FinderPlan
     /// <returns>Null while there is no answer; the plan says why.</returns>
     public static LocatedTarget? Find(PlanDraft draft, RestoreSpec restore, bool blocks)
     {
-        string field = blocks || draft.IsFollowing ? "spec.bootstrap.restore" : "spec.restoreTo";
+        string field = PeerPlan.WantsRejoin(draft) ? "spec.peer" : blocks || draft.IsFollowing ? "spec.bootstrap.restore" : "spec.restoreTo";
         var pod = draft.Snapshot.Pods.FirstOrDefault(p => p.Role() == Names.Restore);
         var wanted = ObjectStoreParts.Finder(
             draft.Cluster, restore, draft.Snapshot.Options.RunAsUser, draft.StorageImage, blocks ? null : Proof(draft, pod));
@@ -75,7 +75,7 @@ internal static class FinderPlan
         new() { VolumeId = found.Volume, Lsn = found.Lsn, Time = found.Time, Base = new Lsn(found.Archive.Base).ToString() };
 
     /// <summary>What the pod of a cluster that serves must read. A standby's LSN moves on, and no pod is replaced for that.</summary>
-    private static string Proof(PlanDraft draft, V1Pod? pod) => !draft.IsFollowing ? "on"
+    private static string Proof(PlanDraft draft, V1Pod? pod) => !draft.IsFollowing || PeerPlan.WantsRejoin(draft) ? "on"
         : pod?.Container(Names.Restore).Env?.FirstOrDefault(e => e.Name == Variables.RestoreProve)?.Value ?? draft.OldStatus.Vdl ?? "0/0";
 
     /// <summary>The sentence of before out of a condition, which may hold others too.</summary>

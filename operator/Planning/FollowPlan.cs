@@ -25,14 +25,20 @@ internal static class FollowPlan
         }
 
         var report = Report(draft);
-        string place = RestorePlan.SourceOf(draft)!;
+        string place = PlaceOf(draft);
         if (report?.Follow?.Superseded is { } warning)
         {
             TellSuperseded(draft, warning);
         }
-        else if (report?.Follow is { Problem: { } problem, LagMs: > ArchivePlan.ToleratedMs })
+        else if (report?.Follow is { Problem: { } problem, LagMs: > ArchivePlan.ToleratedMs } && report.Peer?.Role != Control.Peers.PeerRoles.Diverged)
         {
-            draft.Problems.Add(new Problem(Behind, $"The archive in {place} cannot be followed ({problem.TrimEnd('.')}). The standby cluster stays readable: fix the object store or spec.bootstrap.restore"));
+            draft.Problems.Add(new Problem(Behind, $"The archive in {place} cannot be followed ({problem.TrimEnd('.')}). The standby cluster stays readable: fix the object store or {(PeerPlan.IsPaired(draft) ? "spec.peer" : "spec.bootstrap.restore")}"));
+        }
+
+        if (PeerPlan.IsPaired(draft))
+        {
+            // Its agent promotes it.
+            return;
         }
 
         if (draft.Spec.Promote is null)
@@ -68,6 +74,8 @@ internal static class FollowPlan
                 break;
         }
     }
+
+    public static string PlaceOf(PlanDraft draft) => draft.Spec.Peer?.ObjectStore.Url ?? RestorePlan.SourceOf(draft) ?? "its former peer";
 
     /// <summary>How far it is; null when it does not follow.</summary>
     public static FollowStatus? Status(PlanDraft draft) => !draft.IsFollowing ? null

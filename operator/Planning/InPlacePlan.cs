@@ -15,11 +15,13 @@ namespace Redoubt.Operator.Planning;
 /// </summary>
 internal static class InPlacePlan
 {
+    public const string HasPeer = "it has a peer, which cannot follow it to another volume; remove spec.peer first";
+
     /// <summary>So long an archive may take without a word about it.</summary>
     private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(20);
 
     /// <summary>Whether the spec asks for an in-place restore or for other groups, and that is not done yet.</summary>
-    public static bool IsAskedFor(PlanDraft draft) => draft.Snapshot.WantedGroups is not null || (draft.Spec.RestoreTo is { } wanted && wanted.Id != draft.RestoredTo);
+    public static bool IsAskedFor(PlanDraft draft) => PeerPlan.WantsRejoin(draft) || draft.Snapshot.WantedGroups is not null || (draft.Spec.RestoreTo is { } wanted && wanted.Id != draft.RestoredTo);
 
     /// <returns>Whether the cluster goes on as it is; otherwise PostgreSQL is stopped, and the plan is finished with <see cref="Finish"/>.</returns>
     public static bool Plan(PlanDraft draft)
@@ -29,7 +31,8 @@ internal static class InPlacePlan
         FinishedRequests.RecordRestore(draft);
         if (draft.OldStatus.Restoring is { } decided)
         {
-            if (decided.Groups is { } groups ? groups == draft.Snapshot.WantedGroups : wanted?.Id == decided.Id && (decided.PostgresVersion is null || decided.PostgresVersion == draft.Snapshot.WantedVersion))
+            if (decided.Follows == true ? PeerPlan.WantsRejoin(draft)
+                : decided.Groups is { } groups ? groups == draft.Snapshot.WantedGroups : wanted?.Id == decided.Id && (decided.PostgresVersion is null || decided.PostgresVersion == draft.Snapshot.WantedVersion))
             {
                 if (BranchHostPlan.AgainstAnotherVolume(draft) is { } branches)
                 {
@@ -47,7 +50,7 @@ internal static class InPlacePlan
                 return false;
             }
 
-            draft.Event("RestoreCancelled", $"The cluster stays as it is, because spec.{(decided.Groups is null ? "restoreTo" : "storage.groups")} changed before the operation began; {decided.Before} is not needed");
+            draft.Event("RestoreCancelled", $"The cluster stays as it is, because spec.{(decided.Follows == true ? "rejoin" : decided.Groups is null ? "restoreTo" : "storage.groups")} changed before the operation began; {decided.Before} is not needed");
             return true;
         }
 
@@ -55,6 +58,12 @@ internal static class InPlacePlan
         {
             // A cluster that is just made has no past: a manifest that is applied again elsewhere must not put anything back.
             draft.RestoredTo = wanted?.Id;
+            return true;
+        }
+
+        if (PeerPlan.WantsRejoin(draft))
+        {
+            Rejoin(draft, draft.Spec.Peer!.ObjectStore, draft.OldStatus.Peer!.Record!.PeerOf(draft.VolumeId));
             return true;
         }
 
@@ -101,6 +110,19 @@ internal static class InPlacePlan
         }
 
         return proof.Obstacle is null;
+    }
+
+    /// <summary>A diverged cluster is restored from its peer's archive, and follows that.</summary>
+    private static void Rejoin(PlanDraft draft, ObjectStoreSpec store, string primary)
+    {
+        if (Hindrance(draft, rejoins: true) is { } why)
+        {
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The rejoin is waiting: {why}"));
+        }
+        else if (FinderPlan.Find(draft, new RestoreSpec { ObjectStore = store, VolumeId = primary, Follow = true }, blocks: false) is { } found)
+        {
+            Decide(draft, FinderPlan.StatusOf(found).With(r => (r.Id, r.ObjectStore, r.Follows) = ($"rejoin-{draft.Spec.Rejoin}", store, true)));
+        }
     }
 
     private static void Regroup(PlanDraft draft, int groups)
@@ -183,15 +205,16 @@ internal static class InPlacePlan
     }
 
     /// <summary>Why the cluster cannot be put back now; null: nothing is in the way.</summary>
-    private static string? Hindrance(PlanDraft draft) =>
+    private static string? Hindrance(PlanDraft draft, bool rejoins = false) =>
         draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
         : draft.Upgrade is { Phase: not (null or UpgradePhases.Switched or UpgradePhases.Complete or UpgradePhases.Failed) } || draft.ReservedClaims.Any()
             ? "its major upgrade is being cancelled"
         : draft.Upgrade?.Phase == UpgradePhases.Switched && draft.Snapshot.WantedGroups is not null ? "its major upgrade is not complete yet"
         : InPlace.Against(
-            draft.IsFollowing, draft.WasOpened || IsUnused(draft), draft.Restore is { Copied: false } && !IsUnused(draft), BranchHostPlan.AgainstAnotherVolume(draft) is not null,
-            draft.Import.IsUnfinished) switch
+            !rejoins && draft.IsFollowing, draft.WasOpened || IsUnused(draft), draft.Restore is { Copied: false } && !IsUnused(draft), BranchHostPlan.AgainstAnotherVolume(draft) is not null,
+            draft.Import.IsUnfinished, !rejoins && draft.Spec.Peer is not null) switch
         {
+            InPlace.Obstacle.Peer => HasPeer,
             InPlace.Obstacle.Import => "it has an unfinished import or export; finish or cancel that first",
             InPlace.Obstacle.Standby => "it is a standby cluster; promote it first",
             InPlace.Obstacle.NoDatabase => "it has no database yet",
@@ -298,7 +321,7 @@ internal static class InPlacePlan
     private static ClusterPlan Switch(PlanDraft draft, RestoreStatus decided)
     {
         var status = VolumeChange.NextStatus(draft, decided);
-        (status.RestoredTo, status.GatewayVolume) = (decided.Groups is null ? decided.Id : status.RestoredTo, null);
+        (status.RestoredTo, status.GatewayVolume) = (decided is { Groups: null, Follows: null } ? decided.Id : status.RestoredTo, null);
         status.Upgrade = status.Upgrade?.Rollback is { } point && point.Version < status.PostgresVersion ? new UpgradeStatus { Rollback = point } : null;
 
         // With its own past it stays the cluster that it is; with the archive of a volume that it does not hold it is a copy of that one.
@@ -311,7 +334,8 @@ internal static class InPlacePlan
         status.Message = $"{What(decided)}: creating the new volume";
         draft.Event(
             "Restoring",
-            decided.Groups is { } groups ? $"Pages are spread over {Plural.Of(groups, "protection group")} instead of {draft.Groups}, on a new volume"
+            decided.Follows == true ? $"The cluster rejoins its peer: {draft.OldStatus.Peer!.DescribeUnarrived()}, and DatabaseSnapshot {decided.Before} keeps them"
+            : decided.Groups is { } groups ? $"Pages are spread over {Plural.Of(groups, "protection group")} instead of {draft.Groups}, on a new volume"
             : $"The cluster is being restored in place to {decided.Lsn}{(decided.Time is null ? "" : $", as of {decided.Time}")}"
             + (decided.PostgresVersion is null ? "" : $", with PostgreSQL {decided.PostgresVersion}")
             + (decided.Before is null ? "" : $". Its previous state is saved as DatabaseSnapshot {decided.Before}. To undo: kubectl redoubt restore {draft.Name} --snapshot {decided.Before} {draft.Place}"));

@@ -30,6 +30,7 @@ internal static class ParametersPlan
             knowsAuthority: draft.Authorities.Length > 0);
         ArchitecturePlan.Pin(history, ArchitecturePlan.Needed(draft));
         config.Data[HistoryPod.TemplateKey] = KubernetesJson.Serialize(history);
+        PeerPlan.Hand(draft, config);
         draft.Import.Hand(draft, config);
         if (PostgresConfigBuilder.CacheMb(draft.Spec) < PostgresConfigBuilder.LeastCacheMb)
         {

@@ -23,6 +23,8 @@ public static class Phases
         ["DeclarationFailed"] = "databases",
         ["FollowBehind"] = "archive",
         ["FollowSuperseded"] = "archive",
+        [PeerPlan.Diverged] = "peer",
+        [PeerPlan.Refused] = "peer",
         ["GatewayUnavailable"] = "gateway",
         ["GatewayUnreachable"] = "gateway",
         ["ImagePullFailed"] = "image",

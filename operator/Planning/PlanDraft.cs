@@ -74,6 +74,7 @@ public sealed class PlanDraft
         // A follower that an earlier release made has not run any subscription yet.
         CopyId = OldStatus.CopyId ?? (IsFollowing ? VolumeId : null);
         Upgrade = OldStatus.Upgrade;
+        Peer = OldStatus.Peer;
 
         // Here, because the first plan may end early: a request in the manifest of a cluster without a status is not for this volume.
         RestoredTo = OldStatus.VolumeId is null ? Spec.RestoreTo?.Id : null;
@@ -242,7 +243,10 @@ public sealed class PlanDraft
     public bool WatchesGateways { get; set; }
 
     /// <summary>Whether the cluster follows an archive: then its first pod does, and there is no primary.</summary>
-    public bool IsFollowing => OldStatus.Restore?.Follows == true;
+    public bool IsFollowing => OldStatus.IsStandby() == true;
+
+    /// <summary>What the first pod has reported last.</summary>
+    public Control.Peers.PeerStatus? Peer { get; set; }
 
     /// <summary>Whether the primary's pod is, or is about to be, a replica that becomes it.</summary>
     public bool IsPromoting => Primary is not null && !IsFollowing
@@ -399,7 +403,7 @@ public sealed class PlanDraft
 
     /// <summary>The same for a compute pod. One that an operator without gateways has made would never find them.</summary>
     public bool IsCurrentCompute(V1Pod pod, V1Pod wanted) => (IsCurrent(pod, wanted) || Resized.Contains(pod.Metadata.Name))
-        && Import.Fits(pod)
+        && Import.Fits(pod) && PeerPlan.Fits(this, pod)
         && (Spec.GatewayInForce() is null || pod.Spec.Containers.Any(c => c.Env?.Any(e => e.Name == Variables.GatewayFile) == true));
 
     /// <summary>Whether a pod is what the builder would make today.</summary>

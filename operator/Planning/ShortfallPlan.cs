@@ -50,7 +50,8 @@ internal static class ShortfallPlan
         bool isAwake = state is not (ClusterPhases.Sleeping or ClusterPhases.Waking);
         bool isJudged = parameters.ObservedGeneration == draft.Cluster.Metadata.Generation && parameters.Status != "Unknown";
         return draft.Restoring is not null ? "Switching to another volume"
-            : draft.IsFollowing && draft.Spec.Promote is not null ? "Promoting the standby cluster"
+            : draft.IsFollowing && PeerPlan.WantsPromotion(draft) ? "Promoting the standby cluster"
+        : PeerPlan.WantsDemotion(draft) ? "Demoting the cluster"
             : draft.Primary is not null && !isJudged ? "Waiting until PostgreSQL has the spec's parameters"
             : draft.RestartFor is { } pending ? $"Restarting PostgreSQL to change {string.Join(", ", pending)}"
             : draft.Copies.FirstOrDefault(c => IsTooSmall(draft, c)) is { } small ? $"Waiting until the volume of {small.Name} has grown"

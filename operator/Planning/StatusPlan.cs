@@ -151,6 +151,7 @@ internal static class StatusPlan
             CopyId = draft.CopyId,
             Import = draft.Import.Status,
             Follow = FollowPlan.Status(draft),
+            Peer = draft.Peer,
             RestoredTo = draft.RestoredTo ?? draft.OldStatus.RestoredTo,
             StorageGeneration = draft.OldStatus.StorageGeneration,
             Service = Names.ReadWriteService(draft.Name),
@@ -346,7 +347,7 @@ internal static class StatusPlan
                 : upgrade is not null ? "Ready; " + upgrade[..1].ToLowerInvariant() + upgrade[1..]
                 : complete < all ? $"Ready, {complete} of {Plural.Of(all, "segment")} complete{(RestorePlan.Seeding(draft) is { } seeding ? $"; {seeding}" : "")}"
                 : RestorePlan.Progress(draft) is { } copying ? $"Ready; {copying}"
-                : draft.IsFollowing ? $"Standby cluster of {RestorePlan.SourceOf(draft)}; read-only until it is promoted"
+                : draft.IsFollowing ? $"Standby cluster of {FollowPlan.PlaceOf(draft)}; read-only until it is promoted"
                 : ImportHealth.IsImporting(draft) ? $"Importing ({draft.Import.Status!.Phase}); read-only until the cutover"
                 : SleepSentence(draft) ?? "Ready";
         }

@@ -73,6 +73,7 @@ internal static class VolumeChange
         status.StorageGeneration = draft.StorageGeneration + 1;
         status.VolumeId = NextVolumeId(draft);
         (status.Restore, status.Restoring) = (decided, null);
+        status.Peer = decided.Follows == true ? status.Peer!.Rejoined(draft.VolumeId, status.VolumeId) : null;
         (status.Epoch, status.Vdl, status.Archive, status.History) = (null, null, null, null);
         (status.Segments, status.SegmentsReady, status.StorageSize) = (null, null, null);
 

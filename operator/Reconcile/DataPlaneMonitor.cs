@@ -83,7 +83,8 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             target.IsRead = readsGateways && kind == Kind.Gateway;
 
             // Clients wait for a replica that becomes the primary.
-            var period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == ProcessRoles.Replica ? Hurried : busy ? Busy : Quiet;
+            var period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute is { Role: ProcessRoles.Replica, Follow: null } ? Hurried
+                : busy || target.Report?.Compute?.Peer?.Role == Control.Peers.PeerRoles.Standby ? Busy : Quiet;
             target.IsDraining = pod.Metadata.Name == draining;
             period = target.IsDraining || (isPausing && pod.Role() == Names.Upgrade) ? Hurried : asleep && kind == Kind.Storage ? Drowsy : period;
             target.Due = period < target.Period ? default : target.Due;
@@ -275,7 +276,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         lock (target.Gate)
         {
             var now = time.GetUtcNow();
-            var told = Essence(target.Report) + Essence(target.Report?.Compute?.Import);
+            var told = Essence(target.Report) + Essence(target.Report?.Compute?.Import) + Essence(target.Report?.Compute?.Peer);
             var vdl = target.Report?.Compute?.Vdl ?? string.Join(' ', target.Report?.Storage?.Segments.Select(s => s.Archive?.At) ?? []);
             if (told == target.Told && (vdl == target.ToldVdl || now - target.ToldAt < StatusWriter.LsnPeriod))
             {
@@ -422,6 +423,9 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     private static string? Essence(Control.Imports.ImportReport? import) => import is null ? null
         : $"{import.Id} {import.Request} {import.Phase} {import.Refusal} {import.Problem} {import.Verification?.Request} "
             + $"{import.Warnings?.Count} {import.Leftovers?.Count}";
+
+    private static string? Essence(Control.Peers.PeerStatus? peer) => peer is null ? null
+        : $"{peer with { LagSeconds = peer.LagSeconds / 60, AtRiskSeconds = peer.AtRiskSeconds / 60 }}";
 
     private static string? Essence(HistoryReport? history) => history is null ? null
         : $"{history.WindowMs} {history.FromLsn is null} {history.FromTime is null} {history.LimitedBy}";

@@ -119,6 +119,8 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
         copy.Remove("vdl");
         copy.Remove("archive");
         copy["follow"]?.AsObject().Remove("lagSeconds");
+        copy["peer"]?.AsObject().Remove("lagSeconds");
+        copy["peer"]?.AsObject().Remove("atRiskSeconds");
         foreach (string moving in (string[])["message", "bytesCopied", "lagBytes", "secondsLeft"])
         {
             copy["import"]?.AsObject().Remove(moving);

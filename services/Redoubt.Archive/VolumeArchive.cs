@@ -44,14 +44,18 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     }
 
     /// <summary>Log frames of exactly this object; null: it is not there.</summary>
-    public async Task<ReadOnlyMemory<byte>?> TryReadLogAsync(LogObject piece, CancellationToken cancellation)
+    public Task<ReadOnlyMemory<byte>?> TryReadLogAsync(LogObject piece, CancellationToken cancellation) => TryReadObjectAsync(piece.Name, cancellation);
+
+    /// <summary>The contents of any object; null: it is not there.</summary>
+    /// <exception cref="ArchiveException">It is damaged, or the key does not fit.</exception>
+    internal async Task<ReadOnlyMemory<byte>?> TryReadObjectAsync(string name, CancellationToken cancellation)
     {
-        if (await store.GetAsync(Full(piece.Name), null, cancellation).ConfigureAwait(false) is not { } bytes)
+        if (await store.GetAsync(Full(name), null, cancellation).ConfigureAwait(false) is not { } bytes)
         {
             return null;
         }
 
-        return seal.Open(Full(piece.Name), bytes);
+        return seal.Open(Full(name), bytes);
     }
 
     /// <summary>Pieces of a group's log that end at or after a position, in the order of their ends.</summary>

@@ -43,6 +43,8 @@ internal static class Overview
             ("switchover", "Make a replica the primary"),
             ("failover", "Kill the primary, and promote a replica"),
             ("promote", "Promote a standby cluster"),
+            ("demote", "Switch roles with the peer cluster"),
+            ("rejoin", "Make a former primary its peer's standby"),
             ("storage", "Replace a storage copy"),
             ("storage-pool", "Run storage that many clusters share"),
             ("restart-gateways", "Replace the gateways, one at a time"),

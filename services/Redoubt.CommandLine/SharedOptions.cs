@@ -31,6 +31,9 @@ internal static class SharedOptions
     public static Option<bool> ForcePromotion() =>
         Flag("--force", "Promote with the WAL replayed so far, even if the archive is unreadable or superseded. The rest is lost.");
 
+    public static Option<bool> ForceDemotion() =>
+        Flag("--force", "Accept other pg_hba rules, waiting change streams, lost slots and empty unlogged tables.");
+
     public static Option<string?> NewCluster() => Text("--as", "NEW", "Name of the new cluster.");
 
     public static Option<bool> InPlace() => Flag("--in-place", "Restore the cluster itself. Its current state is kept, for an undo.");

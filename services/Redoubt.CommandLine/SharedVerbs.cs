@@ -47,6 +47,8 @@ internal static class SharedVerbs
         ["export"] = "Copy the cluster into another PostgreSQL server, which then follows its changes.",
         ["switchover"] = "Shut the primary down cleanly, and promote a replica at the same address.",
         ["promote"] = "Promote a standby cluster, which follows another cluster's archive, after it has replayed all of it.",
+        ["demote"] = "Hand the primary's role to the peer cluster without losing a commit, and become its standby.",
+        ["rejoin"] = "Make a cluster whose peer was promoted its standby. A snapshot keeps the commits that never arrived there.",
         ["load"] = LoadHelp.Summary,
     };
 

@@ -10,8 +10,7 @@ using Redoubt.Compute.Http;
 using Redoubt.Compute.Inspection;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Pages;
-using Redoubt.Compute.Primary;
-using Redoubt.Compute.Reader;
+using Redoubt.Compute.Peers;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
@@ -121,25 +120,14 @@ catch (IOException e)
 
 using var stop = new CancellationTokenSource();
 int drains = 0;
-IAgent agent = options.ReaderSocket is not null
-    ? new ReaderAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
-    : options.IsReplica ? new ReplicaAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
-    : new PrimaryAgent(options, account, metrics, status, logger, loggers.CreateLogger(Server));
+var agent = new AgentRoles(options, account, metrics, status, logger, loggers.CreateLogger(Server));
+var peer = new PeerWatch(options, status, logger);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
-if (agent is ReplicaAgent replica)
-{
-    status.Agent = replica;
-    _ = promoted.Task.ContinueWith(_ => replica.Promote(PortAfterPromotion()), TaskScheduler.Default);
-    if (options.RoleFile is { } roleFile)
-    {
-        _ = RoleFile.WhenPrimaryAsync(roleFile, options.FollowFile, stop.Token).ContinueWith(_ => replica.Promote(options.Port), TaskContinuationOptions.OnlyOnRanToCompletion);
-    }
-}
-
 using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context =>
 {
     context.Cancel = true;
+    peer.Reread();
     _ = agent.ReloadAsync(stop.Token);
 });
 
@@ -147,24 +135,8 @@ _ = new ConfigurationWatch(options, status, cancellation => agent.ReloadAsync(ca
 int exitStatus;
 try
 {
-    exitStatus = await agent.RunAsync(stop.Token);
-    if (exitStatus == 0 && !stop.IsCancellationRequested && agent is ReplicaAgent { PromotedTo: { } port } former)
-    {
-        logger.Promoting(port);
-        status.IsReplica = false;
-        status.Agent = null;
-        agent = new PrimaryAgent(options with { IsReplica = false, Port = port }, account, metrics, status, logger, loggers.CreateLogger(Server))
-        {
-            Storage = storage,
-            Promoted = former.Promoted,
-            PromotionEpoch = former.PromotionEpoch,
-        };
-        exitStatus = await agent.RunAsync(stop.Token);
-    }
-    else if (agent is ReplicaAgent { Promoted: { } unused })
-    {
-        await unused.DisposeAsync();
-    }
+    await peer.StartAsync(stop.Token);
+    exitStatus = await agent.RunAsync(storage, WhenPromotedAsync(), stop.Token);
 }
 catch (Exception e) when (((e as AggregateException)?.InnerException ?? e) is PageUnavailableException unread)
 {
@@ -189,8 +161,16 @@ await app.StopAsync(new CancellationTokenSource(TimeSpan.FromSeconds(1)).Token);
 return exitStatus;
 
 // As PostgreSQL's own promotion: a signal, and a file with what there is to say.
-int PortAfterPromotion()
+async Task<int> WhenPromotedAsync()
 {
+    if (options.RoleFile is { } roleFile && RoleFile.WhenPrimaryAsync(roleFile, options.FollowFile, stop.Token) is var labelled
+        && await Task.WhenAny(labelled, promoted.Task) == labelled)
+    {
+        await labelled;
+        return options.Port;
+    }
+
+    await promoted.Task;
     string file = Path.Combine(options.DataDir, "promote");
     return File.Exists(file) && int.TryParse(File.ReadAllText(file), out int port) ? port : options.Port;
 }
@@ -200,7 +180,7 @@ void Stop(PosixSignalContext context)
     context.Cancel = true;
 
     // A second signal ends the drain. The follower of an archive writes to storage, so it makes way for its successor at once.
-    if (context.Signal == PosixSignal.SIGTERM && options is { RoleFile: not null, Follow: null }
+    if (context.Signal == PosixSignal.SIGTERM && agent.Options is { RoleFile: not null, IsFollower: false }
         && status is { Agent.PromotedTo: null, Login: not null } && Interlocked.Exchange(ref drains, 1) == 0)
     {
         _ = PodDrain.RunAsync(status, logger, stop.Token).ContinueWith(_ => stop.Cancel(), TaskScheduler.Default);

@@ -11,9 +11,15 @@ namespace Redoubt.Protocol;
 /// <param name="Cluster">UID of the cluster. A cluster that takes up retained volumes counts from 1 again.</param>
 public sealed record WriterId(string Name, long Turn = 0, string Cluster = "")
 {
+    private const string FollowerPrefix = "follower:";
+
+    /// <summary>It copies another cluster's WAL, so the volume may lack commits that were acknowledged.</summary>
+    public bool IsFollower { get; init; }
+
     /// <summary>Reads what <see cref="ToString"/> wrote; any other text is a name.</summary>
     public static WriterId Parse(string text) =>
-        text.Split('#', '@') is [var name, var turn, var cluster]
+        text.StartsWith(FollowerPrefix, StringComparison.Ordinal) ? Parse(text[FollowerPrefix.Length..]) with { IsFollower = true }
+        : text.Split('#', '@') is [var name, var turn, var cluster]
         && long.TryParse(turn, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
             ? new WriterId(name, number, cluster)
             : new WriterId(text);
@@ -22,5 +28,6 @@ public sealed record WriterId(string Name, long Turn = 0, string Cluster = "")
     public bool IsReplacedBy(WriterId other) => Turn > 0 && other.Turn > Turn && other.Cluster == Cluster && other.Name != Name;
 
     /// <inheritdoc/>
-    public override string ToString() => Turn > 0 ? string.Create(CultureInfo.InvariantCulture, $"{Name}#{Turn}@{Cluster}") : Name;
+    public override string ToString() =>
+        (IsFollower ? FollowerPrefix : "") + (Turn > 0 ? string.Create(CultureInfo.InvariantCulture, $"{Name}#{Turn}@{Cluster}") : Name);
 }

@@ -71,9 +71,15 @@ spec:
               message: spec.bootstrap names a branch and another source; write only one of branch, restore and snapshot
             - rule: '!has(self.spec.bootstrap.branch) || self.spec.bootstrap.branch.name != self.metadata.name'
               message: a cluster cannot have the name of the branch that it is made from, because their Secrets would have the same names; choose another
+            - rule: '!has(self.spec.peer) || has(self.spec.objectStore)'
+              message: a cluster with spec.peer needs an archive of its own; write spec.objectStore
+            - rule: 'has(self.spec.peer) || !(has(self.spec.demote) || has(self.spec.rejoin))'
+              message: spec.demote and spec.rejoin need a peer; write spec.peer, or remove them
+            - rule: '!has(self.spec.promoteTerm) || has(self.spec.promote)'
+              message: spec.promoteTerm has no effect alone; write spec.promote, or remove it
             - rule: '!has(self.spec.retention) || has(self.spec.objectStore)'
               message: spec.retention says how long an archive is kept, and there is none; write spec.objectStore, or remove retention
-            - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || !has(self.spec.sleepAfter)'
+            - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || has(self.spec.peer) || !has(self.spec.sleepAfter)'
               message: a standby cluster (spec.bootstrap.restore.follow) replays its archive all the time and cannot sleep; remove spec.sleepAfter until spec.promote is set
             - rule: (self.spec.bootstrap.initdb == oldSelf.spec.bootstrap.initdb && has(self.spec.bootstrap.restore) == has(oldSelf.spec.bootstrap.restore) && (!has(self.spec.bootstrap.restore) || self.spec.bootstrap.restore == oldSelf.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot) == has(oldSelf.spec.bootstrap.snapshot) && (!has(self.spec.bootstrap.snapshot) || self.spec.bootstrap.snapshot == oldSelf.spec.bootstrap.snapshot) && has(self.spec.bootstrap.branch) == has(oldSelf.spec.bootstrap.branch) && (!has(self.spec.bootstrap.branch) || self.spec.bootstrap.branch == oldSelf.spec.bootstrap.branch)) || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
               message: spec.bootstrap cannot change once the database was created; make a new cluster and move the data with spec.bootstrap.import or pg_dump
@@ -1092,7 +1098,7 @@ spec:
                           description: Archive to restore from, as in spec.objectStore of the source cluster.
                           type: object
                           required: [url]
-                          properties:
+                          properties: &sourceStore
                             url:
                               description: Location, as s3://bucket/prefix or azure://account/container/prefix. The bucket or container must exist. Several clusters can share a URL.
                               type: string
@@ -1124,7 +1130,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 253
-                          x-kubernetes-validations:
+                          x-kubernetes-validations: &sourceStoreRules
                             - rule: has(self.endpoint) || has(self.region) || self.url.startsWith('azure://')
                               message: the object store has neither region nor endpoint; write region for Amazon S3, endpoint for any other server
                             - rule: "!has(self.region) || !self.url.startsWith('azure://')"
@@ -1153,9 +1159,43 @@ spec:
                         - rule: '!has(self.follow) || !self.follow || !(has(self.lsn) || has(self.time))'
                           message: a standby cluster (follow) applies the whole archive and takes no recovery target; remove lsn and time, or follow
                 promote:
-                  description: Promotes a standby cluster (spec.bootstrap.restore.follow). This cannot be undone. Complete first replays everything that is archived. Now does not wait. With spec.bootstrap.import, Complete asks for the cutover.
+                  description: Promotes a standby cluster without a handover. Without spec.peer, this cannot be undone. Complete first replays everything that is archived. Now does not wait. With spec.bootstrap.import, Complete asks for the cutover.
                   type: string
                   enum: [Complete, Now]
+                promoteTerm:
+                  description: With a peer, the status.peer.term that spec.promote ends, so that it has no effect later. Absent for the first term.
+                  type: integer
+                  format: int64
+                  minimum: 1
+                peer:
+                  description: The cluster with which this one can switch roles. Each names the other's archive. Adding it replaces the compute pods.
+                  type: object
+                  required: [objectStore]
+                  properties:
+                    objectStore:
+                      description: The spec.objectStore of the other cluster.
+                      type: object
+                      required: [url]
+                      properties: *sourceStore
+                      x-kubernetes-validations: *sourceStoreRules
+                demote:
+                  description: Hands the primary's role to the peer without losing a commit. This cluster becomes the standby.
+                  type: object
+                  required: [term]
+                  properties:
+                    term:
+                      description: The present status.peer.term. The request has no effect in a later one.
+                      type: integer
+                      format: int64
+                      minimum: 1
+                    force:
+                      description: Accept other pg_hba rules, waiting change streams, lost replication slots and empty unlogged tables.
+                      type: boolean
+                rejoin:
+                  description: The status.peer.term in which a diverged cluster becomes its peer's standby, on a new volume. A DatabaseSnapshot keeps the old one.
+                  type: integer
+                  format: int64
+                  minimum: 1
                 export:
                   description: Copy the cluster into another PostgreSQL server, which follows it until the cutover. Adding it replaces the compute pods. Removing it cancels an unfinished export.
                   type: object
@@ -2055,6 +2095,72 @@ spec:
                     message:
                       description: Why replay is stalled.
                       type: string
+                peer:
+                  description: The cluster's role beside its peer.
+                  type: object
+                  properties:
+                    role:
+                      description: Primary, Standby or Diverged.
+                      type: string
+                    term:
+                      description: Rises with each change of the primary cluster.
+                      type: integer
+                      format: int64
+                    peerRole:
+                      description: The role that the peer has last written to its archive.
+                      type: string
+                    lagSeconds:
+                      description: How far the standby is behind.
+                      type: integer
+                      format: int64
+                    atRiskSeconds:
+                      description: The loss of the primary's region would lose at most the commits of this many seconds, if its archive survives.
+                      type: integer
+                      format: int64
+                    unarrivedCommits:
+                      description: Commits of a diverged cluster that its peer lacks. Absent if they cannot be counted.
+                      type: integer
+                      format: int64
+                    problem:
+                      description: Why the pair does not work.
+                      type: string
+                    refusal:
+                      description: Why spec.demote was refused.
+                      type: string
+                    refusedRequest:
+                      description: The metadata.generation that was refused.
+                      type: string
+                    recordArchived:
+                      description: Whether this cluster's archive has the record.
+                      type: boolean
+                    record:
+                      description: The newest record of a term that names this cluster's volume.
+                      type: object
+                      properties:
+                        term:
+                          description: Its term.
+                          type: integer
+                          format: int64
+                        primary:
+                          description: The volume that takes writes.
+                          type: string
+                        standbys:
+                          description: The volumes that may take none.
+                          type: array
+                          items: {type: string}
+                        lsn:
+                          description: Where the WAL of the term before ends.
+                          type: string
+                        forced:
+                          description: The term began without a handover.
+                          type: boolean
+                        copyId:
+                          description: The status.copyId of the primary.
+                          type: string
+                        format:
+                          description: Format of the record.
+                          type: integer
+                          format: int32
                 import:
                   description: Progress of spec.bootstrap.import or spec.export.
                   type: object

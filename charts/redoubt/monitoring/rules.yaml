@@ -238,6 +238,13 @@ groups:
         annotations:
           summary: "Standby cluster {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} is {{ $value | humanizeDuration }} behind the archive that it follows"
           runbook_url: RUNBOOKS/RedoubtFollowBehind.md
+      - alert: RedoubtPeerProblem
+        expr: redoubt_peer_problem == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} cannot switch roles with its peer"
+          runbook_url: RUNBOOKS/RedoubtPeerProblem.md
       - alert: RedoubtStreamStopped
         expr: max by (namespace, cluster, redoubt_cluster, stream, reason) (redoubt_stream_stopped) == 1
         for: 2m

@@ -58,8 +58,8 @@ public static class ClusterAdoption
             return Wait(seen, $"{part ?? "further PersistentVolumeClaims"}; it goes on by itself if nothing arrives", left);
         }
 
-        // A standby may have been promoted since the backup, which RestorePlan leaves to the user.
-        if (saved?.Restore?.Follows == true || (saved ?? Detached(cluster, present!)) is not { } status)
+        // A standby may have been promoted since the backup, which RestorePlan leaves to the user. With a peer, its WAL tells.
+        if (saved is { Restore.Follows: true, Peer: null } || (saved ?? Detached(cluster, present!)) is not { } status)
         {
             return null;
         }

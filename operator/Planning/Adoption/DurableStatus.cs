@@ -34,6 +34,7 @@ internal static class DurableStatus
         RestoredTo = status.RestoredTo,
         GatewayVolume = status.GatewayVolume,
         CopyId = status.CopyId,
+        Peer = status.Peer is { Record: { } record } peer ? new(peer.Role, peer.Term) { Record = record } : null,
         Upgrade = status.Upgrade switch
         {
             { Phase: UpgradePhases.Switched or UpgradePhases.Complete or UpgradePhases.Failed } ended =>

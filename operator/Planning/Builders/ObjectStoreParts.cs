@@ -139,13 +139,13 @@ public static class ObjectStoreParts
         return pod;
     }
 
-    private static bool NeedsFiles(ObjectStoreSpec store) => store.SecretName is not null || store.EncryptionSecretName is not null || store.CaSecretName is not null;
+    internal static bool NeedsFiles(ObjectStoreSpec store) => store.SecretName is not null || store.EncryptionSecretName is not null || store.CaSecretName is not null;
 
-    private static string? KeyFile(ObjectStoreSpec store, string folder) => store.EncryptionSecretName is null ? null : $"{folder}/key";
+    internal static string? KeyFile(ObjectStoreSpec store, string folder) => store.EncryptionSecretName is null ? null : $"{folder}/key";
 
     private static IEnumerable<V1EnvVar> Optional(string name, string? value) => value is null ? [] : [PodParts.Env(name, value)];
 
-    private static V1Volume Files(string name, ObjectStoreSpec store)
+    internal static V1Volume Files(string name, ObjectStoreSpec store)
     {
         var sources = new List<V1VolumeProjection>();
         if (store.SecretName is { } credentials)

@@ -21,6 +21,7 @@ internal static class UpgradeChecks
         : VersionView.AgainstImage(draft) is { } image ? image
         : draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
         : draft.IsFollowing ? "it is a standby cluster; promote it first, or create it again from its source's new volume"
+        : draft.Spec.Peer is not null ? InPlacePlan.HasPeer
         : draft.Import.IsUnfinished ? "it has an unfinished import or export; finish or cancel that first"
         : (VolumeChange.TooFewNodes(draft) ?? ArchivePlan.AgainstNewVolume(draft)) is { } why ? why
 

@@ -31,6 +31,7 @@ internal static class BenchCommand
         Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(), BenchImportCommand.Create(),
         BenchUpgradeCommand.Create(), BenchHistoryCommand.Create(), BenchSamplingCommand.Create(), BenchSizeCommand.Create(),
         BenchStoragePoolCommand.Create(),
+        BenchRegionsCommand.Create(),
     };
 
     private static Command Traffic()

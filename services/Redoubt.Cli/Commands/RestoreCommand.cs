@@ -69,14 +69,7 @@ internal static class RestoreCommand
             string typed = $"{parsed.GetValue(from)} {parsed.GetValue(lsn)}{parsed.GetValue(time)}".Trim();
             if (puts && await InPlaceRestore.ResumeAsync(paths, typed, cancellation))
             {
-                if (!LockFile.IsHeld(paths.Lock))
-                {
-                    return await ClusterStart.StartAsync(ClusterSpec.Load(paths.Spec)!, paths, parsed.GetValue(detach), cancellation);
-                }
-
-                int exitCode = await ClusterStart.JoinAsync(paths, cancellation);
-                InPlaceRecord.Delete(paths);
-                return exitCode;
+                return await StartRestoredAsync(paths, parsed.GetValue(detach), cancellation);
             }
 
             var before = puts ? await InPlaceRestore.RequireAsync(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths, cancellation) : null;
@@ -167,6 +160,19 @@ internal static class RestoreCommand
             return await ClusterStart.StartAsync(spec, paths, parsed.GetValue(detach), cancellation);
         });
         return command;
+    }
+
+    /// <summary>The last step of an in-place restore. A command that was killed may have started the cluster already.</summary>
+    public static async Task<int> StartRestoredAsync(ClusterPaths paths, bool detach, CancellationToken cancellation)
+    {
+        if (!LockFile.IsHeld(paths.Lock))
+        {
+            return await ClusterStart.StartAsync(ClusterSpec.Load(paths.Spec)!, paths, detach, cancellation);
+        }
+
+        int exitCode = await ClusterStart.JoinAsync(paths, cancellation);
+        InPlaceRecord.Delete(paths);
+        return exitCode;
     }
 
     private static ClusterSpec Archived(ClusterPaths paths) => ClusterSpec.Load(paths.Spec) switch

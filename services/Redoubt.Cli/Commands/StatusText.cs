@@ -29,6 +29,7 @@ internal static class StatusText
             ("Storage:", Storage(status)),
             ("", status.StoragePool is { } pool ? $"in the storage pool {pool}" : null),
             ("Survives:", status is { Copies: > 1, Survives: { } loss } ? $"{Losses.Describe(loss)}, within this machine" : null),
+            ("Peer:", status.Peer?.Describe()),
             ("Pages:", status.PageLayout?.Message),
             ("Undo:", History(status.History)),
             ("", status.History?.FromLsn is null ? null : Archived(status)),

@@ -36,6 +36,8 @@ internal static class UpCommand
         var restoreKey = SharedOptions.Text(
             "--restore-key", "FILE", "Key of the archive in the manifest's spec.bootstrap.restore (default: --archive-key).");
         var retention = ArchiveOptions.Retention();
+        var peer = SharedOptions.Text("--peer", "URL|none", "Archive of the cluster to switch roles with (default: none).");
+        var peerKey = SharedOptions.Text("--peer-key", "FILE|none", "Its key (default: --archive-key).");
         var tls = ClusterOptions.Tls();
         var gateway = new Option<string?>("--gateway")
         {
@@ -65,7 +67,7 @@ internal static class UpCommand
         {
             { "Cluster", name, dir, manifest, postgres, port, replicas, tls, detach },
             { "Storage", copies, pageCopies, pageShards, groups, storagePool, storageSize },
-            { "History and backup", history, historyMaxSize, loadHistory, archive, retention, key, restoreKey },
+            { "History and backup", history, historyMaxSize, loadHistory, archive, retention, key, restoreKey, peer, peerKey },
             { "Gateway", gateway, gatewayPort, sleepAfter, pool, reads },
         };
         command.SetAction(async (parsed, cancellation) =>
@@ -96,6 +98,8 @@ internal static class UpCommand
                 ArchiveKey = parsed.GetValue(key),
                 RestoreKey = parsed.GetValue(restoreKey),
                 RetentionHours = parsed.GetValue(retention),
+                Peer = parsed.GetValue(peer),
+                PeerKey = parsed.GetValue(peerKey),
                 Manifest = read,
             };
             return await RunAsync(request, named is not null, ClusterPaths.Of(request.Name, parsed.GetValue(dir)), parsed.GetValue(detach), cancellation);

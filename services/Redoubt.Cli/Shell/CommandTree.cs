@@ -5,6 +5,7 @@ using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
 using Redoubt.Cli.Commands.History;
 using Redoubt.Cli.Commands.Imports;
+using Redoubt.Cli.Commands.Peers;
 using Redoubt.Cli.Commands.Pools;
 using Redoubt.Cli.Commands.Streams;
 using Redoubt.Cli.Commands.Upgrades;
@@ -61,6 +62,8 @@ internal static class CommandTree
             ArchiveCommand.Create(),
             RestoreCommand.Create(),
             PromoteCommand.Create(),
+            PeerCommands.Demote(),
+            PeerCommands.Rejoin(),
             UpgradeCommand.Create(),
             StorageCommand.Create(),
             StoragePoolCommand.Create(),

@@ -41,7 +41,16 @@ public sealed record ComputeOptions
     public string? FollowFile { get; init; }
 
     /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
-    public Guid? CopyId { get; init; }
+    public Guid? CopyId { get => Terms.CopyId(field); init; }
+
+    /// <summary>The cluster's role beside its peer. Copies of the options share it.</summary>
+    internal TermState Terms { get; init; } = new(volume: "", file: null);
+
+    /// <summary>It has the primary's place in a cluster that is its peer's standby.</summary>
+    internal bool FollowsPeer { get; init; }
+
+    /// <summary>Whether it writes another cluster's WAL to the volume.</summary>
+    internal bool IsFollower => FollowsPeer || Follow is not null;
 
     /// <summary>Name of the branch that the volume is; null: it is a cluster's own.</summary>
     public string? Branch { get; init; }
@@ -205,6 +214,9 @@ public sealed record ComputeOptions
         // An agent that only upgrades makes no copy: its branch becomes the cluster itself.
         var upgrade = UpgradeOptions.Read(s, branch is not null);
         bool serves = upgrade is not { Only: true };
+        bool mayLead = branch is null && s.Optional(Variables.AsOf) is null && s.Optional(Variables.ReaderSocket) is null;
+        var terms = new TermState(volume.Volume, mayLead ? s.Optional(Variables.PeerFile) : null);
+        terms.ReadFile();
         return new ComputeOptions
         {
             Name = s.Optional(Variables.Name) ?? "compute",
@@ -214,6 +226,7 @@ public sealed record ComputeOptions
             Turn = new PrimaryTurn(s.ExistingFile(Variables.TurnFile), s.Optional(Variables.ClusterUid)),
             AsOf = s.Optional(Variables.AsOf) is { } asOf ? Moment.Parse(asOf) : null,
             FollowFile = followFile,
+            Terms = terms,
             Follow = followFile is null || Configuration.RoleFile.Follows(followFile) ? FollowedArchive.Read(s) : null,
             Branch = branch,
             ReaderSocket = ReadReaderSocket(s, isReplica),

@@ -19,7 +19,8 @@ internal sealed class ArchivedLog(VolumeArchive archive, RecoveredEnd end)
     private Lsn _at = new(end.Vdl);
 
     /// <summary>What has come since the last call, a piece at a time; ends where the archive does.</summary>
-    /// <exception cref="ArchiveException">Log is missing, damaged, or does not go on where this one ends.</exception>
+    /// <exception cref="ArchiveException">Log is missing or damaged.</exception>
+    /// <exception cref="DivergedException">No entry of the archive ends where this log does.</exception>
     /// <exception cref="LogFrameException">Log is damaged.</exception>
     public async IAsyncEnumerable<List<TailEntry>> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -74,7 +75,8 @@ internal sealed class ArchivedLog(VolumeArchive archive, RecoveredEnd end)
 
                 if (entry.PrevEnd.Value != _read[group])
                 {
-                    throw new ArchiveException($"the archived WAL of group {group} continues after {entry.PrevEnd}, but this cluster's ends at {new Lsn(_read[group])}: the histories have diverged");
+                    throw entry.PrevEnd.Value < _read[group] ? new DivergedException(commits: null)
+                        : new ArchiveException($"the archived WAL of group {group} continues after {entry.PrevEnd}, but this cluster's ends at {new Lsn(_read[group])}");
                 }
 
                 ulong groups = entry.GroupMask == 0 ? 1UL << group : entry.GroupMask;

@@ -13,7 +13,13 @@ public sealed class FollowProgress(string place)
     private ulong _lastCommit;
 
     /// <summary>The archive.</summary>
-    public string Place => place;
+    public string Place { get; internal set; } = place;
+
+    /// <summary>Null unless the volume has WAL that its peer's history lacks.</summary>
+    internal DivergedException? Divergence { get; set; }
+
+    /// <summary>The time of the newest commit that is here, in UTC ticks; 0: none has come.</summary>
+    internal long CommitTicks { get; set; }
 
     /// <summary>All that was in the archive so long ago is here, ms.</summary>
     public long LagMs => Math.Max(0, Environment.TickCount64 - Volatile.Read(ref _completeAt));

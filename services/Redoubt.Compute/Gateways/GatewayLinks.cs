@@ -240,7 +240,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
             Route = _options.Branch,
             Volume = _options.Branch is null && _settings.Volume is null ? null : _options.Volume,
             GatewayVolume = _settings.Volume,
-            Refusal = _status.ScriptError,
+            Refusal = _options.IsReplica ? "this is a standby cluster; connect to the primary one" : _status.ScriptError,
             Pool = PoolPolicy.Of(_settings),
             Reads = _options.Branch is null ? _settings.Reads : GatewayReads.Primary,
         };

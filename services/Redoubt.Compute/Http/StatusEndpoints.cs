@@ -89,6 +89,7 @@ public static class StatusEndpoints
             Promotion = status.Promotion,
             OrderNonce = status.Agent is null && !status.HasGateways ? null : status.OrderNonce,
             Follow = status.Follow is { } follow ? new FollowReport(follow.Place, follow.LagMs, follow.Problem) { Superseded = follow.Superseded } : null,
+            Peer = status.Peer(),
             Import = status.Import,
             Upgrade = status.Upgrade,
             CharIsSigned = status.IsReplica ? null : UpgradeOptions.CharIsSignedHere,

@@ -26,6 +26,7 @@ internal static class HistoryMode
         Variables.FollowFile, Variables.HbaFile, Variables.ServerTlsDir, Variables.SuperuserPasswordFile, Variables.AppDatabase,
         Variables.AppUser, Variables.AppPasswordFile, Variables.DeclaredFile, Variables.RolePasswordsDir, Variables.VolumeMarkerFile,
         Variables.GatewayFile, Variables.ImportFile, Variables.ImportUriFile, Variables.ReaderSocket, Variables.LogFormat,
+        Variables.PeerFile,
     ];
 
     /// <returns>The exit status.</returns>

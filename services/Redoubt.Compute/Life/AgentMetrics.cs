@@ -25,6 +25,7 @@ public sealed class AgentMetrics
     private readonly Gauge _replicaLagBytes;
     private readonly Counter _replicaSkipped;
     private readonly Gauge _followLag;
+    private readonly Gauge _peerProblem;
     private readonly Gauge _sent;
     private readonly Gauge _waiting;
     private readonly Gauge _waitingSeconds;
@@ -63,6 +64,7 @@ public sealed class AgentMetrics
         _replicaSkipped = factory.CreateCounter(
             "redoubt_replica_skipped_records_total", "WAL records that this replica did not apply to a page because the page was not cached.");
         _followLag = factory.CreateGauge("redoubt_follow_lag_seconds", "Lag of a standby cluster behind the archive that it follows. 0 in other clusters.");
+        _peerProblem = factory.CreateGauge("redoubt_peer_problem", "1 while the cluster has diverged from its peer, or cannot exchange notes with it.");
         _sent = factory.CreateGauge("redoubt_log_bytes_sent", "Bytes of WAL sent to storage, summed over all copies.");
         _waiting = factory.CreateGauge("redoubt_commits_waiting", "Commits waiting for a write quorum.");
         _waitingSeconds = factory.CreateGauge("redoubt_quorum_wait_seconds", "How long the oldest WAL has been waiting for a write quorum.");
@@ -118,6 +120,7 @@ public sealed class AgentMetrics
         _collationMismatches.Set(status.CollationMismatches?.Count ?? 0);
         _replicaLag.Set((status.Replica?.LagMs ?? 0) / 1000);
         _followLag.Set((status.Follow?.LagMs ?? 0) / 1000.0);
+        _peerProblem.Set(status.Peer() is { Problem: not null } or { Role: Control.Peers.PeerRoles.Diverged } ? 1 : 0);
         _replicaSkipped.Inc(status.Replica?.TakeSkipped() ?? 0);
         _replicaLagBytes.Set(status.Replica?.LagBytes ?? 0);
         _ready.Set(status.State == ProcessStates.Ready && writer?.HasWriteQuorum == true ? 1 : 0);

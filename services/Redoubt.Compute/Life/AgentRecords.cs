@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Follow;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Peers;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -17,6 +19,21 @@ namespace Redoubt.Compute.Life;
 /// <param name="logger">The agent's.</param>
 internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, RecordRouter router, ControlState control, ILogger logger)
 {
+    /// <summary>For records after which no PostgreSQL starts in this run, so that nobody needs their facts.</summary>
+    public static AgentRecords At(ControlState control, ComputeOptions options, VolumeWriter writer, ILogger logger) => new(
+        options, writer, new RecordRouter(options.PgVersion, new GroupRouter(options.Shape.Groups), control, new LogFacts(control, [])),
+        control, logger);
+
+    /// <summary>Ends the log with the record of a new term, and waits for a write quorum.</summary>
+    public async Task BeginTermAsync(TermRecord term, CancellationToken stop)
+    {
+        var record = KeptFile.Here(control, TermRecord.Path, term.Encode());
+        Ship(record);
+        await writer.WhenDurableAsync(record.End).WaitAsync(stop).ConfigureAwait(false);
+        options.Terms.Store(term);
+        logger.TermBegins(term.Term, term.Primary, record.End);
+    }
+
     /// <summary>Rolls back transactions that died with files of their own; before anything else is made of what storage knows.</summary>
     public async Task EndDeadTransactionsAsync(BootstrapData data, PageFetcher fetcher, CancellationToken stop)
     {

@@ -64,6 +64,9 @@ public sealed class AgentStatus : ServerStatus
     /// <summary>How far the volume is behind the archive that it follows; null: it follows none.</summary>
     public FollowProgress? Follow { get; set; }
 
+    /// <summary>The cluster's part in a pair of peers, as it is now.</summary>
+    internal Func<Control.Peers.PeerStatus?> Peer { get; set; } = static () => null;
+
     /// <summary>The answer to the order of an import or export; null without one.</summary>
     public ImportReport? Import { get; set; }
 

@@ -68,7 +68,7 @@ public sealed class ConfigurationWatch(ComputeOptions options, AgentStatus statu
                 : new[] { TlsIdentity.CertificateFile, TlsIdentity.KeyFile, TlsIdentity.AuthoritiesFile }.Select(f => Path.Combine(tls, f)))
             .Select(One));
 
-    private static string One(string? path)
+    internal static string One(string? path)
     {
         try
         {

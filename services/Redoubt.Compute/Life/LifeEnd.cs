@@ -18,7 +18,7 @@ public enum LifeEnd
     /// <summary>Storage has not confirmed the epoch for too long.</summary>
     Isolated,
 
-    /// <summary>The subscriptions of a copy were disabled, or a branch's scripts have run; the next start records it. Or an import or upgrade comes first.</summary>
+    /// <summary>The subscriptions of a copy were disabled, or a branch's scripts have run; the next start records it. Or an import or upgrade comes first, or the cluster may be demoted.</summary>
     Held,
 
     /// <summary>A branch's script has failed.</summary>

@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Follow;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Peers;
 using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -43,6 +45,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
         writer.Start();
         writer.FixReadFloor();
         long began = Stopwatch.GetTimestamp();
+        var mayWrite = MayWriteAsync(writer, patience, stop);
         ControlState? control;
         do
         {
@@ -50,7 +53,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
             control = watch.Epoch < volume.Epoch ? null : await watch.ControlAsync(volume.End.Vdl, stop).ConfigureAwait(false);
         }
         while (control is null && Stopwatch.GetElapsedTime(began) < patience);
-        if (control is null)
+        if (!await mayWrite.ConfigureAwait(false) || control is null)
         {
             return null;
         }
@@ -85,4 +88,20 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
 
     /// <summary>Ends the epoch, unless the volume was taken.</summary>
     public ValueTask DisposeAsync() => _promoted?.DisposeAsync() ?? default;
+
+    /// <summary>A checkpoint after a handover would fork the volume from its peer.</summary>
+    private async Task<bool> MayWriteAsync(VolumeWriter writer, TimeSpan patience, CancellationToken stop)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(patience);
+        try
+        {
+            options.Terms.Store(TermRecord.Find((await VolumeEnd.ReadAsync(options, writer, logger, limit.Token).ConfigureAwait(false)).Files));
+            return !options.Terms.IsStandby;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
+    }
 }

@@ -67,6 +67,12 @@ public sealed class ReplicaAgent(
     /// <param name="port">Where that shall listen.</param>
     public void Promote(int port)
     {
+        if (options.IsFollower && options.Terms.IsStandby)
+        {
+            // Only a record in the WAL ends that.
+            return;
+        }
+
         lock (_gate)
         {
             if (PromotedTo is not null)
@@ -112,7 +118,10 @@ public sealed class ReplicaAgent(
     {
         ProcessTree.BeginKillIn(options.PgData);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, _promoted.Token);
-        var follower = options.Follow is { } followed ? new ArchiveFollower(options, followed, storage, metrics, status, logger) : null;
+        var follower = options.IsFollower ? new ArchiveFollower(options, storage, metrics, status, () => Promote(options.Port), logger) : null;
+
+        // The gateways refuse clients at once, who then try the next host of their connection string.
+        await using var refusing = follower is null ? null : new GatewayLinks(options, status, logger);
 
         // One that hears too few copies might not notice that storage has another history.
         await using var links = _links = new ReplicaLinks(

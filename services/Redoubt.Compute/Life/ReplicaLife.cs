@@ -10,6 +10,7 @@ using Redoubt.Compute.Replica;
 using Redoubt.Compute.Sampling;
 using Redoubt.Compute.Volume;
 using Redoubt.Compute.Warming;
+using Redoubt.Control.Peers;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Load.Samples;
@@ -156,7 +157,7 @@ internal sealed class ReplicaLife(
             logger.ReplicaReady(_server.Pid, options.Port, _clock.TotalMs, _clock.ToString());
             _sampler = Purpose is not null ? null : new LoadSampler(
                 options, _files, new AgentLogin(_files, options.Port, _names!), settings.InForce, processes, _server.Pid,
-                options.Follow is not null, logger);
+                options.IsFollower, logger);
             if (Purpose is null && options.AsOf is null)
             {
                 _ = _source!.ConnectAsync(ConnectAfter); // a promotion takes the streams along
@@ -337,7 +338,7 @@ internal sealed class ReplicaLife(
         PromotionEpoch = promotion.Epoch;
         if (replayed is not var (control, checkpoint))
         {
-            logger.PromotedCold("the WAL was not replayed to its end in time");
+            logger.PromotedCold(options.Terms.IsStandby ? "the cluster is demoted" : "the WAL was not replayed to its end in time");
             return null;
         }
 
@@ -401,6 +402,7 @@ internal sealed class ReplicaLife(
         byte[] controlFile = _control!.MakeStandbyControlFile(options.PgVersion, _control.Lsn);
         _directory.WriteFile("global/pg_control", controlFile);
         _directory.WriteFile("standby.signal", []);
+        options.Terms.Hear(TermRecord.Find(data.Files));
         _files.IsolatedCopy = IsolationRecord.IsolatedCopy(options.CopyId, isBranch: false, data.Files);
         Purpose?.Complete(data, _directory, _files);
         await settings.SettleAsync(controlFile, stop).ConfigureAwait(false);

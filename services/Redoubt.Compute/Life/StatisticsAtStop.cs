@@ -3,7 +3,6 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
-using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;
@@ -17,24 +16,26 @@ internal sealed class StatisticsAtStop(ComputeOptions options, VolumeWriter writ
     /// <summary>Does it. When it fails, the directory is as PostgreSQL left it, and the next life sees whether the log has gone on.</summary>
     /// <param name="facts">Of the life that has ended.</param>
     /// <param name="patience">For a write quorum.</param>
-    public async Task KeepAsync(LogFacts facts, TimeSpan patience)
+    /// <returns>Whether the directory and storage end with that checkpoint.</returns>
+    public async Task<bool> KeepAsync(LogFacts facts, TimeSpan patience)
     {
         try
         {
             var control = ControlState.FromControlFile(options.PgVersion, directory.ReadControl());
             if (writer.Vdl != control.Lsn.Value)
             {
-                return;
+                return false;
             }
 
-            var router = new RecordRouter(options.PgVersion, new GroupRouter(options.Shape.Groups), control, new LogFacts(control, []));
             var records = ExactSequences.Records(control, facts, options.PgData).Concat(KeptStatistics.Records(control, options.PgData));
-            await new AgentRecords(options, writer, router, control, logger)
+            await AgentRecords.At(control, options, writer, logger)
                 .AppendAsync(directory, records, patience, CancellationToken.None).ConfigureAwait(false);
+            return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException or FencedException or WalFormatException)
         {
             logger.Warn($"statistics could not be saved to storage: {e.Message}");
+            return false;
         }
     }
 }

@@ -42,8 +42,7 @@ public sealed class Accounts(ComputeOptions options)
 
         if (options.AppUser is { } user && options.AppPasswordFile is { } file && Password(file) is { } password)
         {
-            var role = await FindAsync(connection, MarkedRow, Mark, cancellationToken).ConfigureAwait(false)
-                ?? await FindAsync(connection, "rolname = $1", user, cancellationToken).ConfigureAwait(false);
+            var role = await FindAppAsync(connection, user, cancellationToken).ConfigureAwait(false);
             if (role is null)
             {
                 problems.Add($"There is no role '{user}' whose password {file} could be; make it with CREATE ROLE, or leave the password out.");
@@ -75,6 +74,36 @@ public sealed class Accounts(ComputeOptions options)
         }
     }
 
+    /// <summary>The roles that would get another password if this server were the primary. It only reads.</summary>
+    internal async Task<List<string>> DifferingAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        List<(Role? Role, string? File)> given =
+        [
+            (await FindAsync(connection, SuperuserRow, null, cancellationToken).ConfigureAwait(false), options.SuperuserPasswordFile),
+            (options.AppUser is { } user ? await FindAppAsync(connection, user, cancellationToken).ConfigureAwait(false) : null, options.AppPasswordFile),
+        ];
+        foreach (string file in Directory.Exists(options.RolePasswordsDir) ? Directory.GetFiles(options.RolePasswordsDir) : [])
+        {
+            given.Add((await FindAsync(connection, "rolname = $1", Path.GetFileName(file), cancellationToken).ConfigureAwait(false), file));
+        }
+
+        var differing = new List<string>();
+        foreach (var (role, file) in given)
+        {
+            if (role is not null && file is not null && Password(file) is { } password
+                && await NewVerifierAsync(connection, role, password, cancellationToken).ConfigureAwait(false) is not null)
+            {
+                differing.Add(role.Name);
+            }
+        }
+
+        return differing;
+    }
+
+    private static async Task<Role?> FindAppAsync(NpgsqlConnection connection, string user, CancellationToken cancellationToken) =>
+        await FindAsync(connection, MarkedRow, Mark, cancellationToken).ConfigureAwait(false)
+        ?? await FindAsync(connection, "rolname = $1", user, cancellationToken).ConfigureAwait(false);
+
     private static bool IsGiven(string? file) => file is not null && new FileInfo(file) is not { Exists: true, Length: 0 };
 
     private static byte[]? Password(string file)
@@ -84,11 +113,18 @@ public sealed class Accounts(ComputeOptions options)
         return length == 0 ? null : contents[..length];
     }
 
-    private static async Task SetAsync(NpgsqlConnection connection, Role role, byte[] password, List<string> problems, CancellationToken cancellationToken)
+    /// <returns>Null when the password is in force.</returns>
+    private static async Task<string?> NewVerifierAsync(NpgsqlConnection connection, Role role, byte[] password, CancellationToken cancellationToken)
     {
         string? given = Encoding.UTF8.GetString(password) is var text && ScramVerifier.IsOne(text) ? text : null;
         byte[] prepared = given is null ? await PrepareAsync(connection, password, cancellationToken).ConfigureAwait(false) : [];
-        if (given is not null ? role.Verifier == given : ScramVerifier.Matches(role.Verifier, prepared))
+        bool isInForce = given is not null ? role.Verifier == given : ScramVerifier.Matches(role.Verifier, prepared);
+        return isInForce ? null : given ?? ScramVerifier.Create(prepared);
+    }
+
+    private static async Task SetAsync(NpgsqlConnection connection, Role role, byte[] password, List<string> problems, CancellationToken cancellationToken)
+    {
+        if (await NewVerifierAsync(connection, role, password, cancellationToken).ConfigureAwait(false) is not { } verifier)
         {
             return;
         }
@@ -96,7 +132,7 @@ public sealed class Accounts(ComputeOptions options)
         try
         {
             await ExecuteAsync(
-                connection, $"ALTER ROLE {Quote.Name(role.Name)} PASSWORD {Quote.Escaped(given ?? ScramVerifier.Create(prepared))}", cancellationToken).ConfigureAwait(false);
+                connection, $"ALTER ROLE {Quote.Name(role.Name)} PASSWORD {Quote.Escaped(verifier)}", cancellationToken).ConfigureAwait(false);
         }
         catch (Npgsql.PostgresException e) when (!e.IsTransient)
         {

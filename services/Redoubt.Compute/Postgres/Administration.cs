@@ -148,7 +148,7 @@ public sealed class Administration(
     }
 
     /// <summary>What can go wrong with a server, a socket or a file, and be right later.</summary>
-    private static bool IsFailure(Exception e) =>
+    internal static bool IsFailure(Exception e) =>
         e is NpgsqlException or IOException or UnauthorizedAccessException or TimeoutException or System.Net.Sockets.SocketException or LockedOutException
             or PostgresException or Pages.PageUnavailableException or ConfigurationException;
 

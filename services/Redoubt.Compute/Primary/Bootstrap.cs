@@ -2,9 +2,11 @@ using Redoubt.Compute.Architectures;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
+using Redoubt.Compute.Follow;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
+using Redoubt.Control.Peers;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -38,7 +40,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         run.Clock.End("import");
     }
 
-    /// <returns>Null when the volume has an unfinished physical import, or needs an upgrade.</returns>
+    /// <returns>Null when the volume is demoted, has an unfinished physical import, or needs an upgrade.</returns>
     public async Task<BootstrapResult?> RunAsync(CancellationToken stop)
     {
         run.Status.Set(ProcessStates.Recovering, "building the data directory");
@@ -57,12 +59,12 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
 
         var data = await reading.ConfigureAwait(false);
         run.Clock.End("read");
-        if (run.Pending.Physical.IsUnfinished(data) || run.Pending.Upgrade.FindsOldVersion(data))
+        if (IsDemoted(data) || run.Pending.Physical.IsUnfinished(data) || run.Pending.Upgrade.FindsOldVersion(data))
         {
             return null;
         }
 
-        var control = ControlAtEnd(data);
+        var control = VolumeEnd.ControlOf(data, volume.Opened);
         byte[]? controlFile = cleanStop is not null && _directory.ReadControl() is { } found && control.IsCleanEnd(found) ? found : null;
         if (controlFile is null && data.IsPartial)
         {
@@ -134,27 +136,15 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         };
     }
 
-    private ControlState ControlAtEnd(BootstrapData data)
+    /// <summary>Every start of a primary passes here before it writes, whatever has caused it.</summary>
+    private bool IsDemoted(BootstrapData data)
     {
-        var control = ControlState.Decode(data.Control.Span);
-        if (volume.Opened.IsNew)
+        if (_options is { Branch: null, Inspects: false })
         {
-            return control;
+            _options.Terms.Store(TermRecord.Find(data.Files));
         }
 
-        var end = volume.Opened.End;
-        if (_options.Shape.Groups > 1 && control.Lsn.Value < end.Vdl && Counters.Cover(control, end.GroupEnds[0]))
-        {
-            // The last records are other groups': they did not move the counters.
-            control.MoveTo(new Lsn(end.Vdl), new Lsn(end.LastStart));
-        }
-
-        if (control.Lsn.Value != end.Vdl)
-        {
-            throw new InvalidOperationException($"storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}");
-        }
-
-        return control;
+        return _options.Terms.IsStandby;
     }
 
     private async Task<StartingLog> ReuseDirectoryAsync(StoredState stored, Lsn logBegan, CancellationToken stop)

@@ -238,6 +238,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             sleeper.StayAwake();
             switch (end)
             {
+                case LifeEnd.Held when options.Terms.IsStandby:
                 case LifeEnd.Stopped:
                     return 0;
                 case LifeEnd.Held:

@@ -1,3 +1,4 @@
+using Redoubt.Compute.Follow;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Shipping;
 using Redoubt.Control.Status;
@@ -13,12 +14,22 @@ internal sealed class ServerWatch(RunContext run, PreparedServer server, ClientS
         await using var registration = stop.Register(() => stopping.TrySetResult());
         var logEnded = server.Commits.Ended;
         var idle = clients?.Workload?.Idle ?? new TaskCompletionSource().Task;
+        var (terms, epoch) = (run.Options.Terms, server.Volume.Opened.Epoch);
+        var demoted = terms.WhenAsync(() => terms.IsStandby || terms.Approved?.Epoch == epoch, server.Background.Token);
         await Task.WhenAny(
-            server.Process.Exited, logEnded, run.Failures.Fenced, stopping.Task, run.Failures.Broken, run.Failures.LeaseLost, idle)
+            server.Process.Exited, logEnded, run.Failures.Fenced, stopping.Task, run.Failures.Broken, run.Failures.LeaseLost, idle,
+                demoted)
             .ConfigureAwait(false);
         if (run.Failures.Fenced.IsCompleted || (logEnded.IsCompleted && (await logEnded.ConfigureAwait(false)).End == LogEnd.Fenced))
         {
             return LifeEnd.Fenced;
+        }
+
+        if (terms.IsStandby)
+        {
+            server.Process.Kill();
+            run.Logger.Superseded(terms.Term);
+            return LifeEnd.Held;
         }
 
         if (stop.IsCancellationRequested)
@@ -47,6 +58,11 @@ internal sealed class ServerWatch(RunContext run, PreparedServer server, ClientS
         {
             await idle.ConfigureAwait(false);
             return await new Shutdown(run, server, clients).ForSleepAsync().ConfigureAwait(false);
+        }
+
+        if (demoted.IsCompleted && terms.Approved is var (successor, _) && !logEnded.IsCompleted && !server.Process.Exited.IsCompleted)
+        {
+            return await new Shutdown(run, server, clients).ForHandoverAsync(successor).ConfigureAwait(false);
         }
 
         bool byItself = server.Process.Exited.IsCompleted;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Redoubt.Compute.Life;
+using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Sleep;
 using Redoubt.Control.Status;
 using Redoubt.Load.Samples;
@@ -18,6 +19,9 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
 
     private readonly WorkloadWatch? _workload = clients?.Workload;
 
+    /// <summary>Otherwise their records may be in flight, and nothing may be appended.</summary>
+    private bool _hasKeptStatistics;
+
     public async Task<LifeEnd> OnRequestAsync()
     {
         if (!server.Postmaster.WasLaunched)
@@ -32,6 +36,32 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
             return LifeEnd.Stopped;
         }
 
+        return await DrainAndShutDownAsync(LifeEnd.Stopped).ConfigureAwait(false);
+    }
+
+    /// <summary>Ends the WAL with the handover. After any failure, the next start sees in the WAL whether it is there.</summary>
+    public async Task<LifeEnd> ForHandoverAsync(string successor)
+    {
+        var (options, end) = (run.Options, await DrainAndShutDownAsync(LifeEnd.Held).ConfigureAwait(false));
+        if (end == LifeEnd.Held && _hasKeptStatistics && !options.Terms.IsStandby)
+        {
+            var control = ControlState.FromControlFile(options.PgVersion, run.Directory.ReadControl());
+
+            // The standby lacks the slots that are older than it. It would vacuum rows that they need when this cluster returns.
+            var records = AgentRecords.At(control, options, server.Writer, run.Logger);
+            VolumeMinimums.Slots(options.PgData)
+                .ForEach(slot => records.ShipNext(KeptFile.Here(control, KeptFile.PathOfSlot(slot.Name), slot.State)));
+            using var limit = new CancellationTokenSource(QuorumTimeout);
+            await records.BeginTermAsync(options.Terms.Handover(successor, control.Lsn, options.CopyId), limit.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await server.Volume.AnnounceVdlAsync().ConfigureAwait(false);
+        }
+
+        return run.Failures.Fenced.IsCompleted ? LifeEnd.Fenced : LifeEnd.Held;
+    }
+
+    private async Task<LifeEnd> DrainAndShutDownAsync(LifeEnd clean)
+    {
         if (_workload is not null)
         {
             await _workload.IdleWatch.StopAsync().ConfigureAwait(false);
@@ -56,8 +86,8 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
             await clients.Gateways.DrainAsync(Task.WhenAny(run.Failures.Fenced, server.Process.Exited)).ConfigureAwait(false);
         }
 
-        run.Status.IsDrained = true;
-        return await ShutDownAsync(savingWorkingSet, began, LifeEnd.Stopped).ConfigureAwait(false);
+        run.Status.IsDrained = clean == LifeEnd.Stopped;
+        return await ShutDownAsync(savingWorkingSet, began, clean).ConfigureAwait(false);
     }
 
     public async Task<LifeEnd> ForSleepAsync()
@@ -148,7 +178,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
     {
         server.Commits.Dispose();
         Lsn begins = server.Start.Pages.Cache.Leave(server.Start.Log.First);
-        await new StatisticsAtStop(run.Options, server.Writer, run.Directory, run.Logger)
+        _hasKeptStatistics = await new StatisticsAtStop(run.Options, server.Writer, run.Directory, run.Logger)
             .KeepAsync(server.Start.Facts, QuorumTimeout).ConfigureAwait(false);
         run.CleanStop.Leave(begins, server.Start.Facts);
 

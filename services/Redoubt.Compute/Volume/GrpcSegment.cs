@@ -110,6 +110,7 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
                 Epoch = epoch,
                 Generation = generation,
                 Writer = writer,
+                KnowsTerms = true,
                 PgVersion = (uint)version,
                 Copies = (uint)shape.Copies,
                 WriteQuorum = (uint)shape.WriteQuorum,

@@ -32,6 +32,9 @@ public sealed record ComputeEnvironment
     /// <summary>File with that archive's encryption key.</summary>
     public string? FollowKeyFile { get; init; }
 
+    /// <summary>File with the <see cref="Peers.PeerSettings"/>.</summary>
+    public string? PeerFile { get; init; }
+
     /// <summary>Identifies a cluster that is a copy of another one.</summary>
     public string? CopyId { get; init; }
 
@@ -166,5 +169,6 @@ public sealed record ComputeEnvironment
         { Variables.ImportFile, ImportFile },
         { Variables.ImportUriFile, ImportUriFile },
         { Variables.LoadHistory, LoadHistory },
+        { Variables.PeerFile, PeerFile },
     }.Concat(InitDb ?? []).Concat(Upgrade?.ToVariables() ?? []);
 }

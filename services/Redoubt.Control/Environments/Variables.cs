@@ -56,6 +56,7 @@ public static class Variables
     public const string Follow = "REDOUBT_FOLLOW";
     public const string FollowVolume = "REDOUBT_FOLLOW_VOLUME";
     public const string FollowKeyFile = "REDOUBT_FOLLOW_KEY_FILE";
+    public const string PeerFile = "REDOUBT_PEER_FILE";
     public const string PgBin = "REDOUBT_PG_BIN";
     public const string Shim = "REDOUBT_SHIM";
     public const string Port = "REDOUBT_PORT";

@@ -35,6 +35,18 @@ public sealed class DatabaseClusterSpec
     /// </summary>
     [JsonPropertyName("promote")] public string? Promote { get; set; }
 
+    /// <summary>With a peer, the term that <see cref="Promote"/> ends; null: the first.</summary>
+    [JsonPropertyName("promoteTerm")] public long? PromoteTerm { get; set; }
+
+    /// <summary>Null: it has none.</summary>
+    [JsonPropertyName("peer")] public PeerSpec? Peer { get; set; }
+
+    /// <summary>It has no effect in a later term than it names.</summary>
+    [JsonPropertyName("demote")] public DemoteSpec? Demote { get; set; }
+
+    /// <summary>The term in which a diverged cluster shall become its peer's standby, on a new volume.</summary>
+    [JsonPropertyName("rejoin")] public long? Rejoin { get; set; }
+
     /// <summary>A PostgreSQL server into which the cluster is copied; null: none.</summary>
     [JsonPropertyName("export")] public ImportSpec? Export { get; set; }
 

@@ -66,6 +66,9 @@ public sealed class DatabaseClusterStatus
     /// <summary>How far the cluster is behind the archive that it follows; null: it has a primary.</summary>
     [JsonPropertyName("follow")] public FollowStatus? Follow { get; set; }
 
+    /// <summary>Null while the cluster has never had a peer.</summary>
+    [JsonPropertyName("peer")] public Peers.PeerStatus? Peer { get; set; }
+
     /// <summary>Null while the spec has no import or export, and none is being cancelled.</summary>
     [JsonPropertyName("import")] public Imports.ImportStatus? Import { get; set; }
 
@@ -124,4 +127,8 @@ public sealed class DatabaseClusterStatus
 
     /// <summary>Null: the cluster has no history window.</summary>
     [JsonPropertyName("history")] public HistoryStatus? History { get; set; }
+
+    /// <summary>Whether it is a standby cluster; null: the status does not say yet. With a peer, its agent has the last word.</summary>
+    internal bool? IsStandby() =>
+        Peer?.Record is not null ? Peer.Role != Peers.PeerRoles.Primary : Restore is null ? null : Restore.Follows == true;
 }

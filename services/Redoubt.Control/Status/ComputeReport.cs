@@ -43,6 +43,9 @@ public sealed record ComputeReport
     /// <summary>The archive that a standby cluster follows; null in other clusters.</summary>
     public FollowReport? Follow { get; init; }
 
+    /// <summary>Null on a replica, in a cluster that never had a peer, and until the volume is read.</summary>
+    public Peers.PeerStatus? Peer { get; init; }
+
     /// <summary>Primary only: the answer to its <see cref="ImportOrder"/>; null without one.</summary>
     public ImportReport? Import { get; init; }
 

@@ -13,7 +13,7 @@ internal static class ClusterState
 
     /// <summary>Whether it is a standby cluster: one that follows an archive, or is being created to.</summary>
     public static bool IsStandby(this DatabaseCluster cluster) =>
-        cluster.Status?.Restore is { } restore ? restore.Follows == true : cluster.Spec.Bootstrap.Restore?.Follow == true;
+        cluster.Status?.IsStandby() ?? cluster.Spec.Bootstrap.Restore?.Follow == true;
 
     /// <summary>The Service that leads to the primary: the gateways' where there are any, because only they wake it.</summary>
     public static string WriteService(this DatabaseCluster cluster) =>

@@ -85,7 +85,7 @@ internal static class NewClusterRestore
     /// <summary>The volume is always named: an archive holds several after an in-place restore, or when clusters share a URL.</summary>
     private static RestoreSpec InArchive(DatabaseCluster source, RestoreTarget target)
     {
-        var (store, volume) = source.IsStandby()
+        var (store, volume) = source.IsStandby() && source.Status?.Peer is null
             ? (source.Spec.Bootstrap.Restore?.ObjectStore, source.Status?.Restore?.VolumeId)
             : (source.Spec.ObjectStore, source.Status?.VolumeId);
         return new RestoreSpec

@@ -15,7 +15,7 @@ internal sealed class PromoteVerb : Verb
     public override string Name => "promote";
 
     public override string Details => """
-        The cluster replays all that is archived, stops following and accepts writes. This cannot be undone.
+        The cluster replays all that is archived, stops following and accepts writes. For a planned move, demote its peer.
         On a cluster that follows no archive, promote is a switchover.
         """;
 
@@ -51,7 +51,7 @@ internal sealed class PromoteVerb : Verb
         }
 
         cluster.RequireNotPaused();
-        if (cluster.Status?.Restore is null)
+        if (cluster.Status?.IsStandby() is null)
         {
             throw new PluginException($"{name} has not begun to follow its archive: {cluster.Progress().TrimEnd('.')}.");
         }
@@ -62,7 +62,8 @@ internal sealed class PromoteVerb : Verb
         }
 
         Console.WriteLine($"Promoting the standby cluster {name} with {(force ? "what it has replayed" : "all that is archived")}");
-        await api.PatchAsync(name, new JsonObject { ["spec"] = new JsonObject { ["promote"] = force ? "Now" : "Complete" } });
+        var spec = new JsonObject { ["promote"] = force ? "Now" : "Complete", ["promoteTerm"] = cluster.Status.Peer?.Term };
+        await api.PatchAsync(name, new JsonObject { ["spec"] = spec });
         string aftermath = force
             ? $"The operator continues; see {Advice.Of($"status {name}")}"
             : "The operator continues; if the archive cannot be read, --force promotes without the rest of it.";

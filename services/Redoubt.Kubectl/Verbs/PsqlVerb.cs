@@ -40,7 +40,7 @@ internal sealed class PsqlVerb : Verb
         var cluster = await invocation.ClusterAsync(branch?.Spec.Cluster ?? invocation.Name, "Which cluster?");
         string name = branch?.Name() ?? cluster.Name();
         string psql = ChildProcess.Locate("psql", "install it: apt-get install postgresql-client, or brew install libpq");
-        if (invocation.Has(Options.Replica) && cluster.Spec.Replicas == 0 && cluster.Status?.Restore?.Follows != true)
+        if (invocation.Has(Options.Replica) && cluster.Spec.Replicas == 0 && cluster.Status?.IsStandby() != true)
         {
             throw new PluginException($"{name} has no replica; add one: kubectl scale dbc {name} --replicas 1");
         }

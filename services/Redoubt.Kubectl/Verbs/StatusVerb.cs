@@ -118,6 +118,11 @@ internal sealed class StatusVerb : Verb
             Section(string.Join('\n', import.Page()));
         }
 
+        if (status.Peer is { } peer)
+        {
+            Section($"Peer: {peer.Describe()}");
+        }
+
         if (status.Archive?.Time is { } archived)
         {
             Section($"Archived until {archived}"

@@ -15,14 +15,16 @@ internal static class InPlaceRestore
 {
     /// <summary>The cluster as it is to be made again.</summary>
     /// <exception cref="CliException">There is none, or another one is copied from it, or it still copies itself.</exception>
-    public static async Task<ClusterSpec> RequireAsync(string name, ClusterPaths paths, CancellationToken cancellation)
+    public static async Task<ClusterSpec> RequireAsync(string name, ClusterPaths paths, CancellationToken cancellation, bool rejoins = false)
     {
         var spec = ClusterSpec.Load(paths.Spec);
         var import = await ImportClient.ReadAsync(paths, cancellation);
         switch (InPlace.Against(
-            spec?.Follows is not null, spec is not null, spec?.RestoredFrom is not null, new BranchFolder(paths).Exists,
-            import is { IsSettled: false }))
+            !rejoins && spec?.Follows is not null, spec is not null, spec?.RestoredFrom is not null, new BranchFolder(paths).Exists,
+            import is { IsSettled: false }, !rejoins && spec?.Peer is not null))
         {
+            case InPlace.Obstacle.Peer:
+                throw new CliException($"{name} has a peer, which cannot follow an in-place restore; run ./redoubt up {paths.Options(name)} --peer none first.");
             case InPlace.Obstacle.Import:
                 throw new CliException($"{name} has an unfinished {import!.Title()}, and cannot be restored in place; "
                     + $"name a new cluster with --as, or run ./redoubt import cancel {paths.Options(name)} first.");
@@ -33,11 +35,11 @@ internal static class InPlaceRestore
             case InPlace.Obstacle.StillCopying:
                 throw new CliException($"{name} is still copying pages from its restore source; wait until ./redoubt status {paths.Options(name)} no longer reports that.");
             case InPlace.Obstacle.Branches:
-                await BranchCalls.RequireNoneAsync(paths, name, "be restored in place", cancellation);
+                await BranchCalls.RequireNoneAsync(paths, name, rejoins ? "rejoin" : "be restored in place", cancellation);
                 break;
         }
 
-        return RestoreFiles.Needing(paths, spec!) is not { Count: > 0 } needing ? spec!.WithoutUpgrades() with { Folders = null, Placements = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
+        return RestoreFiles.Needing(paths, spec!) is not { Count: > 0 } needing ? spec!.WithoutUpgrades() with { Term = null, Folders = null, Placements = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
             : throw new CliException($"{string.Join(", ", needing)} still copies pages from {name}; wait until that is done.");
     }
 

@@ -141,7 +141,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         }
 
         // That may have taken hours, in which the cluster was in use.
-        RequireSameVolume(await InPlaceRestore.RequireAsync(record.Name, paths, cancellation));
+        RequireSameVolume(await InPlaceRestore.RequireAsync(record.Name, paths, cancellation, rejoins: spec.Follows is not null));
         if ((await LiveArchive.AskAsync(paths, cancellation)).Find(copy => copy.Archive.Problem is not null).Archive is { } stalled)
         {
             await Console.Error.WriteLineAsync($"Warning: archiving is stalled ({stalled.Problem!.TrimEnd('.')}), so the newest commits "
@@ -173,14 +173,15 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         _previousLock ??= Hold(_kept, $"The previous state of {record.Name} runs; stop it with ./redoubt down --dir {_kept.Folder}");
         new ImportFolder(_kept).Save(null, null, null);
         StreamCompatibility.HandOver(_kept, _prepared, paths);
-        var previous = ClusterSpec.Load(_kept.Spec)!;
+        var previous = ClusterSpec.Load(_kept.Spec)! with { Peer = null, Term = null, Follows = null };
         string? archive = previous.Archive ?? previous.FormerArchive;
         (previous with { Name = record.Kept, Archive = null, FormerArchive = archive, CopyId = Guid.NewGuid() }).Save(_kept.Spec);
         NativeIo.SyncDirectory(_kept.Folder);
 
         string key = previous.ArchiveKey is null ? "" : " --archive-key FILE";
         Console.WriteLine($"The previous state of {record.Name} is kept as a stopped cluster. "
-            + $"To undo: ./redoubt down {paths.Options(record.Name)}, then ./redoubt up --name {record.Kept} --dir {_kept.Folder}");
+            + (record.Request == PeerRejoin.Request ? "To read it: " : $"To undo: ./redoubt down {paths.Options(record.Name)}, then ")
+            + $"./redoubt up --name {record.Kept} --dir {_kept.Folder}");
         Console.WriteLine($"The snapshots stay with {record.Kept}."
             + (previous.Archive is null ? "" : $" It writes no archive until it is started with --archive URL{key}."));
     }

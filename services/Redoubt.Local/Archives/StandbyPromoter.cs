@@ -15,7 +15,7 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), SayEvery = TimeSpan.FromSeconds(5);
     private readonly Stopwatch _sinceSaid = Stopwatch.StartNew();
-    private readonly FollowedArchive? _followed = ClusterSpec.Load(paths.Spec)?.Follows;
+    private readonly FollowedArchive? _followed = ClusterSpec.Load(paths.Spec) is { IsPaired: false } spec ? spec.Follows : null;
     private ClusterStatus? _status;
     private RestorePoint? _end;
     private Successor? _successor;
@@ -23,7 +23,7 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
 
     public Task RunAsync(CancellationToken cancellation) => Workflow.RunAsync(StandbyPromotion.Plan, this, cancellation);
 
-    /// <summary>The supervisor refuses a cluster that follows no archive.</summary>
+    /// <summary>The supervisor refuses a cluster that follows no archive. With a peer, the agent reads the archive.</summary>
     public async Task<StandbyPromotion.View> ObserveAsync(CancellationToken cancellation)
     {
         _status = await ControlClient.StatusAsync(paths, cancellation);

@@ -1,5 +1,4 @@
 using Redoubt.Control.Environments;
-using Redoubt.Control.Origins;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Toolchain;
@@ -79,15 +78,27 @@ internal static class ClusterDefinition
             });
         }
 
-        var compute = Settings(spec.Primary, spec.Origin is VolumeOrigin.Following ? ProcessRoles.Replica : ProcessRoles.Primary, FreePorts.Take(1)[0], port, spec, paths, pgBin, shim);
-        if (spec.Follows is { } followed)
-        {
-            compute = compute with { Follow = followed.Url, FollowVolume = followed.Volume.ToString("D"), FollowKeyFile = followed.KeyFile ?? "" };
-        }
-
+        var compute = Settings(spec.Primary, ProcessRoles.Primary, FreePorts.Take(1)[0], port, spec, paths, pgBin, shim);
         var tuning = TuningVariables.For(ProcessRoles.Primary, spec.Settings);
-        all.Add(Compute(compute, Merge(runtime, tuning, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.ComputeRole) }).ToVariables())));
+        all.Add(InFirstPlace(spec, Compute(compute, Merge(runtime, tuning, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.ComputeRole) }).ToVariables()))));
         return [.. all.Select(process => Routed(process, spec))];
+    }
+
+    /// <summary>The first compute as the primary, or as the follower of a standby cluster. With a term, its agent finds out which.</summary>
+    public static ManagedProcess.Definition InFirstPlace(ClusterSpec spec, ManagedProcess.Definition compute)
+    {
+        var followed = spec.Term is null ? spec.Follows : null;
+        return compute with
+        {
+            Role = spec.Follows is null ? ProcessRoles.Primary : ProcessRoles.Replica,
+            Environment = new Dictionary<string, string>(compute.Environment)
+            {
+                [Variables.Role] = followed is null ? ProcessRoles.Primary : ProcessRoles.Replica,
+                [Variables.Follow] = followed?.Url ?? "",
+                [Variables.FollowVolume] = $"{followed?.Volume:D}",
+                [Variables.FollowKeyFile] = followed?.KeyFile ?? "",
+            },
+        };
     }
 
     /// <summary>A replica, as a further process beside those of <see cref="Build"/>.</summary>
@@ -146,6 +157,7 @@ internal static class ClusterDefinition
         VolumeMarkerFile = paths.For(spec).VolumeMarker,
         LeaseMs = spec.LeaseMs,
         GatewayFile = paths.Gateway,
+        PeerFile = paths.Peer,
         ImportFile = new ImportFolder(paths).OrderFile,
         ImportUriFile = new ImportFolder(paths).UriFile,
         CacheSizeMb = spec.PrefetchMb,

@@ -142,7 +142,7 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|gateway|server|source)\z")]
     private static partial Regex TlsEntry();
 
-    [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
+    [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership|peer)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
         + @"|in-place\.json(\.new)?|import-(uri|(order|status)\.json)(\.new)?"
         + @"|archive-refused|supervisor\.lock|control\.sock|volume-(created|released(\.new)?)|" + SecretFolder.Name + @")\z")]
     private static partial Regex ClusterFile();

@@ -13,11 +13,11 @@ namespace Redoubt.Local.Clusters;
 /// <summary>What a local cluster is: kept in <c>cluster.json</c>, so that <c>up</c> after <c>down</c> needs no flags.</summary>
 public sealed record ClusterSpec
 {
-    /// <summary>Only a cluster in a storage pool has it. One with a <see cref="VolumeFolder"/> has 3, and one with fewer page copies than copies has 2.</summary>
-    private const int CurrentFormat = 4;
+    /// <summary>Only a cluster that has had a peer has it. One in a storage pool has 4, one with a <see cref="VolumeFolder"/> has 3, and one with fewer page copies than copies has 2.</summary>
+    private const int CurrentFormat = 5;
 
     /// <summary>Format of the file; one without a number has format 1. A member that a release may neither ignore nor drop needs a new one.</summary>
-    public int Format => IsPooled ? CurrentFormat : VolumeFolder is not null ? 3 : Layout == PageLayout.Full ? 1 : 2;
+    public int Format => IsPaired ? CurrentFormat : IsPooled ? 4 : VolumeFolder is not null ? 3 : Layout == PageLayout.Full ? 1 : 2;
 
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
@@ -155,6 +155,12 @@ public sealed record ClusterSpec
     /// <summary>The archive that it follows, read-only; null: it has a primary.</summary>
     public FollowedArchive? Follows { get; init; }
 
+    /// <summary>Null: it has none.</summary>
+    public LocalPeerSpec? Peer { get; init; }
+
+    /// <summary>The newest record that names its volume, as its agent has reported it.</summary>
+    public Control.Peers.TermRecord? Term { get; init; }
+
     /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
     public Guid? CopyId { get; init; }
 
@@ -182,6 +188,9 @@ public sealed record ClusterSpec
     /// <exception cref="CliException">No quorum is safe for that number of copies.</exception>
     internal VolumeShape Shape => Copies is 1 or 3 or 6 ? VolumeShape.ForCopies(Copies) with { Groups = Groups }
         : throw new CliException($"{Name} cannot have {Copies} copies; use 6, 3 or 1.", CliException.WrongUsage);
+
+    /// <summary>Its agent decides whether it is the primary, and <see cref="Follows"/> only repeats that.</summary>
+    internal bool IsPaired => Peer is not null || Term is not null;
 
     /// <summary>A copy is in a pool, or shall be.</summary>
     internal bool IsPooled => StoragePool is not null || Placements is not null;
@@ -216,6 +225,8 @@ public sealed record ClusterSpec
         Replicas = other.Replicas,
         ReadPort = other.ReadPort,
         Follows = other.Follows,
+        Term = other.Term,
+        CopyId = other.CopyId,
         Folders = other.Folders,
         StoragePool = other.StoragePool,
         StorageSizeBytes = other.StorageSizeBytes,

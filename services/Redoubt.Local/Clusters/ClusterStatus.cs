@@ -56,6 +56,9 @@ public sealed record ClusterStatus
     /// <summary>Every process.</summary>
     public IReadOnlyList<Member> Processes { get; init; } = [];
 
+    /// <summary>Null while it has never had a peer, or is stopped.</summary>
+    public Control.Peers.PeerStatus? Peer { get; init; }
+
     /// <summary>Null while there is no branch.</summary>
     public BranchesStatus? Branches { get; init; }
 

@@ -131,6 +131,11 @@ internal sealed class StatusReader : IDisposable
             LacksHoldings = o.Storage is not null && inventory.Lacks(i) ? true : null,
         }).ToList();
         var (phase, message) = PageStatus.Judge(Judge(spec, members, IsNewVolume(observed[..^1])), inventory);
+        if (phase == ClusterPhases.Ready && compute?.Peer is { Role: Control.Peers.PeerRoles.Diverged } diverged)
+        {
+            (phase, message) = (ClusterPhases.Degraded, $"its peer was promoted, and {diverged.DescribeUnarrived()}; ./redoubt rejoin keeps them and makes it the standby");
+        }
+
         var rollbacks = observed.SelectMany(o => o.Storage?.Segments ?? []).Select(s => s.Rollback).Distinct();
         return new ClusterStatus
         {
@@ -139,6 +144,7 @@ internal sealed class StatusReader : IDisposable
             Message = Text(string.Join("; ", rollbacks.Prepend(message).OfType<string>())),
             Epoch = (ulong)(compute?.Epoch ?? 0),
             Vdl = Text(compute?.Vdl),
+            Peer = compute?.Peer,
             SupervisorPid = Environment.ProcessId,
             Postgres = spec.Postgres,
             Copies = spec.Copies,

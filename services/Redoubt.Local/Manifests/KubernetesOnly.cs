@@ -13,7 +13,7 @@ internal static class KubernetesOnly
         "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
         "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter", "spec.history",
         "spec.pointInTimeReplicas", "spec.settings", "spec.storage.pageCopies", "spec.storage.pageShards",
-        "spec.gateway.pool", "spec.gateway.reads", "spec.monitoring.loadHistory",
+        "spec.gateway.pool", "spec.gateway.reads", "spec.monitoring.loadHistory", "spec.peer",
     ];
 
     /// <summary>Fields that are not applied, and what does the same for a local cluster.</summary>
@@ -24,6 +24,9 @@ internal static class KubernetesOnly
         ["spec.bootstrap.import"] = "./redoubt import start",
         ["spec.export"] = "./redoubt export",
         ["spec.promote"] = "./redoubt promote",
+        ["spec.promoteTerm"] = "./redoubt promote",
+        ["spec.demote"] = "./redoubt demote",
+        ["spec.rejoin"] = "./redoubt rejoin",
         ["spec.storage.pool"] = "--storage-pool",
         ["spec.storage.autoGrow"] = "grow the file system, which needs no restart",
         ["spec.objectStore.verify"] = "./redoubt archive check --restore",

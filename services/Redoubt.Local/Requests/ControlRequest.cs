@@ -6,7 +6,7 @@ namespace Redoubt.Local.Requests;
 /// <param name="Command">
 /// status, starting (status as far as a waiting up needs it), down, reload, replace, replica add, replica remove, failover, switchover,
 /// promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, history, load, kept status, kept list, kept delete,
-/// storage pool (its target is the folder, its amount the quota), move, or a drill.
+/// storage pool (its target is the folder, its amount the quota), move, peer, demote, or a drill.
 /// </param>
 /// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add;
 /// the volume of kept status; the snapshot of kept delete; force, of promote.</param>
@@ -24,7 +24,7 @@ internal sealed record ControlRequest(
     StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null,
     ImportRequest? Import = null, UpgradeRequest? Upgrade = null)
 {
-    /// <summary>Of kept delete: WAL that is not archived is given up. Of kept status: no quorum is waited for.</summary>
+    /// <summary>Of kept delete: unarchived WAL is given up. Of kept status: no quorum is waited for. Of demote: consent.</summary>
     public bool Force { get; init; }
 
     /// <summary>Of replace: the node of its pool that gets the copy; null: the one with the most room.</summary>

@@ -75,6 +75,8 @@ internal static class SnapshotRestore
             HasDefaultHistory = true,
             Archive = null,
             Follows = null,
+            Peer = null,
+            Term = null,
             Fork = null,
             Folders = null,
             Placements = null,

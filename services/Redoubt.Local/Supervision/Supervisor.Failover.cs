@@ -3,6 +3,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Computes;
 
@@ -78,6 +79,7 @@ internal sealed partial class Supervisor
         await _changing.WaitAsync(_stop.Token);
         try
         {
+            _ = await Peer.ObserveAsync();
             if (_spec.Follows is not { } followed)
             {
                 throw new CliException($"{_spec.Name} follows no archive: it has a primary.", CliException.WrongUsage);
@@ -88,15 +90,16 @@ internal sealed partial class Supervisor
                 throw new CliException($"{_spec.Name} is not promoted, because {why}; start its storage, or add --force.");
             }
 
+            if (Peer.IsPaired)
+            {
+                return await Peer.PromoteAsync(isForced);
+            }
+
             // First for ever: whatever dies from here on starts again as the primary, and never takes up log of the other one behind its own.
             long began = Stopwatch.GetTimestamp();
             var compute = _processes[^1];
             Change(now => now with { Follows = null });
-            compute.Become(compute.Is with
-            {
-                Role = ProcessRoles.Primary,
-                Environment = new Dictionary<string, string>(compute.Is.Environment) { [Variables.Role] = "primary", [Variables.Follow] = "" },
-            });
+            compute.Become(ClusterDefinition.InFirstPlace(_spec, compute.Is));
             File.Delete(Path.Combine(compute.Is.DataDir, "promote"));
             await Workflow.RunAsync(Handover.Plan, new LocalHandover(compute, null, Handover.Primary.Gone, null, _status, _paths), _stop.Token);
             return string.Create(null, $"{_spec.Name} is promoted after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.00} s, and no longer follows {followed.Place}");

@@ -69,6 +69,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         var host = new StreamHost(
             paths, _spawner, _status, () => _spec, () => _processes[^1], () => Replicas, () => _gateway.Process, WakeAsync, _changing);
         (Streams, Import) = (new LocalStreams(host), new LocalImport(host, _stop.Token));
+        Peer = new LocalPeer(host, Change, _stop.Token);
         _log = new LogFile(paths.LogOf("certificates"));
         _logs.Add(_log);
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
@@ -96,6 +97,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     /// <summary>The cluster's import or export.</summary>
     public LocalImport Import { get; }
+
+    /// <summary>Its role beside a peer cluster.</summary>
+    public LocalPeer Peer { get; }
 
     /// <summary>Starts the processes of a cluster; a taken port is said and replaced by the next free one.</summary>
     public static async Task<Supervisor> StartAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
@@ -142,6 +146,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         RollbackMarks.Reopen(paths, spec);
         await supervisor._kept.StartAsync();
         supervisor.Import.Start();
+        _ = supervisor.Peer.Apply();
         await supervisor._gateway.ApplyAsync(spec.Gateway);
         await Task.WhenAll(supervisor._processes.Concat(supervisor._replicas).Select(process => process.StartAsync()));
         supervisor.Branches.Start();
@@ -169,10 +174,12 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>The cluster as it is now.</summary>
     public async Task<ClusterStatus> StatusAsync()
     {
+        _ = await Peer.ObserveAsync();
         var branches = Branches.StatusAsync();
         var (processes, replicas) = Places();
         var status = await WithPortsAsync(await _status.ReadAsync(_spec, processes, replicas, _port));
         ArchiveRefusal.Note(_paths, _spec, status);
+        Peer.Note(status.Peer);
         status = Upgrades.AddTo(await _kept.Reports.AddToAsync(status), _kept.Members);
         return await Streams.AddToAsync(status with { Branches = await branches, Import = (await Import.ObserveAsync()).Status });
     }
@@ -186,6 +193,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             bool isLast = clock.Elapsed > StartingPatience;
             var (processes, replicas) = Places();
             var status = await WithPortsAsync(await _status.ReadStartingAsync(_spec, processes, replicas, _port, asksProgress: isLast));
+            Peer.Note(status.Peer);
             status = await _kept.Reports.AddToAsync(status);
             if (status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Failed || isLast)
             {
@@ -354,6 +362,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         await _kept.DisposeAsync();
         await _stop.CancelAsync();
         await _certificates;
+        await Peer.Ended;
         await _hydration;
         await _replacing.WaitAsync(); // whoever has it ends now
         await _volume.DisposeAsync();

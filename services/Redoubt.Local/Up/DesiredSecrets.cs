@@ -46,6 +46,11 @@ internal sealed class DesiredSecrets : IDisposable
             Archive = Reach("spec.objectStore", store, store.UploadLocator(null), request.ArchiveKey is null && !keepsOption);
         }
 
+        if (request.Peer is null && spec.Peer?.ObjectStore is { } peer)
+        {
+            Peer = Reach("spec.peer.objectStore", peer, peer.Locator(null), request.PeerKey is null);
+        }
+
         // A cluster goes on reading its source with the URL that it was made with.
         string? reads = existing?.Origin.Store?.Url;
         if (!isSourceNamed && spec.Bootstrap.Restore?.ObjectStore is { } source && (existing is null || reads is not null))
@@ -69,6 +74,9 @@ internal sealed class DesiredSecrets : IDisposable
 
     /// <summary>Of <c>spec.bootstrap.restore</c>; null: it is not read.</summary>
     public Store? Source { get; }
+
+    /// <summary>Of <c>spec.peer</c>; null: it is not applied.</summary>
+    public Store? Peer { get; }
 
     public bool HasAppPassword => _files.ContainsKey(_folder.AppPassword);
 

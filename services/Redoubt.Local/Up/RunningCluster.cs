@@ -30,6 +30,12 @@ internal static class RunningCluster
 
         bool hasNewSecrets = ApplySecrets(secrets, before, spec, paths);
         string hash = ClusterFiles.WriteConfiguration(spec, paths);
+        if (spec.Peer != before.Peer)
+        {
+            _ = await ControlClient.AskAsync(paths, new ControlRequest("peer"), cancellation);
+            Console.WriteLine(spec.Peer is { } peer ? $"Its peer archives to {DesiredArchive.PlaceOf(peer.Url)}." : "It has no peer now.");
+        }
+
         if (spec.Gateway is not null || before.Gateway is not null)
         {
             await ApplyGatewayAsync(before, spec, paths, cancellation);

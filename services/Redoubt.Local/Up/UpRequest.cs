@@ -57,6 +57,12 @@ internal sealed record UpRequest(string Name)
 
     public int? RetentionHours { get; init; }
 
+    /// <summary>A URL, or <c>none</c>.</summary>
+    public string? Peer { get; init; }
+
+    /// <summary>A file, or <c>none</c>.</summary>
+    public string? PeerKey { get; init; }
+
     /// <summary>File with the key of the archive in <c>spec.bootstrap.restore</c>.</summary>
     public string? RestoreKey { get; init; }
 

@@ -36,13 +36,15 @@ internal sealed class UpgradeChecks(IUpgradeHost host)
         var spec = ClusterSpec.Load(host.Paths.Spec) ?? host.Spec;
         var import = (await host.Import.ObserveAsync()).Status;
         var obstacle = InPlace.Against(
-            spec.Follows is not null, hasDatabase: true, spec.RestoredFrom is not null, hasBranches: false, import is { IsSettled: false });
+            spec.Follows is not null, hasDatabase: true, spec.RestoredFrom is not null, hasBranches: false, import is { IsSettled: false },
+            spec.Peer is not null);
         return obstacle switch
         {
             InPlace.Obstacle.Standby =>
                 $"it is a standby cluster; upgrade its source and recreate it, or run ./redoubt promote {Options} first",
             InPlace.Obstacle.StillCopying =>
                 $"it still copies pages from its restore source; wait until ./redoubt status {Options} no longer reports that",
+            InPlace.Obstacle.Peer => $"it has a peer, which cannot follow that; run ./redoubt up {Options} --peer none first",
             InPlace.Obstacle.Import => $"it has an unfinished {import!.Title()}; finish that, or run ./redoubt import cancel {Options}",
             _ when ArchiveRefusal.IsKnown(host.Paths, spec) => ArchiveRefusal.Obstacle,
             _ when RestoreFiles.Needing(host.Paths, spec with { Kept = null }) is [var reader, ..] =>

@@ -8,17 +8,17 @@ namespace Redoubt.Orchestration.Restores;
 /// </summary>
 internal static class InPlace
 {
-    public enum Obstacle { Standby, NoDatabase, StillCopying, Branches, Import }
+    public enum Obstacle { Standby, NoDatabase, StillCopying, Branches, Import, Peer }
 
     public enum Step { Prove, Record, StopComputes, KeepPresent, Switch }
 
     /// <summary>
     /// Why a cluster cannot get another volume now; null: it can. Branches would stay with the old one, and the other server of an
-    /// unfinished import or export would not go back with it.
+    /// unfinished import or export would not go back with it. A peer could not fence a volume that it does not know.
     /// </summary>
-    public static Obstacle? Against(bool isStandby, bool hasDatabase, bool isCopying, bool hasBranches, bool hasImport) =>
+    public static Obstacle? Against(bool isStandby, bool hasDatabase, bool isCopying, bool hasBranches, bool hasImport, bool hasPeer) =>
         isStandby ? Obstacle.Standby : !hasDatabase ? Obstacle.NoDatabase : isCopying ? Obstacle.StillCopying
-        : hasBranches ? Obstacle.Branches : hasImport ? Obstacle.Import : null;
+        : hasBranches ? Obstacle.Branches : hasImport ? Obstacle.Import : hasPeer ? Obstacle.Peer : null;
 
     /// <summary>Why a snapshot cannot be read now, as a clause; null: it can. Storage up to release 0.3.0 lists no snapshots.</summary>
     public static string? AgainstSnapshot(Inventory volume, string id) => volume.Find(id) switch

@@ -8,13 +8,14 @@ namespace Redoubt.Storage.Archiving;
 
 /// <summary>Runs <see cref="LineageWriter"/> and <see cref="HeartbeatWriter"/> beside the archiver of group 0's log.</summary>
 internal sealed class ArchiveNotes(
-    SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, ArchiveIdentity identity, LogArchiver log)
+    SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, ArchiveIdentity identity, LogArchiver log,
+    StoredTerm term)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
     private readonly LineageWriter _lineage = new(context, ledger, peers, archive, identity);
-    private readonly HeartbeatWriter _heartbeat = new(context, ledger, peers, archive) { MayWrite = log.HasClaimAsync };
+    private readonly HeartbeatWriter _heartbeat = new(context, ledger, peers, archive, term) { MayWrite = log.HasClaimAsync };
     private readonly Repeated _repeated = new();
 
     /// <inheritdoc cref="LineageWriter.IsStored"/>

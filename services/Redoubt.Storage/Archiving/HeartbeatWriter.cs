@@ -1,5 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Targets;
+using Redoubt.Protocol;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
 
@@ -7,9 +8,9 @@ namespace Redoubt.Storage.Archiving;
 
 /// <summary>
 /// Writes the <see cref="Heartbeat"/> of an archive while no transaction ends, less and less often. An acknowledged commit is on a write
-/// quorum, so the longest log of a read quorum has it.
+/// quorum, so the longest log of a read quorum has it. That does not hold for a standby cluster, which writes none.
 /// </summary>
-internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive)
+internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, StoredTerm term)
 {
     /// <summary>The interval is this part of the time since the last transaction.</summary>
     private const int IntervalDivisor = 3;
@@ -43,7 +44,8 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
             _waiting = ends.Count < context.Options.Shape.ReadQuorum ? null : new Heartbeat(now, ends.Max(), now + interval);
         }
 
-        if (_waiting is { } heartbeat && ledger.Archive.Archived >= heartbeat.LogEnd && await MayWrite(cancellation).ConfigureAwait(false))
+        if (_waiting is { } heartbeat && ledger.Archive.Archived >= heartbeat.LogEnd && term.TakesWritesAt(heartbeat.LogEnd)
+            && await MayWrite(cancellation).ConfigureAwait(false))
         {
             await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
             (_waiting, _due) = (null, heartbeat.Next);
@@ -64,7 +66,9 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     private async Task<List<ulong>> LogEndsAsync(CancellationToken cancellation)
     {
         var others = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
-        return !ledger.Members.Counts
+        var newest = others.Select(other => other.State).Append(ledger.State()).GroupBy(state => state.Epoch).MaxBy(epoch => epoch.Key)!;
+        bool mayBeStandby = newest.Key == 0 || newest.Any(state => WriterId.Parse(state.Writer).IsFollower) || !term.TakesWritesAt(0);
+        return !ledger.Members.Counts || mayBeStandby
             ? []
             : [ledger.State().Scl, .. others.Where(other => other.State.Joined).Select(other => other.State.Scl)];
     }

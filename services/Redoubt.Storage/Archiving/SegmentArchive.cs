@@ -1,4 +1,7 @@
 using Redoubt.Archive;
+using Redoubt.Archive.Stores;
+using Redoubt.Control.Peers;
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
@@ -15,7 +18,7 @@ internal sealed class SegmentArchive
 
     public SegmentArchive(
         SegmentContext context, SegmentLedger ledger, BaseSource source, PeerSet peers, SnapshotMaker snapshots, VolumeArchive archive,
-        ArchiveOptions options)
+        ArchiveOptions options, StoredTerm term)
     {
         Volume = archive;
         _log = new LogArchiver(context, ledger, peers, archive, options);
@@ -24,7 +27,7 @@ internal sealed class SegmentArchive
             LogObjects = () => Estimate?.Objects ?? 0,
         };
         _backlog = new LogBacklog(context, () => State, archive, options);
-        _notes = context.Group == 0 && options.Identity is { } identity ? new ArchiveNotes(context, ledger, peers, archive, identity, _log) : null;
+        _notes = context.Group == 0 && options.Identity is { } identity ? new ArchiveNotes(context, ledger, peers, archive, identity, _log, term) : null;
     }
 
     /// <summary>What it writes.</summary>
@@ -49,6 +52,28 @@ internal sealed class SegmentArchive
 
     /// <inheritdoc cref="LogArchiver.Works"/>
     public bool Works => _log.Works;
+
+    /// <summary>Stores a <see cref="PeerNote"/> if this copy writes the archive. An empty one stores nothing.</summary>
+    public async Task<PutPeerNoteReply> PutPeerNoteAsync(ReadOnlyMemory<byte> note, CancellationToken cancellation)
+    {
+        var state = State;
+        var reply = new PutPeerNoteReply { Problem = state.Problem ?? "", ArchivedAt = state.At, LagMs = state.LagMs };
+        try
+        {
+            if (state is { IsWriter: true, Problem: null } && (note.IsEmpty || await _log.HasClaimAsync(cancellation).ConfigureAwait(false)))
+            {
+                await (note.IsEmpty ? Task.CompletedTask : Volume.PutAsync(PeerNote.Name, note, cancellation)).ConfigureAwait(false);
+                reply.IsWriter = true;
+                reply.Problem = state.Health is { IsRestorable: true } ? "" : state.Health?.Problem ?? "it has no verified base backup yet";
+            }
+        }
+        catch (Exception e) when (e is ObjectStoreException or ArchiveException)
+        {
+            reply.Problem = e.Message;
+        }
+
+        return reply;
+    }
 
     /// <inheritdoc cref="LogArchiver.RunAsync"/>
     public Task RunLogAsync(

@@ -58,7 +58,7 @@ internal static class CallRules
 
     /// <summary>Peers, replicas and the issuer make these calls all the time. Work that they leave ends idleness by itself.</summary>
     public static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1)
-        is "GetState" or "GetProcessState" or "GetBranchStates" or "Attend" or "GetSlot" or "LocateLsn"
+        is "GetState" or "GetProcessState" or "GetBranchStates" or "Attend" or "GetSlot" or "LocateLsn" or "PutPeerNote"
         or "SyncPins" or "List" or "Inspect" or "CompareDisks" or "PutLoad" or "ListLoad" or "GetLoad" or "ListLoadVolumes";
 
     /// <summary>The volume that a request names; null: such a request can only be for the root.</summary>
@@ -76,6 +76,7 @@ internal static class CallRules
         FetchLogRequest r => r.Segment?.Volume,
         AttendRequest r => r.Segment?.Volume,
         GetSlotRequest r => r.Segment?.Volume,
+        PutPeerNoteRequest r => r.Segment?.Volume,
         ChecksumPagesRequest r => r.Segment?.Volume,
         ConfigureRequest r => r.Volume,
         PutSpillRequest r => r.Volume,

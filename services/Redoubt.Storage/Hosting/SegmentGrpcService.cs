@@ -62,6 +62,17 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
     public override Task<GetSlotReply> GetSlot(GetSlotRequest request, ServerCallContext context) =>
         context.Segment(request.Segment).SlotAsync(request, context.CancellationToken);
 
+    public override async Task<PutPeerNoteReply> PutPeerNote(PutPeerNoteRequest request, ServerCallContext context)
+    {
+        var segment = context.Segment(request.Segment);
+        var state = segment.State();
+        var reply = segment.Archive is not { } archive ? new PutPeerNoteReply { Problem = "its storage runs without one" }
+            : request.Epoch < state.Epoch ? new PutPeerNoteReply()
+            : await archive.PutPeerNoteAsync(request.Note.Memory, context.CancellationToken).ConfigureAwait(false);
+        reply.LogStart = state.LogStart;
+        return reply;
+    }
+
     public override Task<SpillReply> PutSpill(PutSpillRequest request, ServerCallContext context)
     {
         try

@@ -28,6 +28,7 @@ internal sealed partial class Segment : IDisposable
     private readonly SegmentLedger _ledger;
     private readonly SegmentParts _parts;
     private readonly Action _hurry;
+    private readonly StoredTerm _term;
     private volatile SegmentArchive? _archive;
 
     /// <param name="volume">What it shares with the volume's other segments.</param>
@@ -42,6 +43,7 @@ internal sealed partial class Segment : IDisposable
         _parts = SegmentFactory.Open(volume.InputsOf(group) with { Kick = kick, Hurry = hurry });
         (_context, _ledger, _hurry) = (_parts.Context, _parts.Ledger, hurry);
         Silence = new WriterSilence(_context.Time);
+        _term = new StoredTerm(_parts.Slot, _context.Options.Volume);
         _archive = volume.Archive is { } archive ? NewArchive(volume, archive, volume.Options.Tenant.Archive!) : null;
         var (epoch, scl, applied, _, _) = _ledger.Positions();
         volume.Logger.SegmentOpened(
@@ -85,7 +87,7 @@ internal sealed partial class Segment : IDisposable
 
     /// <summary>What writes this segment's part of an archive; nothing runs yet.</summary>
     public SegmentArchive NewArchive(VolumeParts volume, Redoubt.Archive.VolumeArchive archive, ArchiveOptions options) =>
-        new(_context, _ledger, BaseSource, volume.Peers, volume.Snapshots, archive, options);
+        new(_context, _ledger, BaseSource, volume.Peers, volume.Snapshots, archive, options, _term);
 
     /// <inheritdoc cref="Pacing.WorkBudget.IsIdle"/>
     public bool IsIdle => _context.Budget.IsIdle;
@@ -207,6 +209,11 @@ internal sealed partial class Segment : IDisposable
         }
 
         await _parts.Joining.RequireAsync(cancellation).ConfigureAwait(false);
+        if (!request.KnowsTerms && Group == 0 && _parts.Slot.Peek() is not null && !_term.TakesWritesAt(0))
+        {
+            throw new ShapeMismatchException("the volume is demoted, which this release of the compute would ignore; use a newer image");
+        }
+
         var state = _ledger.Epochs.Grant(request.Epoch, request.Writer, request.Generation);
         Silence.Heard();
         ExpectWriter();

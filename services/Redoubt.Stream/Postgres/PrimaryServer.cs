@@ -78,7 +78,15 @@ internal sealed class PrimaryServer(StreamOptions options)
                 (server.SslMode, server.RootCertificate) = isKnown ? (SslMode.VerifyCA, authorities) : (SslMode.Require, null);
             }
 
-            return await Sessions.OpenAsync(server, cancellation);
+            var connection = await Sessions.OpenAsync(server, cancellation);
+            if (connection.PostgresParameters.GetValueOrDefault("in_hot_standby") == "on")
+            {
+                // It shows no slots, which must not be taken for their loss.
+                await connection.DisposeAsync();
+                throw new StreamException(StreamReasons.DatabaseUnavailable, "The stream waits until its cluster is the primary again.");
+            }
+
+            return connection;
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InvalidCatalogName)
         {

@@ -93,6 +93,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = LeaseMs,
         Router = options.Zones?.Links.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards,
         History = options.History, Settings = options.Tuning, LoadHistory = options.LoadHistory, StoragePool = options.StoragePool,
+        Archive = options.SharedArchive, Peer = options.SharedArchive is { } url ? new LocalPeerSpec(url, KeyFile: null, IsDeclared: false) : null,
     };
 
     private static async Task<BenchCluster> StartAsync(

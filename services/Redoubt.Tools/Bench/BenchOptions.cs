@@ -22,6 +22,9 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     /// <summary>Folder of the pool that has Redoubt's copies; null: they are dedicated.</summary>
     public string? StoragePool { get; init; }
 
+    /// <summary>The URL to which two peers archive; null: clusters have no peer.</summary>
+    public string? SharedArchive { get; init; }
+
     /// <summary>Redoubt's history window; null: none.</summary>
     public LocalHistorySpec? History { get; init; }
 

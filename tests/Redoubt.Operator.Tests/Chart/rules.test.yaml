@@ -68,6 +68,8 @@ tests:
       - {series: 'redoubt_storage_archive_restorable{namespace="n", cluster="good", group="0", pod="b"}', values: '0x20 1x190'}
       - {series: 'redoubt_storage_archive_losses_total{namespace="n", cluster="bad", group="0", pod="a"}', values: '0x10 1x199'}
       - {series: 'redoubt_storage_archive_losses_total{namespace="n", cluster="good", group="0", pod="a"}', values: '0x210'}
+      - {series: 'redoubt_peer_problem{namespace="n", cluster="bad", pod="p"}', values: '0x9 1x200'}
+      - {series: 'redoubt_peer_problem{namespace="n", cluster="good", pod="q"}', values: '0x9 1 1 0x200'}
       - {series: 'redoubt_follow_lag_seconds{namespace="n", cluster="bad", pod="p"}', values: '0x9 301+60x200'}
       - {series: 'redoubt_follow_lag_seconds{namespace="n", cluster="good", pod="q"}', values: '0x9 400 400 0x200'}
       - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", cluster="bad", pod="a"}', values: '0+1x210'}
@@ -123,6 +125,7 @@ tests:
           - {labels: '{alertname="RedoubtArchiveNotRestorable"}', value: 1}
           - {labels: '{alertname="RedoubtArchiveLosesObjects"}', value: 1}
           - {labels: '{alertname="RedoubtFollowBehind"}', value: 1}
+          - {labels: '{alertname="RedoubtPeerProblem"}', value: 1}
       - {expr: 'count_over_time(ALERTS{alertstate="firing", name="good"}[2h]) or count_over_time(ALERTS{alertstate="firing", cluster="good"}[2h])', eval_time: 2h, exp_samples: []}
   # Thanos has overwritten the label cluster: a healthy archive must not hide a broken one.
   - interval: 1m

@@ -1,0 +1,86 @@
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Life;
+using Redoubt.Compute.Primary;
+using Redoubt.Compute.Reader;
+using Redoubt.Compute.Volume;
+using Redoubt.Control.Status;
+using Redoubt.Processes;
+
+namespace Redoubt.Compute;
+
+/// <summary>Runs the process's agents in turn: a replica becomes the primary, and a demoted primary follows its peer.</summary>
+internal sealed class AgentRoles(
+    ComputeOptions options, OsAccount account, AgentMetrics metrics, AgentStatus status, ILogger logger, ILogger serverLog)
+{
+    private volatile IAgent? _agent;
+
+    /// <summary>Those of the present role.</summary>
+    public ComputeOptions Options { get; private set; } = options;
+
+    /// <inheritdoc cref="IAgent.ReloadAsync"/>
+    public Task<bool> ReloadAsync(CancellationToken cancellation) => _agent?.ReloadAsync(cancellation) ?? Task.FromResult(true);
+
+    /// <param name="storage">The connections of a process that starts as a replica.</param>
+    /// <param name="promoted">Completes with a port when such a process shall become the primary.</param>
+    /// <param name="stop">Ends the present agent.</param>
+    /// <returns>The exit status.</returns>
+    public async Task<int> RunAsync(IReadOnlyList<StorageProcess> storage, Task<int> promoted, CancellationToken stop)
+    {
+        _agent = Options switch
+        {
+            { ReaderSocket: not null } => new ReaderAgent(Options, account, storage, metrics, status, logger, serverLog),
+            { IsReplica: true } => AwaitingPromotion(),
+            { Terms.IsStandby: true } => Follower(),
+            _ => new PrimaryAgent(Options, account, metrics, status, logger, serverLog),
+        };
+        while (true)
+        {
+            int exitStatus = await _agent.RunAsync(stop).ConfigureAwait(false);
+            IAgent? next = exitStatus != 0 || stop.IsCancellationRequested ? null : _agent switch
+            {
+                ReplicaAgent { PromotedTo: { } port } former => Successor(former, port),
+                PrimaryAgent when Options.Terms.IsStandby => Follower(),
+                _ => null,
+            };
+            if (next is null)
+            {
+                await ((_agent as ReplicaAgent)?.Promoted?.DisposeAsync() ?? default).ConfigureAwait(false);
+                return exitStatus;
+            }
+
+            _agent = next;
+        }
+
+        ReplicaAgent Replica() => status.Agent = new ReplicaAgent(Options, account, storage, metrics, status, logger, serverLog);
+
+        ReplicaAgent AwaitingPromotion()
+        {
+            var replica = Replica();
+            _ = promoted.ContinueWith(
+                port => replica.Promote(port.Result), stop, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+            return replica;
+        }
+
+        ReplicaAgent Follower()
+        {
+            status.Set(ProcessStates.Recovering, "becoming its peer's standby");
+            (status.IsReplica, status.PrimaryData) = (true, null);
+            Options = Options with { IsReplica = true, FollowsPeer = true };
+            storage = ReplicaAgent.FindStorage(Options);
+            return Replica();
+        }
+
+        PrimaryAgent Successor(ReplicaAgent former, int port)
+        {
+            logger.Promoting(port);
+            (status.IsReplica, status.Agent) = (false, null);
+            Options = Options with { IsReplica = false, FollowsPeer = false, Port = port };
+            return new PrimaryAgent(Options, account, metrics, status, logger, serverLog)
+            {
+                Storage = storage,
+                Promoted = former.Promoted,
+                PromotionEpoch = former.PromotionEpoch,
+            };
+        }
+    }
+}

@@ -1,0 +1,138 @@
+using System.Text;
+using Redoubt.Control.Peers;
+using Redoubt.Processes;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Configuration;
+
+/// <summary>
+/// What an agent knows of its cluster's role, from the WAL, the peer's archive and the peer file. Any of them can make it a standby. Only
+/// a record in its own WAL makes it the primary again. Any thread may use it.
+/// </summary>
+internal sealed class TermState(string volume, string? file)
+{
+    private readonly Lock _gate = new();
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private string? _text;
+
+    public PeerSettings Settings { get; private set; } = new();
+
+    /// <summary>The newest record that names this volume.</summary>
+    public TermRecord? Newest { get; private set; }
+
+    /// <summary>The last record in the volume's WAL, as its writer has seen it.</summary>
+    public TermRecord? Stored { get; private set; }
+
+    /// <summary>Whether this process has been the volume's writer, and so knows <see cref="Stored"/>.</summary>
+    public bool HasRead { get; private set; }
+
+    /// <summary>The standby to which the run of an epoch shall hand over.</summary>
+    public (string Successor, ulong Epoch)? Approved { get => Get(() => field); set => Change(() => field = value); }
+
+    /// <summary>The peer is about to hand over, so its archive is read without the usual pauses.</summary>
+    public bool IsUrgent { get; set => Change(() => field = value); }
+
+    public bool HasFile => file is not null;
+
+    public long Term => Get(() => Math.Max(Newest?.Term ?? TermRecord.First, Stored?.Term ?? TermRecord.First));
+
+    public bool IsStandby => Get(() => Newest is { } newest && (newest.Primary != volume || (HasRead && !newest.Is(Stored))));
+
+    /// <summary>The WAL has the record that makes this volume the primary, and no later one is known.</summary>
+    public bool IsSuccessor => Get(() => HasRead && Newest is not null && !IsStandby);
+
+    /// <summary>The settings under which the follower has proved that it has all of the archive.</summary>
+    public PeerSettings? CaughtUpFor { get; set; }
+
+    public bool IsPromotionDue =>
+        Get(() => IsStandby && Settings.Promote == Term && (Settings.PromotesNow || ReferenceEquals(CaughtUpFor, Settings)));
+
+    /// <summary>Completes at the next change.</summary>
+    public Task Changed => Get(() => _changed.Task);
+
+    /// <summary>Peers are one database, so a handover passes on whether that is a restored copy.</summary>
+    public Guid? CopyId(Guid? configured) => Settings is { Url: null, Known: null } || Newest is not { Lsn: not null } newest ? configured
+        : Guid.TryParse(newest.CopyId, out var id) ? id : null;
+
+    /// <exception cref="ConfigurationException">The file is unusable. The settings stay as they were.</exception>
+    public void ReadFile()
+    {
+        string? text;
+        try
+        {
+            text = File.Exists(file) ? File.ReadAllText(file) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new ConfigurationException($"The peer file cannot be read: {e.Message}");
+        }
+
+        if (text != _text)
+        {
+            var read = PeerJson.TryParse(Encoding.UTF8.GetBytes(text ?? "{}"), PeerJson.Default.PeerSettings);
+            var settings = read is not null && read.Known?.IsValid() != false ? read
+                : throw new ConfigurationException($"The peer file {file} is damaged, or of a newer release.");
+            Change(() => (_text, Settings, Newest) = (text, settings, TermRecord.NewestOf(volume, Newest, settings.Known)));
+        }
+    }
+
+    public void Hear(TermRecord? record) => Change(() => Newest = TermRecord.NewestOf(volume, Newest, record));
+
+    /// <summary>Takes the last record of the durable WAL from the volume's writer.</summary>
+    public void Store(TermRecord? record) =>
+        Change(() => (Stored, HasRead, Newest) = (record, true, TermRecord.NewestOf(volume, Newest, record)));
+
+    /// <summary>The record by which this primary hands over at the end of its WAL.</summary>
+    public TermRecord Handover(string successor, Lsn end, Guid? copy) => Get(() =>
+        new TermRecord(Term + 1, successor, TermRecord.StandbysAfter(Newest, volume, successor))
+        {
+            Lsn = end.ToString(),
+            CopyId = copy?.ToString("D"),
+        });
+
+    /// <summary>
+    /// The record by which this standby takes over without a handover. Terms alternate between the peers, so that both never claim the
+    /// same one. The old primary may still run, so the database becomes a copy.
+    /// </summary>
+    public TermRecord Takeover(Lsn end) => Get(() =>
+        new TermRecord(Term + (Newest!.Primary == volume ? 2 : 1), volume, TermRecord.StandbysAfter(Newest, Newest.PeerOf(volume), volume))
+        {
+            Lsn = end.ToString(),
+            Forced = true,
+            CopyId = Guid.NewGuid().ToString("D"),
+        });
+
+    /// <summary>The record of a later term that the WAL has yet to reach, or has missed.</summary>
+    public TermRecord? Awaited() =>
+        Get(() => Newest is { Lsn: not null } newest && !newest.Is(Stored) && !(Stored?.Term > newest.Term) ? newest : null);
+
+    public async Task WhenAsync(Func<bool> holds, CancellationToken cancellation)
+    {
+        for (var changed = Changed; !holds(); changed = Changed)
+        {
+            await changed.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private T Get<T>(Func<T> read)
+    {
+        lock (_gate)
+        {
+            return read();
+        }
+    }
+
+    private void Change(Action change)
+    {
+        lock (_gate)
+        {
+            var before = (Settings, Newest, Stored?.Term, HasRead, Approved, IsUrgent);
+            change();
+            if (before != (Settings, Newest, Stored?.Term, HasRead, Approved, IsUrgent))
+            {
+                _changed.SetResult();
+                _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            }
+        }
+    }
+}

@@ -1,0 +1,8 @@
+namespace Redoubt.Compute.Follow;
+
+/// <summary>The volume has WAL that the followed archive's history lacks, so nothing of that archive may be added.</summary>
+internal sealed class DivergedException(long? commits) : Exception("its WAL has diverged from that of the archive")
+{
+    /// <summary>Those after the fork; null: the fork is not known, or its WAL is gone.</summary>
+    public long? Commits => commits;
+}

@@ -1,0 +1,248 @@
+using Redoubt.Archive;
+using Redoubt.Archive.Stores;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Gateways;
+using Redoubt.Compute.Life;
+using Redoubt.Control.Peers;
+using Redoubt.Processes;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Peers;
+
+/// <summary>
+/// Exchanges notes with the peer cluster, and carries out an order to demote. Reading and writing are separate loops: a primary must hear
+/// of its successor while its own archive does not answer, and a successor must say so while its peer's does not.
+/// </summary>
+internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILogger logger)
+{
+    private const int ProgressEveryMs = 10_000, UnchangedEveryMs = 300_000, UrgentForMs = 90_000, LongLagSeconds = 300;
+    private static readonly TimeSpan UrgentPause = TimeSpan.FromMilliseconds(200), UsualPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(20), FirstReadTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly TermState _terms = options.Terms;
+    private readonly Nudge _reread = new();
+    private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile Dictionary<string, PeerNote> _notes = [];
+    private volatile string? _fileProblem, _readProblem;
+    private volatile OwnArchive? _own;
+    private volatile Demotion? _demotion;
+    private PeerArchive? _archive;
+    private (PeerNote? Note, long At) _written;
+    private (string? Text, long At) _challenge;
+    private long _heartbeatTicks, _heartbeatAt, _hurriesUntil;
+
+    private string Role => (_terms.Newest is null ? status.Follow is null : !_terms.IsStandby) ? PeerRoles.Primary
+        : status.Follow?.Divergence is null ? PeerRoles.Standby : PeerRoles.Diverged;
+
+    private string? Followed => _terms.IsStandby ? _terms.Newest!.PeerOf(options.Volume) : null;
+
+    /// <summary>The followed volume, or else the most advanced standby.</summary>
+    private KeyValuePair<string, PeerNote> Peer => _notes.Where(each => each.Key == (Followed ?? each.Key))
+        .OrderBy(each => (each.Value.Term, each.Value.Role == PeerRoles.Standby, each.Value.Received)).LastOrDefault();
+
+    private string? ExchangeProblem =>
+        _fileProblem ?? _readProblem ?? (_own?.Problem is { } problem ? $"its own archive does not work: {problem}" : null);
+
+    private DateTimeOffset? CompleteUntil =>
+        Math.Max(_heartbeatTicks, status.Follow?.CommitTicks ?? 0) is > 0 and var ticks ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
+
+    /// <summary>Returns when the peer's archive has been read once, or does not answer. The watch goes on until it is stopped.</summary>
+    public async Task StartAsync(CancellationToken stop)
+    {
+        status.Peer = Report;
+        if (_terms.HasFile)
+        {
+            _ = Task.Run(() => Task.WhenAll(ReadFileAsync(stop), RepeatAsync(ReadAsync, stop), RepeatAsync(WriteAsync, stop)), stop);
+            await (_terms.Settings.Url is null ? Task.CompletedTask : _firstRead.Task.WaitAsync(FirstReadTimeout, stop))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Reads the peer file now.</summary>
+    public void Reread() => _reread.Set();
+
+    private static long? SecondsSince(DateTimeOffset? time) =>
+        time is null ? null : Math.Max(1, (long)Math.Ceiling((DateTimeOffset.UtcNow - time.Value).TotalSeconds));
+
+    private PeerStatus? Report()
+    {
+        // The record first: a role that is newer than it corrects itself, and is never taken for that of a later term.
+        var (record, term) = (_terms.Newest, _terms.Term);
+        if (!_terms.HasRead || (record is null && _terms.Settings.Url is null))
+        {
+            return null;
+        }
+
+        var (peer, own, refused) = (Peer.Value, _own, _demotion is { Refusal: not null } demotion ? demotion : null);
+        var report = new PeerStatus(Role, term) { Record = record, UnarrivedCommits = status.Follow?.Divergence?.Commits };
+        if (_terms.Settings.Url is null)
+        {
+            return report;
+        }
+
+        ulong vdl = status.Writer?.Vdl ?? status.Sleep.Vdl;
+        report = report with
+        {
+            PeerRole = peer?.Role,
+            RecordArchived = Lsn.TryParse(record?.Lsn, out var end) ? record!.Is(_terms.Stored) && own?.At > end.Value : null,
+            Refusal = refused?.Refusal,
+            RefusedRequest = refused?.Order.Request,
+            Problem = ExchangeProblem ?? peer switch
+            {
+                null => _archive?.Unreadable ?? "no cluster that archives to the peer URL has this one as its peer yet",
+                { Role: PeerRoles.Diverged } => "its peer has diverged, and must rejoin",
+                _ when Followed is null && peer.Received < vdl && SecondsSince(peer.CompleteUntil) > LongLagSeconds =>
+                    "its standby is more than five minutes behind, or has stopped",
+                _ => null,
+            },
+        };
+        return report.Role switch
+        {
+            PeerRoles.Standby => report with { LagSeconds = status.Follow?.LagMs / 1000, AtRiskSeconds = SecondsSince(CompleteUntil) },
+            PeerRoles.Primary => report with
+            {
+                LagSeconds = peer?.Role != PeerRoles.Standby ? null : peer.Received >= vdl ? 0 : SecondsSince(peer.CompleteUntil),
+                AtRiskSeconds = own?.At >= vdl || peer?.Received >= vdl ? 0
+                    : own is { Problem: null } or { LagMs: > 0 } ? (own.LagMs / 1000) + (long)UsualPause.TotalSeconds : null,
+            },
+            _ => report,
+        };
+    }
+
+    private async Task ReadFileAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            await _reread.WaitAsync(UsualPause, stop).ConfigureAwait(false);
+            try
+            {
+                _terms.ReadFile();
+                _fileProblem = null;
+            }
+            catch (ConfigurationException e)
+            {
+                _fileProblem = e.Message;
+            }
+        }
+    }
+
+    private async Task RepeatAsync(Func<CancellationToken, Task> round, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            await _terms.WhenAsync(() => _terms.Settings.Url is not null, stop).ConfigureAwait(false);
+            var changed = _terms.Changed;
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            limit.CancelAfter(RoundTimeout);
+            var running = round(limit.Token);
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (running.Exception?.InnerException is { } error)
+            {
+                // The watch must outlive it, or a primary would not hear of its successor.
+                logger.Unexpected(error);
+            }
+
+            bool hurries = _terms.IsUrgent || Environment.TickCount64 < _hurriesUntil;
+            await Task.WhenAny(changed, Task.Delay(hurries ? UrgentPause : UsualPause, stop)).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReadAsync(CancellationToken stop)
+    {
+        try
+        {
+            if (_terms.Settings is { Url: { } url, KeyFile: var key } && _archive?.Place != (url, key))
+            {
+                Interlocked.Exchange(ref _archive, null)?.Dispose();
+                (_archive, _notes) = (new PeerArchive(url, key, options.Volume), []);
+            }
+
+            bool isUnanswered = _demotion?.Challenge is { } asked && _notes.Values.All(note => note.Challenge != asked);
+            Hear(await _archive!.ReadAsync(Followed, isUnanswered, stop).ConfigureAwait(false));
+            if (Followed is { } followed && status.Writer is { } writer && Environment.TickCount64 >= _heartbeatAt)
+            {
+                var heartbeat = await _archive.HeartbeatAsync(followed, stop).ConfigureAwait(false);
+                _heartbeatTicks = heartbeat?.LogEnd <= writer.Vdl ? heartbeat.Time.UtcTicks : _heartbeatTicks;
+                _heartbeatAt = Environment.TickCount64 + ProgressEveryMs;
+            }
+
+            _readProblem = null;
+        }
+        catch (Exception e) when (e is ObjectStoreException or ArchiveException or FormatException or OperationCanceledException)
+        {
+            _readProblem = $"its peer's archive cannot be read: {(e is OperationCanceledException ? "it does not answer" : e.Message)}";
+        }
+
+        _terms.IsUrgent = _terms.IsStandby && Environment.TickCount64 < _challenge.At + UrgentForMs
+            && (_challenge.Text is not null || _terms.Newest?.Primary == options.Volume);
+        _firstRead.TrySetResult();
+    }
+
+    private void Hear(Dictionary<string, PeerNote> notes)
+    {
+        _notes = notes;
+        foreach (var (volume, note) in notes)
+        {
+            _terms.Hear(note.Record);
+
+            // No record names a new standby, whose resource may come back from Git without its status.
+            _terms.Hear(note.Role == PeerRoles.Primary && note.Peer == options.Volume ? new(note.Term, volume, [options.Volume]) : null);
+        }
+
+        string? challenge = Followed is not null && Peer.Value is { Role: PeerRoles.Primary } primary ? primary.Challenge : null;
+        _challenge = (challenge, challenge is null || challenge == _challenge.Text ? _challenge.At : Environment.TickCount64);
+        if (_terms.IsStandby && !status.IsReplica)
+        {
+            status.Sleep.Wake("the promotion of its peer");
+        }
+    }
+
+    private async Task WriteAsync(CancellationToken stop)
+    {
+        if (!_terms.HasRead)
+        {
+            return;
+        }
+
+        if (_terms.Newest is null && status.Follow is not null && options.Follow is { } source)
+        {
+            _terms.Hear(new TermRecord(_terms.Term, source.Volume, [options.Volume]));
+        }
+
+        var order = _terms.Settings.Demote is { } given && given.Term == _terms.Term && Role == PeerRoles.Primary ? given : null;
+        _demotion = order is null ? null : _demotion is { IsOver: false } running && running.Order == order ? running
+            : new Demotion(order, options, status, logger);
+        if (_demotion is { Refusal: null } demotion)
+        {
+            _hurriesUntil = Environment.TickCount64 + (ProgressEveryMs / 2);
+            await demotion.AdvanceAsync(_notes, ExchangeProblem, stop).ConfigureAwait(false);
+        }
+
+        if (status.Writer is { } writer)
+        {
+            var note = await NoteAsync(writer.Vdl, stop).ConfigureAwait(false);
+            _own = await OwnArchive.AskAsync(writer, IsDue(note) ? note : null, stop).ConfigureAwait(false);
+            _written = _own.HasNote ? (note, Environment.TickCount64) : _written;
+        }
+    }
+
+    private async Task<PeerNote> NoteAsync(ulong vdl, CancellationToken stop)
+    {
+        // The term first: this volume must never claim one that it has only heard of.
+        var (term, record) = (_terms.Term, _terms.Newest);
+        var note = new PeerNote(Role, term, Followed ?? Peer.Key, record?.Lsn is null ? null : record);
+        if (note.Role != PeerRoles.Standby)
+        {
+            return note with { Challenge = _demotion?.Challenge };
+        }
+
+        note = note with { Received = vdl, CompleteUntil = CompleteUntil, Challenge = _terms.IsUrgent ? _challenge.Text : null };
+        return note.Challenge is null ? note : await StandbyAnswer.AddToAsync(note, options, status, _own, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Stores charge for each write, so mere progress is told less often. An unchanged note replaces one that is lost.</summary>
+    private bool IsDue(PeerNote note) => _written.Note is not { } last || Environment.TickCount64 - _written.At >= (
+        note == last ? UnchangedEveryMs
+        : note.Challenge is null && last == note with { Received = last.Received, CompleteUntil = last.CompleteUntil } ? ProgressEveryMs
+        : 0);
+}

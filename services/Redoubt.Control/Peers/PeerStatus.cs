@@ -1,0 +1,59 @@
+using Redoubt.Processes;
+
+namespace Redoubt.Control.Peers;
+
+/// <summary>A cluster's part in a pair of peers, as its agent, its resource and <c>status</c> show it.</summary>
+/// <param name="Role">One of <see cref="PeerRoles"/>.</param>
+/// <param name="Term">See <see cref="TermRecord.Term"/>.</param>
+public sealed record PeerStatus(string Role, long Term)
+{
+    /// <summary>The newest record that names the cluster's volume.</summary>
+    public TermRecord? Record { get; init; }
+
+    /// <summary>The role that the peer has last written to its archive.</summary>
+    public string? PeerRole { get; init; }
+
+    /// <summary>How far the standby is behind.</summary>
+    public long? LagSeconds { get; init; }
+
+    /// <summary>The loss of the primary's region would lose at most the commits of so many seconds, if its archive survives.</summary>
+    public long? AtRiskSeconds { get; init; }
+
+    /// <summary>Whether the cluster's own archive has <see cref="Record"/>.</summary>
+    public bool? RecordArchived { get; init; }
+
+    /// <summary>The commits of a diverged cluster that its peer lacks; null: they cannot be counted.</summary>
+    public long? UnarrivedCommits { get; init; }
+
+    /// <summary>Why the pair does not work.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>Why the demotion was refused.</summary>
+    public string? Refusal { get; init; }
+
+    /// <summary>The request that <see cref="Refusal"/> answers.</summary>
+    public string? RefusedRequest { get; init; }
+
+    /// <summary>The status of a new volume that takes a diverged one's place.</summary>
+    internal PeerStatus Rejoined(string diverged, string volume) =>
+        new(PeerRoles.Standby, Term) { Record = new TermRecord(Term, Record!.PeerOf(diverged), [volume]) };
+
+    /// <summary>Whether the handover that ends a term is in the archive.</summary>
+    internal bool HasHandedOver(long term) => Term > term && (RecordArchived == true || Term > term + 1);
+
+    internal string DescribeUnarrived() => UnarrivedCommits is { } count
+        ? $"{Plural.Of(count, "commit")} never arrived there" : "an unknown number of commits never arrived there";
+
+    internal string Describe()
+    {
+        string?[] facts =
+        [
+            $"{Role} in term {Term}",
+            Role == PeerRoles.Diverged ? $"its peer was promoted, and {DescribeUnarrived()}" : null,
+            LagSeconds is { } lag ? $"the standby is {lag} s behind" : null,
+            AtRiskSeconds is { } risk ? $"a disaster would lose {(risk == 0 ? "nothing" : $"up to {risk} s of commits")}" : null,
+            Problem,
+        ];
+        return string.Join("; ", facts.OfType<string>());
+    }
+}

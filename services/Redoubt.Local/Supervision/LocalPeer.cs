@@ -1,0 +1,176 @@
+using System.Diagnostics;
+using Redoubt.Control.Peers;
+using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Streams;
+
+namespace Redoubt.Local.Supervision;
+
+/// <summary>
+/// Passes the peer and the orders to the agents, and records the role that they report. An order lasts only while its request is
+/// served, so none is carried out when nobody expects it any more.
+/// </summary>
+internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, ClusterSpec>> change, CancellationToken stop)
+{
+    private static readonly TimeSpan UsualPoll = TimeSpan.FromSeconds(1), OrderPoll = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan OrderTimeout = TimeSpan.FromMinutes(2), ProblemTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _gate = new();
+    private LocalPeerSpec? _peer = host.Spec().Peer;
+    private PeerSettings _orders = new();
+    private Task? _watching;
+
+    public bool IsPaired => _peer is not null || host.Spec().Term is not null;
+
+    /// <summary>Completes after the supervisor's stop.</summary>
+    public Task Ended => _watching ?? Task.CompletedTask;
+
+    private string Name => host.Spec().Name;
+
+    /// <summary>Before any compute starts, and whenever <c>up</c> has stored another peer.</summary>
+    public string Apply()
+    {
+        lock (_gate)
+        {
+            _peer = host.Stored.Peer;
+            WriteFile();
+            _watching ??= IsPaired ? Task.Run(WatchAsync, CancellationToken.None) : null;
+            return "stored";
+        }
+    }
+
+    /// <summary>Asks the first compute, and records its role.</summary>
+    public async Task<ComputeReport?> ObserveAsync()
+    {
+        var report = IsPaired ? await host.Status.ProbeAsync(host.Primary()) : null;
+        Note(report?.Peer);
+        return report;
+    }
+
+    /// <summary>Records a reported role. Files that are older than the volume may know of no peer.</summary>
+    public void Note(PeerStatus? reported)
+    {
+        lock (_gate)
+        {
+            if (reported is { Record: { } record } && !(host.Spec().Term?.Term > record.Term))
+            {
+                Record(record, isPrimary: reported.Role == PeerRoles.Primary);
+            }
+        }
+    }
+
+    /// <summary>Returns when the handover is archived.</summary>
+    /// <exception cref="CliException">The cluster stays the primary, or the handover waits for the store.</exception>
+    public async Task<string> DemoteAsync(bool isForced)
+    {
+        _ = _peer ?? throw new CliException(
+            $"{Name} has no peer; name its standby's archive with ./redoubt up {host.Options} --peer URL", CliException.WrongUsage);
+        await host.Changing.WaitAsync(stop);
+        try
+        {
+            var before = (await AwaitAsync(report => report.Peer is not null)).Peer!;
+            if (before.Role != PeerRoles.Primary)
+            {
+                throw new CliException($"{Name} is not the primary: {before.Describe()}.");
+            }
+
+            string streams = string.Join(", ", host.Folder.Names());
+            var order = new DemoteOrder(before.Term, Guid.NewGuid().ToString("N"), isForced, streams.Length == 0 ? null : streams);
+            Order(new PeerSettings { Demote = order });
+            var after = (await AwaitAsync(report => report.Peer is { } now
+                && (now.RefusedRequest == order.Request || now.HasHandedOver(order.Term) || now.Role == PeerRoles.Diverged))).Peer!;
+            return after.HasHandedOver(order.Term) ? $"{Name} is demoted at {after.Record!.Lsn}; its peer takes over from there"
+                : throw new CliException($"{Name} is not demoted: {after.Refusal ?? after.Describe()}.");
+        }
+        finally
+        {
+            host.Changing.Release();
+            Order(new PeerSettings());
+        }
+    }
+
+    /// <summary>Begins a term without a handover. The caller holds the lock for changes.</summary>
+    /// <exception cref="CliException">The archive cannot be read to its end, and that is not forced.</exception>
+    public async Task<string> PromoteAsync(bool isForced)
+    {
+        long term = (await AwaitAsync(report => report.Peer?.Record is not null)).Peer!.Term;
+        try
+        {
+            Order(new PeerSettings { Promote = term, PromotesNow = isForced });
+            var clock = Stopwatch.StartNew();
+            var after = await AwaitAsync(report => report is { Role: ProcessRoles.Primary, State: ProcessStates.Ready }
+                || (!isForced && report.Follow?.Problem is not null && clock.Elapsed > ProblemTimeout));
+            return after.Follow?.Problem is not { } problem
+                ? $"{Name} is promoted in term {after.Peer?.Term}; its peer stops when it sees that"
+                : throw new CliException($"{Name} is not promoted: {problem.TrimEnd('.')}; --force promotes it with what it has.");
+        }
+        finally
+        {
+            Order(new PeerSettings());
+        }
+    }
+
+    private async Task<ComputeReport> AwaitAsync(Func<ComputeReport, bool> isDone)
+    {
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(OrderPoll, stop))
+        {
+            var report = await ObserveAsync();
+            if (report is not null && isDone(report))
+            {
+                return report;
+            }
+
+            if (clock.Elapsed > OrderTimeout)
+            {
+                throw new CliException($"{Name} has not finished its change ({report?.Peer?.Describe() ?? "it does not answer"}). "
+                    + $"A term that has begun stays; see ./redoubt status {host.Options}");
+            }
+        }
+    }
+
+    private async Task WatchAsync()
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            await Task.Delay(UsualPoll, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // A file that cannot be written now is tried again.
+            await ((Task)ObserveAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void Record(TermRecord record, bool isPrimary)
+    {
+        var spec = host.Spec();
+        var follows = isPrimary ? null : new FollowedArchive(_peer?.Url ?? "", Guid.Parse(record.PeerOf($"{spec.Volume}")), _peer?.KeyFile);
+        if (!record.Is(spec.Term) || follows != spec.Follows)
+        {
+            var copy = !isPrimary ? spec.CopyId : record.CopyId is { } id ? Guid.Parse(id) : null;
+            change(now => now with { Term = record, Follows = follows, CopyId = copy });
+            WriteFile();
+            host.Primary().Become(ClusterDefinition.InFirstPlace(host.Spec(), host.Primary().Is));
+        }
+    }
+
+    private void Order(PeerSettings orders)
+    {
+        lock (_gate)
+        {
+            _orders = orders;
+            WriteFile();
+        }
+    }
+
+    private void WriteFile()
+    {
+        if (IsPaired)
+        {
+            var settings = _orders with { Url = _peer?.Url, KeyFile = _peer?.KeyFile, Known = host.Spec().Term };
+            ClusterFiles.Replace(host.Paths.Peer, settings.ToJson());
+        }
+        else
+        {
+            File.Delete(host.Paths.Peer);
+        }
+    }
+}

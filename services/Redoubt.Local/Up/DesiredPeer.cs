@@ -1,0 +1,59 @@
+using Redoubt.Archive;
+using Redoubt.Archive.Stores;
+using Redoubt.Local.Clusters;
+
+namespace Redoubt.Local.Up;
+
+/// <summary>The archive of a local cluster's peer: by the options, else the manifest, else as before.</summary>
+internal static class DesiredPeer
+{
+    /// <exception cref="CliException">The peer cannot be used, or a standby would be left without it.</exception>
+    public static ClusterSpec In(ClusterSpec spec, UpRequest request)
+    {
+        var given = request.Secrets?.Peer;
+        string? url = request.Peer == "none" ? null
+            : request.Peer ?? given?.Url ?? (request.Manifest is not null && spec.Peer is { IsDeclared: true } ? null : spec.Peer?.Url);
+        string? problem = url switch
+        {
+            null when request.PeerKey is not null => "--peer-key has no effect without a peer; add --peer URL, or leave it out",
+            null when spec is { Peer: not null, Follows: not null } => $"{spec.Name} is its peer's standby; promote it before it leaves",
+            not null when spec.Archive is null => "A cluster with a peer needs an archive of its own; add --archive URL, or --peer none",
+            _ => null,
+        };
+        if (problem is not null || url is null)
+        {
+            return problem is null ? spec with { Peer = null } : throw new CliException($"{problem}.", CliException.WrongUsage);
+        }
+
+        string? key = request.PeerKey switch
+        {
+            "none" => null,
+            { } file => Path.GetFullPath(file),
+            null when given is not null && request.Manifest!.Spec.Peer!.ObjectStore.EncryptionSecretName is null => null,
+            null => given?.KeyFile ?? KnownKey(spec, DesiredArchive.PlaceOf(url)),
+        };
+        Check(url, request.PeerKey is null ? null : key);
+        bool isDeclared = given is not null || (request.Peer is null && spec.Peer!.IsDeclared);
+        return spec with { Peer = new LocalPeerSpec(url, key, isDeclared) };
+    }
+
+    private static string? KnownKey(ClusterSpec spec, string place) => spec switch
+    {
+        { Peer: { } peer } when DesiredArchive.PlaceOf(peer.Url) == place => peer.KeyFile,
+        { Follows: { } followed } when DesiredArchive.PlaceOf(followed.Url) == place => followed.KeyFile,
+        _ => spec.ArchiveKey,
+    };
+
+    private static void Check(string url, string? key)
+    {
+        try
+        {
+            ObjectStores.Open(url).Dispose();
+            _ = ObjectSeal.FromFile(key);
+        }
+        catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
+        {
+            throw new CliException($"--peer: {e.Message.TrimEnd('.')}.", CliException.WrongUsage);
+        }
+    }
+}
