@@ -16,9 +16,13 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
 
     private string Id => field ??= PoolOwners.IdOf(paths);
 
-    /// <summary>Whether the folder names a volume.</summary>
-    public bool Knows(Guid volume) =>
-        _claims.Exists(claim => claim.Volume == volume) || spec.Volume == volume || spec.Kept?.Any(kept => kept.Volume == volume) == true;
+    /// <summary>Whether the folder names a volume. A claim is not enough for one that the cluster has switched to since.</summary>
+    public bool Knows(Guid volume) => spec.Has(volume) || (_claims.Exists(claim => claim.Volume == volume)
+        && !_claims.Exists(claim => claim.Volume == spec.Volume && claim.Registered().ReplacedBy is not null));
+
+    /// <summary>Tells the pools which volumes the present one has replaced. It comes before each start of a primary on it.</summary>
+    public void MarkEarlier(IEnumerable<Guid> volumes) => _claims.FindAll(claim => volumes.Contains(claim.Volume))
+        .ForEach(claim => new PoolOwners(claim.Pool()).MarkReplaced(claim.Volume, spec.Volume));
 
     /// <summary>Before a start.</summary>
     /// <exception cref="CliException">It is not the owner, or it is older than a volume of its cluster.</exception>
@@ -30,11 +34,16 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
                 + $"If it replaces that one for good: ./redoubt storage-pool adopt '{paths.Folder}' {owner.Pool().Options}");
         }
 
+        if (spec.StoragePool is { } folder && new PoolOwners(new(folder)) is var wanted && wanted.Of(spec.Volume) is { } twin
+            && twin.OwnerId != Id && wanted.IsStored(spec.Volume))
+        {
+            throw new CliException($"{paths.Folder} has the same volume as {twin.Owner}, which is in that storage pool; choose another.");
+        }
+
         foreach (var pool in _claims.Select(claim => claim.Pool()).Distinct())
         {
-            var stored = new Lazy<HashSet<string>>(() =>
-                [.. pool.Load().Nodes.SelectMany(node => new PendingOrders(pool).Remaining(node.Name)).Select(id => id.Volume)]);
-            if (new PoolOwners(pool).All().Find(o => o.OwnerId == Id && !Knows(o.Volume) && stored.Value.Contains(o.Id.Volume)) is { } one)
+            var owners = new PoolOwners(pool);
+            if (owners.All().Find(o => o.OwnerId == Id && !Knows(o.Volume) && owners.IsStored(o.Volume)) is { } one)
             {
                 throw new CliException($"{paths.Folder} does not know its cluster's volume {one.Volume}, which may have later commits; "
                     + "put the newest folder back. To delete that volume with its data: "
@@ -57,7 +66,7 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
         var theirs = owners.All().Where(each => former.Exists(owner => owner.OwnerId == each.OwnerId)).OrderBy(each => Knows(each.Volume));
         foreach (var claim in theirs.Concat(former))
         {
-            owners.Register(claim with { Owner = paths.Folder, OwnerId = Id });
+            owners.Write(claim with { Owner = paths.Folder, OwnerId = Id });
         }
     }
 

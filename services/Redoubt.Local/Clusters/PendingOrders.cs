@@ -16,14 +16,22 @@ internal sealed class PendingOrders(PoolPaths pool)
 
     public void Stop(TenantClaim claim) => Add($"{claim.Run}{Stopping}", claim);
 
-    public void Delete(TenantClaim claim) => Add(DeletionOf(claim.Id), claim);
+    public void Delete(TenantClaim claim)
+    {
+        if (pool.PlacedOn(claim.Placement.Node).Of(claim.Id) is var placed && Directory.Exists(placed))
+        {
+            Directory.Delete(placed);
+        }
 
-    /// <summary>The tenants on a node's disk that nobody has given up, whether the node runs or not.</summary>
+        Add(DeletionOf(claim.Id), claim);
+    }
+
+    /// <summary>The tenants of a node that nobody has given up, whether it runs and has its disk or not.</summary>
     public IEnumerable<TenantId> Remaining(string node)
     {
         // In this order: an order is removed after its tenant.
         var ordered = Files().Select(Path.GetFileName).ToHashSet();
-        return pool.TenantsOf(node).List().Where(id => !ordered.Contains(DeletionOf(id)));
+        return pool.TenantsOf(node).List().Union(pool.PlacedOn(node).List()).Where(id => !ordered.Contains(DeletionOf(id)));
     }
 
     /// <summary>Tries each order once, and removes those that are carried out.</summary>

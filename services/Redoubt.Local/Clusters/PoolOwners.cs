@@ -33,16 +33,50 @@ internal sealed class PoolOwners(PoolPaths pool)
             .OfType<TenantClaim>(),
     ];
 
+    /// <summary>Whether a volume has a copy that nobody has given up.</summary>
+    public bool IsStored(Guid volume) =>
+        pool.Load().Nodes.SelectMany(node => new PendingOrders(pool).Remaining(node.Name)).Any(id => id.Volume == $"{volume:D}");
+
+    /// <summary>Before a copy starts.</summary>
+    /// <exception cref="CliException">Its volume is another folder's.</exception>
     public void Register(TenantClaim claim)
     {
         lock (Writing)
         {
-            if (File.Exists(pool.Spec) && Of(claim.Volume) is var known && (known?.Owner, known?.OwnerId) != (claim.Owner, claim.OwnerId))
+            if (!File.Exists(pool.Spec))
             {
-                PoolJson.Write(FileOf(claim.Volume), claim, PoolJson.Default.TenantClaim);
+                return;
+            }
+
+            var known = Of(claim.Volume);
+            if (known is not null && known.OwnerId != claim.OwnerId && IsStored(claim.Volume))
+            {
+                throw new CliException($"The storage pool {pool.Title} has this cluster's volume already, for {known.Owner}.");
+            }
+
+            if ((known?.Owner, known?.OwnerId) != (claim.Owner, claim.OwnerId))
+            {
+                Write(claim with { ReplacedBy = known?.ReplacedBy });
+            }
+
+            _ = Directory.CreateDirectory(pool.PlacedOn(claim.Placement.Node).Of(claim.Id));
+        }
+    }
+
+    /// <summary>Before a cluster's new volume takes a commit. No folder that names the old one as its present volume starts then.</summary>
+    public void MarkReplaced(Guid volume, Guid next)
+    {
+        lock (Writing)
+        {
+            if (Of(volume) is { } owner && owner.ReplacedBy != next)
+            {
+                Write(owner with { ReplacedBy = next });
             }
         }
     }
+
+    /// <summary>Records the owner of a volume, whoever had it.</summary>
+    public void Write(TenantClaim owner) => PoolJson.Write(FileOf(owner.Volume), owner, PoolJson.Default.TenantClaim);
 
     private string FileOf(Guid volume) => Path.Combine(pool.Owners, $"{volume:D}.json");
 }

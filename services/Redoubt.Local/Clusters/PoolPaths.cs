@@ -56,12 +56,17 @@ internal sealed partial record PoolPaths(string Folder)
 
     public TenantFolders TenantsOf(string node) => new(DataOf(node));
 
+    /// <summary>Has an empty folder for each copy that a node was given. Unlike the node's disk, it cannot be away.</summary>
+    public TenantFolders PlacedOn(string node) => new(Path.Combine(Owners, node));
+
     /// <exception cref="CliException">There is no pool, or it cannot be read.</exception>
     public PoolSpec Load() => PoolJson.Read(Spec, PoolJson.Default.PoolSpec) switch
     {
         null => throw new CliException($"There is no storage pool in {Folder}; make one with ./redoubt storage-pool up {Options}"),
         { Format: not PoolSpec.CurrentFormat } newer =>
             throw new CliException($"{Spec} has format {newer.Format}; use the release that wrote it."),
+        { Folder: { } home } when home != Folder && Real(home) != Real(Folder) => throw new CliException(
+            $"{Folder} was copied or moved from {home}, and has that pool's ports and certificates; put it there, or delete it."),
         var spec => spec,
     };
 

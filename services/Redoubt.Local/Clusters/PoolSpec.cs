@@ -10,6 +10,9 @@ internal sealed record PoolSpec(int Format, string Name, Guid Id, int Overcommit
 {
     public const int CurrentFormat = 1;
 
+    /// <summary>The only folder in which it runs; null until its first start.</summary>
+    public string? Folder { get; init; }
+
     /// <summary>The nodes that have a process.</summary>
     internal IEnumerable<PoolNodeSpec> Present => Nodes.Where(node => !node.IsRemoved);
 

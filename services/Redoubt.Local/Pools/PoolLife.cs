@@ -41,7 +41,8 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
 
         int has = paths.Load().Present.Count();
         Require((nodes ?? has) == has, $"The pool has {has} nodes; change that with ./redoubt storage-pool add-node or drain.");
-        var spec = await paths.ChangeAsync(now => now with { Overcommit = overcommit ?? now.Overcommit }, cancellation);
+        var spec = await paths.ChangeAsync(
+            now => now with { Overcommit = overcommit ?? now.Overcommit, Folder = paths.Folder }, cancellation);
         Directory.CreateDirectory(paths.Common.Logs);
         ClusterCertificates.Ensure(paths.Common, spec.Id, DateTimeOffset.UtcNow, isDown: PoolSupervisor.PidOf(paths) is null);
 

@@ -69,6 +69,7 @@ internal sealed partial class Supervisor : IUpgradeHost
         var (old, volume, storage, primary, replicas) = (_spec, _volume, StorageProcesses().Copies, _processes[^1], _replicas);
         var next = change(old);
         ChangeVolumes(change);
+        new FolderOwnership(_paths, next).MarkEarlier([old.Volume]);
 
         // Only now: its storage writes to the archive that it has replaced the old volume.
         VolumeSwitch.Point(_paths, next, storage);

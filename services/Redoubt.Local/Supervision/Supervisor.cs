@@ -130,6 +130,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         }
 
         TenantClaims.StopAll(paths);
+        new FolderOwnership(paths, spec).MarkEarlier(spec.Kept?.Select(kept => kept.Volume) ?? []);
 
         // The ports that the cluster keeps are claimed first, or one of them could be drawn for another of its processes.
         var replicas = spec.Replicas.Select(replica => replica.WithFreePort()).ToList();

@@ -43,6 +43,7 @@ internal static class DesiredPool
     /// <exception cref="CliException">It does not.</exception>
     public static async Task CheckAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
+        new FolderOwnership(paths, spec).Require();
         if (spec.StorageSizeBytes < (before.StorageSizeBytes ?? long.MaxValue)
             && before.Disks.Max(disk => PageBytes(before, paths, disk)) is var pages && spec.StorageSizeBytes < pages + (pages / 2))
         {

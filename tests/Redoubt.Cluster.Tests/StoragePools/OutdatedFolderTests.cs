@@ -1,4 +1,5 @@
 using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cluster.Tests.StoragePools;
@@ -18,14 +19,18 @@ public sealed class OutdatedFolderTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
     [Fact]
-    public async Task A_folder_from_before_an_upgrade_does_not_start_and_a_node_without_its_disk_is_not_drained()
+    public async Task A_folder_from_the_middle_of_an_upgrade_does_not_start_and_a_node_without_its_disk_is_not_drained()
     {
         await _pool.CreateAsync("shop", "--copies", "1", "--postgres", "17");
-        await Clusters.OnAsync("shop", "down");
-        Assert.Equal(0, (await Tool.RunAsync("cp", ["-a", Shop, Clusters.Dir("old")])).ExitCode);
-        await Clusters.OnAsync("shop", "up", "--detach");
+        string before = await File.ReadAllTextAsync(Path.Combine(Shop, "cluster.json"));
         await Clusters.OnAsync("shop", "upgrade", "--postgres", "18");
         await Clusters.OnAsync("shop", "down");
+
+        // Until the switch, a folder claims the new volume, and has the order to delete it.
+        var old = new ClusterPaths(Clusters.Dir("old"));
+        Assert.Equal(0, (await Tool.RunAsync("cp", ["-a", Shop, old.Folder])).ExitCode);
+        VolumeFolders.Release(old.For(ClusterSpec.Load(old.Spec)!));
+        await File.WriteAllTextAsync(old.Spec, before);
         _ = Folders.Delete(Shop);
         Directory.Move(Clusters.Dir("old"), Shop);
         await _pool.OnAsync("adopt", Shop);
@@ -34,6 +39,13 @@ public sealed class OutdatedFolderTests : IAsyncLifetime
         string node = (await _pool.StatusAsync()).Tenants[0].Node;
         await _pool.LoseAsync(node);
         Assert.Contains("has the only copy", await _pool.RefusedAsync("drain", node));
+        _ = Folders.Delete(Shop);
+        await _pool.OnAsync("add-node", "--zone", _pool.Paths.Load().Node(node).Zone);
+        Assert.Contains("no cluster was found", await _pool.RefusedAsync("drain", node));
+
+        string twin = Directory.CreateDirectory(Clusters.Dir("twin")).FullName;
+        File.Copy(_pool.Paths.Spec, new PoolPaths(twin).Spec);
+        Assert.Contains("was copied or moved", await TestPool.FailAsync("storage-pool", "up", "--dir", twin, "--detach"));
     }
 
     [Fact]
@@ -44,6 +56,9 @@ public sealed class OutdatedFolderTests : IAsyncLifetime
         string old = await File.ReadAllTextAsync(spec);
         await Clusters.OnAsync("shop", "up", "--storage-pool", _pool.Paths.Folder, "--detach");
         await Clusters.OnAsync("shop", "down");
+        string twin = Directory.CreateDirectory(Clusters.Dir("twin")).FullName;
+        await File.WriteAllTextAsync(new ClusterPaths(twin).Spec, old);
+        Assert.Contains("the same volume", await TestPool.FailAsync("up", "--dir", twin, "--storage-pool", _pool.Paths.Folder, "--detach"));
         await File.WriteAllTextAsync(spec, old);
         var starting = Commands.RunAsync("up", "--dir", Shop, "--detach");
         await Wait.ForAsync(
