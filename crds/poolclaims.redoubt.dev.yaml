@@ -130,6 +130,9 @@ spec:
               description: What it is.
               type: object
               properties:
+                claimUid:
+                  description: The claim for which this status was written. A restored claim has another uid, so its status does not count.
+                  type: string
                 phase:
                   description: Pending, Starting, Open, Stopped, Broken, Unreachable or Lost.
                   type: string

@@ -80,7 +80,15 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
         var body = new JsonObject { ["status"] = status.DeepClone() };
         try
         {
-            return await api.ApplyAsync<DatabaseCluster>(key, body.DeepClone().AsObject(), "status", cancel);
+            var applied = await api.ApplyAsync<DatabaseCluster>(key, body.DeepClone().AsObject(), "status", cancel);
+            if (KubeApi.HasForeignStatus(applied.Metadata) && !JsonNode.DeepEquals(ToJson(applied.Status!), status))
+            {
+                var whole = KubernetesJson.Deserialize<DatabaseClusterStatus>(status.ToJsonString());
+                (whole.Verify, applied.Status) = (applied.Status!.Verify, whole);
+                applied.Metadata = await api.ReplaceStatusAsync(ResourceType.Of(applied), applied.Metadata, whole, cancel);
+            }
+
+            return applied;
         }
         catch (KubeApiException e) when (Definitions.AreOldBy(e)
             && Array.Find(Dispensable, name => status.ContainsKey(name) && e.Message.Contains(name, StringComparison.Ordinal)) is { } field)

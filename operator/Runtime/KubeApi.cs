@@ -191,7 +191,7 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
     }
 
     /// <summary>Server-side apply of a status; 409 when the object has changed since it was read.</summary>
-    public Task<V1ObjectMeta> ApplyStatusAsync(IKubernetesObject<V1ObjectMeta> read, object status, CancellationToken cancel)
+    public async Task<V1ObjectMeta> ApplyStatusAsync(IKubernetesObject<V1ObjectMeta> read, object status, CancellationToken cancel)
     {
         var (type, key) = (ResourceType.Of(read), ObjectKey.Of(read));
         var fields = new JsonObject
@@ -202,7 +202,22 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
             ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)),
         };
         var path = PathOf(type, key) + "/status" + new Query().Add("fieldManager", FieldManager).Add("force", "true");
-        return SendForMetadataAsync("apply", HttpMethod.Patch, path, fields.ToJsonString(), "application/apply-patch+yaml", cancel);
+        var written = await SendForMetadataAsync("apply", HttpMethod.Patch, path, fields.ToJsonString(), "application/apply-patch+yaml", cancel);
+        return HasForeignStatus(written) ? await ReplaceStatusAsync(type, written, status, cancel) : written;
+    }
+
+    /// <summary>Whether a tool has written the status, as one that restores objects does. An apply cannot remove its fields.</summary>
+    public static bool HasForeignStatus(V1ObjectMeta metadata) =>
+        metadata.ManagedFields?.Any(entry => entry is { Subresource: "status", Operation: "Update" }) == true;
+
+    /// <summary>Writes a status as a whole; 409 when the object has changed since it was read.</summary>
+    public Task<V1ObjectMeta> ReplaceStatusAsync(ResourceType type, V1ObjectMeta read, object status, CancellationToken cancel)
+    {
+        var patch = new JsonArray(
+            new JsonObject { ["op"] = "replace", ["path"] = "/metadata/resourceVersion", ["value"] = read.ResourceVersion },
+            new JsonObject { ["op"] = "add", ["path"] = "/status", ["value"] = JsonNode.Parse(KubernetesJson.Serialize(status)) });
+        var path = PathOf(type, new ObjectKey(read.NamespaceProperty, read.Name)) + "/status" + new Query().Add("fieldManager", FieldManager);
+        return SendForMetadataAsync("patch", HttpMethod.Patch, path, patch.ToJsonString(), "application/json-patch+json", cancel);
     }
 
     /// <summary>JSON merge patch (RFC 7386). Put <c>metadata.resourceVersion</c> into it to be refused (409) when the object has changed.</summary>

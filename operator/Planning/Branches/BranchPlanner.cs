@@ -43,6 +43,7 @@ public static class BranchPlanner
         if (!hasCluster)
         {
             StopAll(draft, "the cluster is deleted");
+            draft.Steps.AddRange(RestoredHosts.Correct(view.Secrets));
             draft.NotReady(BranchPhases.Waiting, "NoCluster", view.Cluster is null
                 ? $"There is no DatabaseCluster {draft.Spec.Cluster} in this namespace: create it, or delete the branch"
                 : $"DatabaseCluster {draft.Spec.Cluster} is being deleted");

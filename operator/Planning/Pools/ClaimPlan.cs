@@ -139,7 +139,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
         {
             draft.Orders.Add(new NodeOrder(node, IdOf(claim)));
         }
-        else if (node is null or { Answer: not null } && claim.HasFinalizer(PoolNames.Finalizer))
+        else if ((node is null or { Answer: not null } || draft.Admission.IsAnothers(claim)) && claim.HasFinalizer(PoolNames.Finalizer))
         {
             draft.Steps.Add(PoolDraft.Release(claim, "no node has its copy"));
         }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using k8s.Models;
 using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Pools;
@@ -37,6 +38,13 @@ internal static class PoolSecrets
         var existing = draft.View.Secrets.FirstOrDefault(secret => secret.Name() == name);
         if (Text(existing, Id) is { } id)
         {
+            // A forced uninstall removes it.
+            if (existing!.DeletionTimestamp() is null && !existing.HasFinalizer(PoolNames.Finalizer))
+            {
+                draft.Steps.Add(new PlanStep.Patch(
+                    ResourceType.Secrets, ObjectKey.Of(existing!), PoolDraft.Finalizers(existing!, isPresent: true), "the nodes need it"));
+            }
+
             Certify(draft, id);
             return id;
         }

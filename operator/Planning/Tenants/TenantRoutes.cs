@@ -17,7 +17,7 @@ internal static class TenantRoutes
         if (claims.Count == 0)
         {
             ResourceType[] left = [ResourceType.PodMonitors, ResourceType.EndpointSlices, ResourceType.NetworkPolicies];
-            draft.Steps.AddRange(left.Where(_ => draft.Snapshot.HadPool)
+            draft.Steps.AddRange(left.Where(_ => draft.Snapshot.HadPool || draft.OldStatus.StoragePool is not null)
                 .Select(type => new PlanStep.Delete(type, draft.Key(name), null, null, "no copy is in a pool")));
             return;
         }

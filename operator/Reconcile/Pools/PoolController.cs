@@ -99,7 +99,8 @@ internal sealed partial class PoolController(
     private async Task TellAsync(PoolDraft plan, CancellationToken cancel)
     {
         var pool = plan.Pool;
-        var changed = plan.ClaimStatuses.Where(each => each.Value != each.Key.Status);
+        var changed = plan.ClaimStatuses.Select(each => (each.Key, Value: each.Value with { ClaimUid = each.Key.Uid() }))
+            .Where(each => each.Value != each.Key.Status);
         var limits = new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancel };
         await Parallel.ForEachAsync(changed, limits, async (each, _) => await WriteAsync(each.Key, each.Value));
         if (plan.Status is { } status && KubernetesJson.Serialize(status) != KubernetesJson.Serialize(pool.Status ?? new()))
@@ -111,7 +112,7 @@ internal sealed partial class PoolController(
         {
             try
             {
-                var written = await api.ApplyStatusAsync(read, status, cancel);
+                var written = await api.ReplaceStatusAsync(ResourceType.Of(read), read.Metadata, status, cancel);
                 _expectations.Expect(ObjectKey.Of(pool), () => caches.HasSeen(ResourceType.Of(read), written.ResourceVersion));
             }
             catch (KubeApiException e) when (e.IsConflict || e.IsNotFound)

@@ -3,6 +3,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Pools;
+using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Pools;
@@ -52,15 +53,16 @@ internal sealed class PoolObserver(OperatorOptions options, KubeApi api, ObjectC
         return released;
     }
 
-    /// <summary>A cluster is served from its first admitted copy on, until its Services lead elsewhere.</summary>
+    /// <summary>A cluster is served from its first admitted copy until its Services lead elsewhere. A restored one has no copy.</summary>
     private IEnumerable<DatabaseCluster> SharersOf(StoragePool pool, IEnumerable<PoolClaim> claims)
     {
         var inside = claims.Where(claim => claim.Status?.QuotaBytes is not null).Select(claim => claim.Cluster()).ToHashSet();
         return from cluster in caches.SharedGateways.Users(ObjectKey.Of(pool))
                let isServed = cluster.PresentGateways() == ObjectKey.Of(pool)
+                   && caches.Claims.OwnedBy(ObjectKey.Of(cluster)).Any(claim => claim.Capacity() is not null)
                where cluster is { Metadata.DeletionTimestamp: null, Status.VolumeId: not null }
                where isServed || inside.Contains(ObjectKey.Of(cluster))
-               orderby isServed descending, cluster.CreationTimestamp(), cluster.Uid()
+               orderby inside.Contains(ObjectKey.Of(cluster)) descending, isServed descending, cluster.CreationTimestamp(), cluster.Uid()
                select cluster;
     }
 

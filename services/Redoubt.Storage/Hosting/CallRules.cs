@@ -44,6 +44,13 @@ internal static class CallRules
     public static string? Forbids(CertifiedIdentity? caller, StreamHello hello) =>
         caller?.Branch is null ? null : Forbids(caller, UseOf(hello) == VolumeUse.Compute, hello.Volume);
 
+    /// <summary>
+    /// Whether a caller has reached a copy under a name of another Kubernetes namespace. Objects that were restored there have the
+    /// volume's certificates, and can have a route to its pool.
+    /// </summary>
+    public static bool IsOfOtherNamespace(string calledHost, string ownHost) =>
+        calledHost.Split('.') is [_, _, var called, "svc", ..] && ownHost.Split('.') is [_, _, var own, "svc", ..] && called != own;
+
     /// <summary>What is said to a branch's certificate about a request that only the cluster's may make.</summary>
     public static string OnlyForCluster(CertifiedIdentity caller) =>
         $"the certificate of {caller} does not allow this request; use the cluster's certificate";

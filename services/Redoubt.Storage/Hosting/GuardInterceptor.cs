@@ -39,6 +39,11 @@ internal sealed class GuardInterceptor(NodeOptions options, ILogger<GuardInterce
             throw Refusal.Forbidden.ToException("the caller has shown no certificate");
         }
 
+        if (tenant.Options.Segments is [var own, ..] && CallRules.IsOfOtherNamespace(http.Request.Host.Host, own.Host))
+        {
+            throw Refusal.Forbidden.ToException("the volume belongs to another namespace; restore a copy from its archive instead");
+        }
+
         if (tenant.Drills.Partitioned)
         {
             throw Refusal.Stopping.ToException("partitioned (drill)");

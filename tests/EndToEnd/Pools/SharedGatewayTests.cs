@@ -72,6 +72,12 @@ public sealed class SharedGatewayTests(InstalledFixture installed, ITestOutputHe
             }
 
             await Target.KubectlAsync(backup.ToJsonString(), "-n", pool.Namespace, "create", "--validate=false", "-f", "-");
+            foreach (var claim in backup["items"]!.AsArray().Where(item => (string?)item!["kind"] == "PoolClaim"))
+            {
+                await pool.KubectlAsync(
+                    "patch", "poolclaim", (string)claim!["metadata"]!["name"]!, "--subresource=status", "--type=merge", "-p",
+                    $"status: {claim["status"]!.ToJsonString()}");
+            }
         }
 
         var copy = new Database(Target, pool.Namespace, "shop");

@@ -81,6 +81,9 @@ public sealed class PoolPlannerTests
         Assert.Empty(world.Plan().Steps.OfType<PlanStep.Patch>());
         Assert.Contains(world.Plan().Problems, problem => problem.Reason == "VolumeDeleted");
 
+        world.Secrets[0].Metadata.Finalizers = null;
+        Assert.Contains(world.Plan().Steps, step => step is PlanStep.Patch { Key.Name: "p-pool" });
+
         world.Secrets.Clear();
         Assert.Empty(world.Plan().Steps.OfType<PlanStep.Create>());
         Assert.Contains(world.Plan().Problems, problem => problem.Reason == "KeyLost");

@@ -27,6 +27,7 @@ internal sealed class PoolWorld
         var builder = new NodeBuilder(Pool, Options);
         Secrets = [new() { Metadata = builder.Metadata("p-pool"), Data = new Dictionary<string, byte[]>() }];
         Secrets[0].Data[PoolSecrets.Id] = Encoding.UTF8.GetBytes(Id);
+        Secrets[0].Metadata.Finalizers = [PoolNames.Finalizer];
         foreach (var node in Enumerable.Range(0, nodes).Select(number => new PoolNode(Node(number), Zone(number))))
         {
             Disks.Add(builder.Disk(node) with { Status = new() { Phase = "Bound" } });

@@ -52,6 +52,26 @@ public sealed class SharedNodeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_tenant_refuses_its_own_certificate_under_a_name_of_another_namespace()
+    {
+        var tenant = new TestTenant(_server, _folder, PgVersion.Pg17);
+        Uri[] addresses = [_server.GrpcEndpoint];
+        tenant.Options = tenant.Options with { Segments = addresses };
+        await tenant.AddAsync();
+
+        // The copy calls itself at the address that it was opened with, which must be on loopback.
+        addresses[0] = new Uri("https://shop-storage-0.shop-storage.live.svc:7000");
+        using var channel = tenant.Connect();
+        var client = new SegmentService.SegmentServiceClient(channel);
+
+        Assert.True((await AskAsync("live")).Joined);
+        Assert.Equal(Refusal.Forbidden, (await Assert.ThrowsAsync<RpcException>(() => AskAsync("restored"))).Refusal());
+
+        Task<SegmentState> AskAsync(string ns) =>
+            client.GetStateAsync(tenant.Segment, new Metadata { { "host", $"shop-storage-0.shop-storage.{ns}.svc:7000" } }).ResponseAsync;
+    }
+
+    [Fact]
     [Full]
     public async Task One_of_a_hundred_is_restored_damaged_and_removed_while_the_others_commit_and_idle_ones_cost_little()
     {

@@ -60,7 +60,7 @@ internal sealed class TestTenant
     /// <summary>What the page has after its header.</summary>
     public byte[] Contents { get; set; } = [];
 
-    private SegmentId Segment => new() { Volume = Id };
+    public SegmentId Segment => new() { Volume = Id };
 
     public Task AddAsync(TenantState until = TenantState.Open)
     {

@@ -5,6 +5,7 @@ namespace Redoubt.Control.Resources;
 /// <summary>What the pool says about a copy.</summary>
 internal sealed record PoolClaimStatus
 {
+    [JsonPropertyName("claimUid")] public string? ClaimUid { get; init; }
     [JsonPropertyName("phase")] public string? Phase { get; init; }
     [JsonPropertyName("message")] public string? Message { get; init; }
     [JsonPropertyName("run")] public long? Run { get; init; }
