@@ -14,9 +14,7 @@ internal static class Overview
             ("sleep", "Stop PostgreSQL until a client needs it"),
             ("wake", "Start a sleeping PostgreSQL"),
             ("upgrade", "Upgrade to a newer major version of PostgreSQL"),
-            ("kind", "Run a database on Kubernetes in Docker")),
-        .. Group(
-            "Connect and observe",
+            ("kind", "Run a database on Kubernetes in Docker"),
             ("psql", "Connect with psql"),
             ("uri", "Print the connection URI"),
             ("logs", "Print the logs"),

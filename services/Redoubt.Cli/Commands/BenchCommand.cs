@@ -119,7 +119,7 @@ internal static class BenchCommand
         var seconds = Seconds(10);
         var mib = new Option<int>("--mb") { Description = "Size of the compute's cache in MiB.", DefaultValueFactory = _ => 256 };
         mib.Within(1, MostMiB);
-        const string does = "Measure throughput and cache hit ratio on half, twice and ten times the cache size, against stock PostgreSQL with all data on disk.";
+        const string does = "Measure throughput and cache hit ratio on half, twice and ten times the cache size, against stock with all data on disk.";
         return Make("cache", does, "cache --mb 256 --copies 3", [seconds, mib], (options, parsed, cancellation) =>
             CacheBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)] }, cancellation), Rounds(1));
     }

@@ -34,9 +34,9 @@ internal static class UpCommand
             "--archive", "URL", "s3://bucket/prefix, azure://account/container/prefix or file:///folder. none turns archiving off.");
         var key = ArchiveOptions.Key();
         var restoreKey = SharedOptions.Text(
-            "--restore-key", "FILE", "Key of the archive in the manifest's spec.bootstrap.restore (default: --archive-key).");
+            "--restore-key", "FILE", "Key for spec.bootstrap (default: --archive-key).");
         var retention = ArchiveOptions.Retention();
-        var peer = SharedOptions.Text("--peer", "URL|none", "Archive of the cluster to switch roles with (default: none).");
+        var peer = SharedOptions.Text("--peer", "URL|none", "Archive of the peer, for demote (default: none).");
         var peerKey = SharedOptions.Text("--peer-key", "FILE|none", "Its key (default: --archive-key).");
         var tls = ClusterOptions.Tls();
         var gateway = new Option<string?>("--gateway")
@@ -58,7 +58,7 @@ internal static class UpCommand
             "--history-max-size", "SIZE",
             "Its limit on each copy (default: 6GiB for all; with --history, a quarter of the disk).");
         var loadHistory = SharedOptions.Text(
-            "--load-history", "DURATION", "Keep samples of active sessions for load and console: 1h to 7d, or off (default: 7d).");
+            "--load-history", "DURATION", "Keep load samples: 1h to 7d, or off (default: 7d).");
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new SectionedCommand(
             "up",

@@ -1,7 +1,7 @@
 namespace Redoubt.Control.Peers;
 
 /// <summary>The roles of a cluster that has a peer.</summary>
-public static class PeerRoles
+internal static class PeerRoles
 {
     /// <summary>It takes writes.</summary>
     public const string Primary = "Primary";

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Redoubt.Processes;
 
 namespace Redoubt.Control.Peers;
@@ -5,34 +6,36 @@ namespace Redoubt.Control.Peers;
 /// <summary>A cluster's part in a pair of peers, as its agent, its resource and <c>status</c> show it.</summary>
 /// <param name="Role">One of <see cref="PeerRoles"/>.</param>
 /// <param name="Term">See <see cref="TermRecord.Term"/>.</param>
-public sealed record PeerStatus(string Role, long Term)
+public sealed record PeerStatus(
+    [property: JsonPropertyName("role")] string Role,
+    [property: JsonPropertyName("term")] long Term)
 {
     /// <summary>The newest record that names the cluster's volume.</summary>
-    public TermRecord? Record { get; init; }
+    [JsonPropertyName("record")] public TermRecord? Record { get; init; }
 
     /// <summary>The role that the peer has last written to its archive.</summary>
-    public string? PeerRole { get; init; }
+    [JsonPropertyName("peerRole")] public string? PeerRole { get; init; }
 
     /// <summary>How far the standby is behind.</summary>
-    public long? LagSeconds { get; init; }
+    [JsonPropertyName("lagSeconds")] public long? LagSeconds { get; init; }
 
     /// <summary>The loss of the primary's region would lose at most the commits of so many seconds, if its archive survives.</summary>
-    public long? AtRiskSeconds { get; init; }
+    [JsonPropertyName("atRiskSeconds")] public long? AtRiskSeconds { get; init; }
 
     /// <summary>Whether the cluster's own archive has <see cref="Record"/>.</summary>
-    public bool? RecordArchived { get; init; }
+    [JsonPropertyName("recordArchived")] public bool? RecordArchived { get; init; }
 
     /// <summary>The commits of a diverged cluster that its peer lacks; null: they cannot be counted.</summary>
-    public long? UnarrivedCommits { get; init; }
+    [JsonPropertyName("unarrivedCommits")] public long? UnarrivedCommits { get; init; }
 
     /// <summary>Why the pair does not work.</summary>
-    public string? Problem { get; init; }
+    [JsonPropertyName("problem")] public string? Problem { get; init; }
 
     /// <summary>Why the demotion was refused.</summary>
-    public string? Refusal { get; init; }
+    [JsonPropertyName("refusal")] public string? Refusal { get; init; }
 
     /// <summary>The request that <see cref="Refusal"/> answers.</summary>
-    public string? RefusedRequest { get; init; }
+    [JsonPropertyName("refusedRequest")] public string? RefusedRequest { get; init; }
 
     /// <summary>The status of a new volume that takes a diverged one's place.</summary>
     internal PeerStatus Rejoined(string diverged, string volume) =>

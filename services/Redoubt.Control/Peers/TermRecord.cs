@@ -12,7 +12,11 @@ namespace Redoubt.Control.Peers;
 /// <param name="Primary">A volume id.</param>
 /// <param name="Standbys">The volumes that may take no writes, the last primary first.</param>
 /// <param name="Format">Of the record.</param>
-public sealed record TermRecord(long Term, string Primary, IReadOnlyList<string> Standbys, int Format = 1)
+public sealed record TermRecord(
+    [property: JsonPropertyName("term")] long Term,
+    [property: JsonPropertyName("primary")] string Primary,
+    [property: JsonPropertyName("standbys")] IReadOnlyList<string> Standbys,
+    [property: JsonPropertyName("format")] int Format = 1)
 {
     internal const string Path = KeptFile.Statistics + ".term";
     internal const long First = 1;
@@ -20,14 +24,14 @@ public sealed record TermRecord(long Term, string Primary, IReadOnlyList<string>
     private const int MostStandbys = 32;
 
     /// <summary>Where the WAL of the term before ends. Null: this is in no WAL, and only says whose standby a new volume is.</summary>
-    public string? Lsn { get; init; }
+    [JsonPropertyName("lsn")] public string? Lsn { get; init; }
 
     /// <summary>The last primary has not handed over, and may have WAL after <see cref="Lsn"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Forced { get; init; }
+    [JsonPropertyName("forced")] public bool Forced { get; init; }
 
     /// <summary>The id of the restored copy that the database is in this term; null: it is none.</summary>
-    public string? CopyId { get; init; }
+    [JsonPropertyName("copyId")] public string? CopyId { get; init; }
 
     /// <exception cref="InvalidOperationException">It is damaged, or of a newer release.</exception>
     internal static TermRecord Parse(ReadOnlySpan<byte> contents) =>

@@ -1021,6 +1021,15 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: RedoubtPeerProblem
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtPeerProblem.md
+        summary: Cluster {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster
+          }} cannot switch roles with its peer
+      expr: redoubt_peer_problem == 1
+      for: 5m
+      labels:
+        severity: warning
     - alert: RedoubtStreamStopped
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtStreamStopped.md
