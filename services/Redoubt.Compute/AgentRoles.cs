@@ -44,7 +44,11 @@ internal sealed class AgentRoles(
             };
             if (next is null)
             {
-                await ((_agent as ReplicaAgent)?.Promoted?.DisposeAsync() ?? default).ConfigureAwait(false);
+                if (_agent is ReplicaAgent { Promoted: { } unused })
+                {
+                    await unused.DisposeAsync().ConfigureAwait(false);
+                }
+
                 return exitStatus;
             }
 
