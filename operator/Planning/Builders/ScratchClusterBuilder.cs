@@ -30,7 +30,7 @@ public static class ScratchClusterBuilder
         // Images, parameters, resources, pod templates and scheduling stay: a real restore would have them too.
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(VersionView.Of(source, [], options).Spec));
         (spec.Upgrade, spec.History) = (null, null);
-        (spec.Peer, spec.Demote, spec.PromoteTerm, spec.Rejoin) = (null, null, null, null);
+        spec.RemovePeer();
         spec.Bootstrap = new BootstrapSpec
         {
             Restore = new RestoreSpec { ObjectStore = spec.ObjectStore!, VolumeId = source.Status!.VolumeId },

@@ -89,4 +89,7 @@ public sealed class DatabaseClusterSpec
 
     /// <summary><see cref="SleepAfter"/> as a time; null without one.</summary>
     public TimeSpan? SleepDelay() => SleepAfter is null ? null : Duration.Parse(SleepAfter).Length;
+
+    /// <summary>For the spec of a copy, which has neither its source's peer nor its terms.</summary>
+    internal void RemovePeer() => (Peer, Demote, PromoteTerm, Rejoin) = (null, null, null, null);
 }

@@ -69,7 +69,7 @@ internal static class NewClusterRestore
         }
     }
 
-    /// <summary>The source's spec without its archive, its host names, its gateways and its one-time requests.</summary>
+    /// <summary>The source's spec without its archive, its peer, its host names, its gateways and its one-time requests.</summary>
     private static DatabaseClusterSpec SpecOf(DatabaseCluster source, BootstrapSpec bootstrap)
     {
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(source.Spec));
@@ -79,6 +79,7 @@ internal static class NewClusterRestore
         (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
         spec.Storage.StartAt(source.Status?.StorageSize);
         (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas, spec.Export, spec.Upgrade) = (null, null, null, null, null);
+        spec.RemovePeer();
         return spec;
     }
 

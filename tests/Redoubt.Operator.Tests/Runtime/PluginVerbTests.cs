@@ -94,6 +94,7 @@ public sealed class PluginVerbTests
         using var plugin = await PluginRunner.OfAsync(harness);
         harness.Apply($$"""
             { {{Archived}}, paused: true, restoreTo: {id: old, lsn: 0/1}, replicas: 2, storage: {copies: 3, groups: 2},
+              peer: {objectStore: {url: "s3://backups/west", region: eu-west-1} }, demote: {term: 1},
               postgres: {version: 18, parameters: {work_mem: 9MB} }, database: {name: shop}, tls: {hosts: [db.example.com]} }
             """.ReplaceLineEndings(" "));
         SetStatus(harness, "demo", $"{{volumeId: {Volume}, archive: {{lsn: 0/5, time: '2020-03-01T13:00:00Z', lagSeconds: 600}}}}");
@@ -114,7 +115,7 @@ public sealed class PluginVerbTests
         Assert.Equal((Volume, "2020-03-01T12:03:00.25Z"), (from.VolumeId, from.Time));
         Assert.Equal((18, "9MB", "shop"), (spec.Postgres.Version, spec.Postgres.Parameters!["work_mem"].GetString(), spec.Database.Name));
         Assert.Equal((2, 3, 2, false), (spec.Replicas, spec.Storage.Copies, spec.Storage.Groups, spec.Paused));
-        Assert.All(new object?[] { spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Tls.Hosts }, Assert.Null);
+        Assert.All(new object?[] { spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Tls.Hosts, spec.Peer, spec.Demote }, Assert.Null);
     }
 
     /// <summary>All at once, so that the deadline can leave a process on a busy machine time to reach its wait.</summary>
