@@ -29,7 +29,7 @@ public sealed class PluginUsageTests
     }
 
     [Theory]
-    [InlineData("demote demo", 2, "There is no command demote")]
+    [InlineData("dethrone demo", 2, "There is no command dethrone")]
     [InlineData("status --nonsense", 2, "There is no option --nonsense")]
     [InlineData("promote demo --as other", 2, "There is no option --as for promote")]
     [InlineData("promote demo --force=false", 2, "--force takes no value")]
