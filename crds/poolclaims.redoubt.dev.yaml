@@ -162,3 +162,6 @@ spec:
                 moveReason:
                   description: Why.
                   type: string
+                laterVolume:
+                  description: A later volume of the cluster that the nodes have and its claims do not know. The cluster does not run meanwhile.
+                  type: string

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using k8s;
+using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Runtime;
 
@@ -53,10 +54,10 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
 
         try
         {
-            var result = await ApplyAsync(key, wanted, cancel);
+            var result = await ApplyAsync(cluster, wanted, cancel);
             written[key] = time.GetUtcNow();
             refused.TryRemove(key, out _);
-            return result.Metadata.ResourceVersion;
+            return result.ResourceVersion;
         }
         catch (KubeApiException e) when (e.IsPermanent)
         {
@@ -75,27 +76,32 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
         refused.TryRemove(cluster, out _);
     }
 
-    private async Task<DatabaseCluster> ApplyAsync(ObjectKey key, JsonObject status, CancellationToken cancel)
+    private async Task<V1ObjectMeta> ApplyAsync(DatabaseCluster cluster, JsonObject status, CancellationToken cancel)
     {
         var body = new JsonObject { ["status"] = status.DeepClone() };
         try
         {
-            var applied = await api.ApplyAsync<DatabaseCluster>(key, body.DeepClone().AsObject(), "status", cancel);
-            if (KubeApi.HasForeignStatus(applied.Metadata) && !JsonNode.DeepEquals(ToJson(applied.Status!), status))
-            {
-                var whole = KubernetesJson.Deserialize<DatabaseClusterStatus>(status.ToJsonString());
-                (whole.Verify, applied.Status) = (applied.Status!.Verify, whole);
-                applied.Metadata = await api.ReplaceStatusAsync(ResourceType.Of(applied), applied.Metadata, whole, cancel);
-            }
-
-            return applied;
+            var applied = await api.ApplyAsync<DatabaseCluster>(ObjectKey.Of(cluster), body.DeepClone().AsObject(), "status", cancel);
+            return KubeApi.HasForeignStatus(applied.Metadata) && !JsonNode.DeepEquals(ToJson(applied.Status!), status)
+                ? await ReplaceAsync(applied, status, cancel) : applied.Metadata;
+        }
+        catch (KubeApiException e) when (e.LacksRequiredField)
+        {
+            return await ReplaceAsync(cluster, status, cancel);
         }
         catch (KubeApiException e) when (Definitions.AreOldBy(e)
             && Array.Find(Dispensable, name => status.ContainsKey(name) && e.Message.Contains(name, StringComparison.Ordinal)) is { } field)
         {
             body["status"]!.AsObject().Remove(field);
-            return await ApplyAsync(key, body["status"]!.AsObject(), cancel);
+            return await ApplyAsync(cluster, body["status"]!.AsObject(), cancel);
         }
+    }
+
+    private Task<V1ObjectMeta> ReplaceAsync(DatabaseCluster read, JsonObject status, CancellationToken cancel)
+    {
+        var whole = KubernetesJson.Deserialize<DatabaseClusterStatus>(status.ToJsonString());
+        whole.Verify = read.Status?.Verify;
+        return api.ReplaceStatusAsync(ResourceType.Of(read), read.Metadata, whole, cancel);
     }
 
     /// <summary>Without <c>verify</c>, which <see cref="VerifyController"/> writes.</summary>

@@ -202,8 +202,15 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
             ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)),
         };
         var path = PathOf(type, key) + "/status" + new Query().Add("fieldManager", FieldManager).Add("force", "true");
-        var written = await SendForMetadataAsync("apply", HttpMethod.Patch, path, fields.ToJsonString(), "application/apply-patch+yaml", cancel);
-        return HasForeignStatus(written) ? await ReplaceStatusAsync(type, written, status, cancel) : written;
+        try
+        {
+            var written = await SendForMetadataAsync("apply", HttpMethod.Patch, path, fields.ToJsonString(), "application/apply-patch+yaml", cancel);
+            return HasForeignStatus(written) ? await ReplaceStatusAsync(type, written, status, cancel) : written;
+        }
+        catch (KubeApiException e) when (e.LacksRequiredField)
+        {
+            return await ReplaceStatusAsync(type, read.Metadata, status, cancel);
+        }
     }
 
     /// <summary>Whether a tool has written the status, as one that restores objects does. An apply cannot remove its fields.</summary>

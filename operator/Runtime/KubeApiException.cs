@@ -16,6 +16,9 @@ public sealed class KubeApiException(HttpStatusCode code, string reason, string 
     public bool IsNotFound => Code == HttpStatusCode.NotFound;
     public bool IsConflict => Code == HttpStatusCode.Conflict;
 
+    /// <summary>An apply that drops an entry of a list gets this if another manager owns some of the entry's fields.</summary>
+    public bool LacksRequiredField => Code == HttpStatusCode.UnprocessableEntity && Message.Contains("Required value", StringComparison.Ordinal);
+
     /// <summary>The resourceVersion asked for is too old; list again.</summary>
     public bool IsGone => Code == HttpStatusCode.Gone;
 

@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Health;
 using Redoubt.Operator.Planning.Resizing;
+using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Adoption;
@@ -74,22 +75,18 @@ public static class ClusterAdoption
     /// <summary>Stops a cluster whose status is older than its claims: it would serve the rows of an earlier volume.</summary>
     public static bool IsOvertaken(PlanDraft draft)
     {
-        if (LaterVolume(draft) is not { } later)
+        string? inPool = draft.Snapshot.Claims.OfType<PooledClaim>().Select(claim => claim.Stored?.Status?.LaterVolume)
+            .FirstOrDefault(volume => volume is not null && volume != draft.VolumeId);
+        var later = LaterVolume(draft) ?? VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Find(volume => volume.Id == inPool);
+        if (later is null && inPool is null)
         {
             return false;
         }
 
         VolumeChange.StopComputes(draft, "The cluster has a later volume");
         draft.ComputeGeneration = ComputePlan.Newest(draft);
-        string finding = later.IsReserved()
-            ? $"Volume {later.Id} was reserved for a major upgrade, and has the cluster's data if that upgrade has switched since. "
-                + $"To go on with it: kubectl label {later.Claims.Kinds()} -l {Names.VolumeLabel}={later.Id} {Names.ReservedLabel}- && "
-            : $"Volume {later.Id} has replaced volume {draft.VolumeId}, which the status names. To go on with the later one: ";
-        draft.Problems.Add(new Problem(
-            "RetainedVolumesDiffer",
-            $"{finding}kubectl patch dbc {draft.Name} --subresource status --type merge -p 'status: null'. "
-            + $"To delete it with its data: kubectl delete {later.Claims.Kinds()} -l {Names.VolumeLabel}={later.Id}",
-            Blocks: true));
+        string message = later is null ? $"The cluster does not run: {PoolRules.Overtaken(inPool!)}" : Choices(draft, later);
+        draft.Problems.Add(new Problem("RetainedVolumesDiffer", message, Blocks: true));
         return true;
     }
 
@@ -111,6 +108,16 @@ public static class ClusterAdoption
     /// <summary>One that an earlier object has reserved counts too, because its label may be older than its disks.</summary>
     internal static VolumeLedger? LaterVolume(PlanDraft draft) => VolumeLedger.Of(draft.Name, draft.Snapshot.Claims)
         .FindLast(v => v.Generation > draft.StorageGeneration && (!v.IsReserved() || v.Id != VolumeChange.NextVolumeId(draft)));
+
+    private static string Choices(PlanDraft draft, VolumeLedger later)
+    {
+        string finding = later.IsReserved()
+            ? $"Volume {later.Id} was reserved for a major upgrade, and has the cluster's data if that upgrade has switched since. "
+                + $"To go on with it: kubectl label {later.Claims.Kinds()} -l {Names.VolumeLabel}={later.Id} {Names.ReservedLabel}- && "
+            : $"Volume {later.Id} has replaced volume {draft.VolumeId}, which the status names. To go on with the later one: ";
+        return $"{finding}kubectl patch dbc {draft.Name} --subresource status --type merge -p 'status: null'. "
+            + $"To delete it with its data: kubectl delete {later.Claims.Kinds()} -l {Names.VolumeLabel}={later.Id}";
+    }
 
     /// <summary>What cannot be done without.</summary>
     private static string? MissingVolume(

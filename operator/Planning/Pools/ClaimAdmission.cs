@@ -17,6 +17,25 @@ internal sealed class ClaimAdmission(PoolView view)
 
     private readonly ILookup<ObjectKey, PoolClaim> _claimsOf = view.Claims.ToLookup(claim => claim.Cluster());
 
+    /// <summary>The copies with data whose volume no claim names, or only one that is still reserved.</summary>
+    private readonly List<TenantStatus> _unrecorded =
+    [
+        .. view.Answers.Values.SelectMany(node => node.Tenants).Where(HasData).ExceptBy(
+            view.Claims.Where(claim => !IsReserved(claim)).Select(claim => claim.Volume()), copy => copy.Id.Volume),
+    ];
+
+    /// <summary>A reserved volume first runs after the switch to it. A claim from before that cannot order its deletion.</summary>
+    public bool IsOlderThanItsCopy(PoolClaim claim) => IsReserved(claim) && _unrecorded.Exists(copy => copy.Id.Volume == claim.Volume());
+
+    /// <summary>A volume that the claim's cluster has switched to after its objects were saved; null: the nodes report none.</summary>
+    public string? LaterVolume(PoolClaim claim)
+    {
+        return _unrecorded.Find(copy => copy.Owner.Split('/') is [var ns, var name] && ns == claim.Namespace()
+            && Generation(name) > Math.Max(1, OfSameCluster(claim).Max(own => IsReserved(own) ? 0 : Generation(own.Name()))))?.Id.Volume;
+
+        int Generation(string name) => Names.StorageGeneration(claim.Cluster().Name, name);
+    }
+
     public IEnumerable<PoolClaim> OfSameCluster(PoolClaim claim) => _claimsOf[claim.Cluster()];
 
     /// <summary>Whether a claim has a copy here, or is about to. No other may hold up a drain, a roll or a deletion.</summary>
@@ -29,6 +48,11 @@ internal sealed class ClaimAdmission(PoolView view)
     public string? Against(PoolClaim claim) =>
         !Guid.TryParseExact(claim.Volume(), "D", out _) ? $"it needs the label {Names.VolumeLabel}"
         : IsAnothers(claim) ? "its volume belongs to other claims in this pool; restore a copy of a database from its archive instead"
+        : LaterVolume(claim) is { } later ? PoolRules.Overtaken(later)
         : _copiesOf.Contains(claim.Volume()) || OfSameCluster(claim).Any(other => other.Status?.QuotaBytes is not null) ? null
         : PoolRules.AgainstNewcomer(view.Pool, claim.Namespace()) is { } why ? $"the pool {why}" : null;
+
+    private static bool HasData(TenantStatus copy) => copy.Owner.Length > 0 && (copy.Phase == TenantPhase.Open || copy.UsedBytes > 0);
+
+    private static bool IsReserved(PoolClaim claim) => claim.Metadata.Label(Names.ReservedLabel) is not null;
 }

@@ -30,7 +30,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
             }
             else if (!unclaimed.TryReclaim(claim) && (claim.Spec.Node is null ? Bind(claim) : Follow(claim)) is { } status)
             {
-                draft.ClaimStatuses[claim] = status;
+                draft.ClaimStatuses[claim] = status with { LaterVolume = draft.Admission.LaterVolume(claim) };
             }
         }
 
@@ -135,11 +135,12 @@ internal sealed class ClaimPlan(PoolDraft draft)
     private void Delete(PoolClaim claim)
     {
         var node = draft.Node(claim.Spec.Node);
-        if (node?.Find(IdOf(claim)) is not null && !draft.Admission.IsAnothers(claim))
+        bool sparesCopy = draft.Admission.IsAnothers(claim) || draft.Admission.IsOlderThanItsCopy(claim);
+        if (node?.Find(IdOf(claim)) is not null && !sparesCopy)
         {
             draft.Orders.Add(new NodeOrder(node, IdOf(claim)));
         }
-        else if ((node is null or { Answer: not null } || draft.Admission.IsAnothers(claim)) && claim.HasFinalizer(PoolNames.Finalizer))
+        else if ((node is null or { Answer: not null } || sparesCopy) && claim.HasFinalizer(PoolNames.Finalizer))
         {
             draft.Steps.Add(PoolDraft.Release(claim, "no node has its copy"));
         }

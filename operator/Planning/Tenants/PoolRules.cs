@@ -12,6 +12,11 @@ internal static class PoolRules
         : ns == pool.Namespace() || pool.Spec.Namespaces?.Contains(ns) == true ? null
         : $"is not open to namespace {ns}: add that to its spec.namespaces";
 
+    /// <summary>Why a pool serves no claim of a cluster whose objects have gone back in time.</summary>
+    public static string Overtaken(string later) => $"its objects are older than its volume {later}, which may have later commits; "
+        + "restore newer ones, or only that volume's PoolClaims, or the archive. "
+        + "To delete that volume with its data, delete its claims and name its copies in the pool's spec.discard";
+
     /// <summary>A node calls the store from the pool's namespace, and has no identity to lend.</summary>
     public static string? AgainstStore(StoragePool pool, string url)
     {

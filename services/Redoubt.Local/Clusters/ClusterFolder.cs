@@ -129,7 +129,7 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(compute|gateway|replica-\d+|storage-\d+(\.\d+)?)\z")]
     private static partial Regex ProcessFolder();
 
-    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+|\.[0-9a-f]{8})?|(branch|stream)-[a-z0-9-]+"
+    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+|\.[0-9a-f]{8}|\.next)?|(branch|stream)-[a-z0-9-]+"
         + @"|certificates|gateway|membership|restore|supervisor|upgrade)\.log(\.1)?\z")]
     private static partial Regex LogFileName();
 

@@ -40,6 +40,13 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
             throw new CliException($"{paths.Folder} has the same volume as {twin.Owner}, which is in that storage pool; choose another.");
         }
 
+        RequireNewest();
+    }
+
+    /// <summary>Before a deletion too: the newest folder may still need the volumes that this one knows.</summary>
+    /// <exception cref="CliException">It is older than a volume that it owns.</exception>
+    public void RequireNewest()
+    {
         foreach (var pool in _claims.Select(claim => claim.Pool()).Distinct())
         {
             var owners = new PoolOwners(pool);

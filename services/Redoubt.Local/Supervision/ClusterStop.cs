@@ -32,6 +32,12 @@ internal static class ClusterStop
                 + $"or destroy {other} first; --force destroys {spec.Name} anyway.");
         }
 
+        // A running cluster has passed this check, and may be making a volume now.
+        if (spec is not null && !force && !LockFile.IsHeld(paths.Lock))
+        {
+            new FolderOwnership(paths, spec).RequireNewest();
+        }
+
         bool isClean = !destroy || await ImportAtStop.CancelAsync(paths, spec, cancellation);
         var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
         await ImportAtStop.WarnAsync(destroy ? null : status);

@@ -89,7 +89,7 @@ internal sealed partial class OrderStore
     {
         try
         {
-            return new DirectoryInfo(Folders.Of(id)).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+            return new DirectoryInfo(Folders.DataOf(id)).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -35,6 +35,7 @@ public sealed class OutdatedFolderTests : IAsyncLifetime
         Directory.Move(Clusters.Dir("old"), Shop);
         await _pool.OnAsync("adopt", Shop);
         Assert.Contains("may have later commits", await TestPool.FailAsync("up", "--dir", Shop, "--detach"));
+        Assert.Contains("may have later commits", await TestPool.FailAsync("down", "--dir", Shop, "--destroy"));
 
         string node = (await _pool.StatusAsync()).Tenants[0].Node;
         await _pool.LoseAsync(node);

@@ -4,6 +4,7 @@ using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Moves;
 using Redoubt.Operator.Planning.Pools;
 using Redoubt.Operator.Planning.Tenants;
+using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Tests.Pools;
 
@@ -47,6 +48,26 @@ public sealed class PoolPlannerTests
         Assert.Null(world.Plan().ClaimStatuses[copied].ServiceAddress);
         PoolWorld.Delete(copied);
         Assert.Equal(own, world.Plan().Orders.Select(order => order.Claim));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Claims_from_before_a_switch_neither_run_the_old_volume_nor_delete_the_new_one(bool hasSwitched)
+    {
+        var world = new PoolWorld(3);
+        var (old, next) = (world.Add("shop", copies: 1)[0], world.Add("shop", copies: 1)[0]);
+        var copy = world.Answers[PoolWorld.Node(0)].Tenants[^1];
+        (next.Metadata.Name, next.Metadata.Labels[Names.ReservedLabel]) = ("shop-storage-v2-0", "yes");
+        (copy.Owner, copy.Phase, copy.UsedBytes) = ("team/shop-storage-v2-0", TenantPhase.Stopped, hasSwitched ? 1UL : 0);
+        world.Volumes.RemoveAt(1);
+
+        foreach (var step in (Action[])[() => { }, () => PoolWorld.Delete(next), () => world.Claims.Remove(next)])
+        {
+            step();
+            Assert.Equal(hasSwitched ? 0 : world.Claims.Count, world.Plan().Orders.Count);
+            Assert.Equal(hasSwitched ? next.Volume() : null, world.Plan().ClaimStatuses[old].LaterVolume);
+        }
     }
 
     [Fact]

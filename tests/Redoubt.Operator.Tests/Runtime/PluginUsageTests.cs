@@ -7,8 +7,8 @@ namespace Redoubt.Operator.Tests.Runtime;
 public sealed class PluginUsageTests
 {
     private const string Verbs =
-        "status list psql switchover promote snapshot restore history recover diff undo branch stream import export upgrade bench sleep "
-        + "wake restart-gateways logs report load console";
+        "status list psql switchover promote demote rejoin snapshot restore history recover diff undo branch stream import export upgrade "
+        + "bench sleep wake restart-gateways logs report load console";
 
     [Fact]
     public async Task Help_names_the_program_and_has_an_example()

@@ -15,4 +15,5 @@ internal sealed record PoolClaimStatus
     [JsonPropertyName("machine")] public string? Machine { get; init; }
     [JsonPropertyName("moveTo")] public string? MoveTo { get; init; }
     [JsonPropertyName("moveReason")] public string? MoveReason { get; init; }
+    [JsonPropertyName("laterVolume")] public string? LaterVolume { get; init; }
 }
