@@ -212,7 +212,7 @@ internal static class InPlacePlan
         : draft.Upgrade?.Phase == UpgradePhases.Switched && draft.Snapshot.WantedGroups is not null ? "its major upgrade is not complete yet"
         : InPlace.Against(
             !rejoins && draft.IsFollowing, draft.WasOpened || IsUnused(draft), draft.Restore is { Copied: false } && !IsUnused(draft), BranchHostPlan.AgainstAnotherVolume(draft) is not null,
-            draft.Import.IsUnfinished, !rejoins && draft.Spec.Peer is not null) switch
+            !rejoins && draft.Import.IsUnfinished, !rejoins && draft.Spec.Peer is not null) switch
         {
             InPlace.Obstacle.Peer => HasPeer,
             InPlace.Obstacle.Import => "it has an unfinished import or export; finish or cancel that first",

@@ -139,7 +139,7 @@ internal static class PeerPlan
         string? refusal = peer switch
         {
             _ when new[] { spec.Demote?.Term, spec.PromoteTerm, spec.Rejoin }.Max() is { } named && named > peer.Term =>
-                $"The spec names term {named}, which has not begun; write {peer.Term}, or remove the request",
+                $"The spec names term {named}, which has not begun; write {peer.Term}, or remove the request before that term",
             { Refusal: { } why } when WantsDemotion(draft) => $"The cluster is not demoted: {why}. It is retried while spec.demote is set",
             _ when !isPrimary && spec.Demote?.Term == peer.Term => "spec.demote is set on a standby cluster; set it on the primary",
             _ when !isPrimary && spec is { Promote: not null, PromoteTerm: null } && !WantsPromotion(draft) =>

@@ -15,6 +15,14 @@ public sealed class ClusterFileTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    [Fact]
+    public void A_demoted_cluster_of_format_5_stays_its_peers_standby()
+    {
+        var spec = ClusterSpec.Load(Path.Combine(RepositoryLayout.Root, "tests", "releases", "cluster-format-5", "cluster.json"))!;
+        Assert.Equal((5, spec.Peer!.Url, spec.Term!.Primary), (spec.Format, spec.Follows!.Url, $"{spec.Follows.Volume}"));
+        Assert.Equal([$"{spec.Volume}"], spec.Term.Standbys);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData(""", "primary": null, "replicas": null, "parameters": null""")]

@@ -73,6 +73,8 @@ spec:
               message: a cluster cannot have the name of the branch that it is made from, because their Secrets would have the same names; choose another
             - rule: '!has(self.spec.peer) || has(self.spec.objectStore)'
               message: a cluster with spec.peer needs an archive of its own; write spec.objectStore
+            - rule: '!has(oldSelf.spec.peer) || (has(self.spec.objectStore) && self.spec.objectStore.url == oldSelf.spec.objectStore.url)'
+              message: spec.objectStore.url cannot change while the peer reads it; remove spec.peer first, and recreate the standby afterwards
             - rule: 'has(self.spec.peer) || !(has(self.spec.demote) || has(self.spec.rejoin))'
               message: spec.demote and spec.rejoin need a peer; write spec.peer, or remove them
             - rule: '!has(self.spec.promoteTerm) || has(self.spec.promote)'

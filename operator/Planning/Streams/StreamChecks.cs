@@ -17,7 +17,7 @@ internal static class StreamChecks
     public static Problem? AgainstCluster(StreamDraft draft)
     {
         string name = draft.Cluster.Name();
-        return StreamHostPlan.IsStandby(draft.Cluster)
+        return draft.Cluster.IsStandby()
                 ? new Problem("StandbyCluster", $"{name} is a standby cluster, which cannot have a replication slot: promote it first")
             : draft.Cluster.Status is not { VolumeId: not null } status || !PlanDraft.HadDatabase(status)
                 ? new Problem("NoDatabase", $"DatabaseCluster {name} has no database yet: see kubectl get dbc {name} -o wide")

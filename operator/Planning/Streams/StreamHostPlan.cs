@@ -13,16 +13,12 @@ internal static class StreamHostPlan
 {
     public const string WalLevel = "wal_level";
 
-    /// <summary>Whether it follows an archive, or is being created to.</summary>
-    public static bool IsStandby(DatabaseCluster cluster) =>
-        cluster.Status?.IsStandby() ?? cluster.Spec.Bootstrap.Restore?.Follow == true;
-
     /// <summary>Whether the user has asked for a level at which nothing can be decoded.</summary>
     public static bool IsReplicaLevel(DatabaseClusterSpec spec) => StreamLife.IsLevelTooLow(ParameterText.Of(spec.Postgres).Good);
 
     /// <summary>Whether <c>wal_level</c> is set for a stream. One that has begun overrules the spec: it would lose its slot.</summary>
     public static bool NeedsLogical(PlanDraft draft) => draft.Snapshot.WasLogicalForUnlistedStreams
-        || ((!IsStandby(draft.Cluster) || draft.OldStatus.Peer is not null)
+        || ((!draft.Cluster.IsStandby() || draft.OldStatus.Peer is not null)
             && draft.Snapshot.Streams.Any(s => s.HasBegun() || !IsReplicaLevel(draft.Spec)));
 
     /// <summary>Whether all that waits for a restart is what a stream or an import has left. It can wait.</summary>

@@ -46,7 +46,7 @@ public static class StreamPlanner
     /// stream has adopted is that one's. A demoted cluster drops its slots when it is the primary again.
     /// </summary>
     private static bool MayHaveSlot(StreamDraft draft) => draft.Generation > 0
-        && (!StreamHostPlan.IsStandby(draft.Cluster) || draft.Cluster.Status?.Peer is not null)
+        && (!draft.Cluster.IsStandby() || draft.Cluster.Status?.Peer is not null)
         && !draft.View.Refusals.Any(r => r.ToProblem(draft.Cluster.Spec).Reason == "NamespaceTerminating")
         && !draft.View.Neighbours.Any(other => other is { Metadata.DeletionTimestamp: null, Status.Slot: { } slot }
             && slot == draft.Old.Slot && other.Spec.Cluster == draft.Stream.Spec.Cluster);

@@ -34,12 +34,20 @@ internal sealed class TermState(string volume, string? file)
 
     public bool HasFile => file is not null;
 
+    /// <summary>The file has been there, so the cluster has or had a peer.</summary>
+    public bool WasPaired { get; private set; }
+
     public long Term => Get(() => Math.Max(Newest?.Term ?? TermRecord.First, Stored?.Term ?? TermRecord.First));
 
     public bool IsStandby => Get(() => Newest is { } newest && (newest.Primary != volume || (HasRead && !newest.Is(Stored))));
 
     /// <summary>The WAL has the record that makes this volume the primary, and no later one is known.</summary>
     public bool IsSuccessor => Get(() => HasRead && Newest is not null && !IsStandby);
+
+    /// <summary>A third volume to which the followed one has handed over. It does not read this one's archive.</summary>
+    public string? OtherSuccessor => Get(() =>
+        Newest is not null && Stored is { } stored && stored.Primary != volume && stored.Term > Newest.Term
+        && stored.Demotes(Newest.PeerOf(volume)) ? stored.Primary : null);
 
     /// <summary>The settings under which the follower has proved that it has all of the archive.</summary>
     public PeerSettings? CaughtUpFor { get; set; }
@@ -72,6 +80,7 @@ internal sealed class TermState(string volume, string? file)
             var read = PeerJson.TryParse(Encoding.UTF8.GetBytes(text ?? "{}"), PeerJson.Default.PeerSettings);
             var settings = read is not null && read.Known?.IsValid() != false ? read
                 : throw new ConfigurationException($"The peer file {file} is damaged, or of a newer release.");
+            WasPaired = true;
             Change(() => (_text, Settings, Newest) = (text, settings, TermRecord.NewestOf(volume, Newest, settings.Known)));
         }
     }
@@ -95,9 +104,12 @@ internal sealed class TermState(string volume, string? file)
     /// same one. The old primary may still run, so the database becomes a copy.
     /// </summary>
     public TermRecord Takeover(Lsn end) => Get(() =>
-        new TermRecord(Term + (Newest!.Primary == volume ? 2 : 1), volume, TermRecord.StandbysAfter(Newest, Newest.PeerOf(volume), volume))
+        new TermRecord(
+            Term + (Newest!.Primary == volume ? 2 : 1), volume,
+            [.. TermRecord.StandbysAfter(Newest, Newest.PeerOf(volume), volume).Union(OtherSuccessor is { } other ? [other] : [])])
         {
-            Lsn = end.ToString(),
+            // A diverged volume shares its WAL with its peer only up to that one's promotion.
+            Lsn = Awaited()?.Lsn is { } fork && Lsn.Parse(fork) < end ? fork : end.ToString(),
             Forced = true,
             CopyId = Guid.NewGuid().ToString("D"),
         });

@@ -20,12 +20,26 @@ internal static class IsolationRecord
     public static Guid? IsolatedCopy(Guid? copy, bool isBranch, IReadOnlyList<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
         copy is { } id && (isBranch || HoldRecord.Find(files).Of(id) is null || Find(files) == id) ? id : null;
 
-    /// <summary>The record that must continue the log before a copy's hold begins; null when there is none.</summary>
-    public static MadeRecord? Begin(
-        ComputeOptions options, IReadOnlyList<(string Path, ReadOnlyMemory<byte> Contents)> files, ControlState control) =>
-        options is { CopyId: { } copy, Branch: null } && HoldRecord.Find(files).Of(copy) is null
-            ? KeptFile.Here(control, Path, Encoding.UTF8.GetBytes($"{Format}\n{copy:D}\n"))
-            : null;
+    /// <summary>
+    /// The records that must continue the log before a copy's hold begins; each is applied before the next is made. The original's slots
+    /// go, also from <paramref name="files"/>: a consumer that has read beyond the fork would skip the copy's first commits.
+    /// </summary>
+    public static IEnumerable<MadeRecord> Begin(
+        ComputeOptions options, List<(string Path, ReadOnlyMemory<byte> Contents)> files, ControlState control)
+    {
+        if (options is not { CopyId: { } copy, Branch: null } || HoldRecord.Find(files).Of(copy) is not null)
+        {
+            yield break;
+        }
+
+        foreach (var slot in files.FindAll(file => KeptFile.SlotOf(file.Path) is not null))
+        {
+            files.Remove(slot);
+            yield return KeptFile.Gone(control, slot.Path);
+        }
+
+        yield return KeptFile.Here(control, Path, Encoding.UTF8.GetBytes($"{Format}\n{copy:D}\n"));
+    }
 
     private static Guid? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files)
     {

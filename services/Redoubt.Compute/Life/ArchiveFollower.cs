@@ -5,6 +5,7 @@ using Redoubt.Archive.Stores;
 using Redoubt.Archive.Targets;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Follow;
+using Redoubt.Compute.Peers;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
@@ -122,7 +123,8 @@ internal sealed class ArchiveFollower(
             try
             {
                 await catalog.ListAsync(_stop.Token).ConfigureAwait(false);
-                string? warning = (await catalog.SuccessorAsync(followed.Volume, _stop.Token).ConfigureAwait(false))?.Warning;
+                string? warning = (await catalog.SuccessorAsync(followed.Volume, _stop.Token).ConfigureAwait(false))?.Warning
+                    ?? (_terms.Settings.Url is null ? await DivergenceAsync(catalog, followed.Volume).ConfigureAwait(false) : null);
                 if (warning is not null && _progress.Superseded is null)
                 {
                     logger.FollowFailing(followed.Place, warning);
@@ -130,12 +132,26 @@ internal sealed class ArchiveFollower(
 
                 _progress.Superseded = warning;
             }
-            catch (Exception e) when (e is ObjectStoreException or LogFrameException or OperationCanceledException)
+            catch (Exception e) when (e is ObjectStoreException or ArchiveException or LogFrameException or OperationCanceledException)
             {
                 // What is known stays so. Who reads the log says what is wrong with the store.
             }
 
             await Task.Delay(LineageEvery * (_progress.Superseded is null ? 1 : 6), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<string?> DivergenceAsync(ArchiveCatalog catalog, string volume) =>
+        await PeerArchive.ReadNoteAsync(catalog.Open(volume), _stop.Token).ConfigureAwait(false) is { Role: PeerRoles.Diverged } note
+            ? $"the followed cluster has diverged from its promoted peer, volume {note.Peer}" : null;
+
+    /// <exception cref="ArchiveException">The present primary would not stop for a promotion.</exception>
+    private async Task RequireFencingAsync(VolumeArchive archive, CancellationToken stop)
+    {
+        var note = await PeerArchive.ReadNoteAsync(archive, stop).ConfigureAwait(false);
+        if (_terms.OtherSuccessor is not null || note?.Role == PeerNote.Left)
+        {
+            throw new ArchiveException("its peer has left the pair, or has handed over to another standby, so that both would take writes");
         }
     }
 
@@ -283,6 +299,7 @@ internal sealed class ArchiveFollower(
             if (settings.Promote == _terms.Term && _progress.Superseded is null)
             {
                 await new TargetProof(archive).RequireEndAsync(at.Value, stop).ConfigureAwait(false);
+                await (settings.PromotesNow ? Task.CompletedTask : RequireFencingAsync(archive, stop)).ConfigureAwait(false);
                 _terms.CaughtUpFor = settings;
             }
 

@@ -159,7 +159,7 @@ public sealed class ReplicaAgent(
 
                     readyAt = life.ReadyAt;
                     _life = null;
-                    status.Set(life.IsInterim && readyAt != 0 ? ProcessStates.Recovering : ProcessStates.Failed, $"{reason}; restarting from storage");
+                    status.Set((life.IsInterim && readyAt != 0) || (life.IsOutdated && follower is not null) ? ProcessStates.Recovering : ProcessStates.Failed, $"{reason}; restarting from storage");
                     logger.ReplicaStartsAnew(reason);
                 }
 

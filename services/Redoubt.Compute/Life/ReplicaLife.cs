@@ -85,6 +85,9 @@ internal sealed class ReplicaLife(
     /// <inheritdoc cref="ReplicaStart.IsInterim"/>
     public bool IsInterim { get; private set; }
 
+    /// <summary>It has ended only because it must start from a later point.</summary>
+    public bool IsOutdated { get; private set; }
+
     /// <summary>Runs until it has to start anew; the result says why.</summary>
     public async Task<string> RunAsync(CancellationToken stop)
     {
@@ -113,6 +116,7 @@ internal sealed class ReplicaLife(
         }
         catch (OutdatedReplicaException e)
         {
+            IsOutdated = true;
             return e.Message;
         }
 

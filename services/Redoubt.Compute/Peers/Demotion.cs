@@ -103,7 +103,7 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
         [
             standby.Rules == StandbyAnswer.RulesOf(options) ? null
                 : "the standby has other pg_hba rules, or declares other roles or databases",
-            order.Streams is null ? null : $"these change streams wait until it is the primary again: {order.Streams}",
+            order.Streams is null ? null : $"these change streams stay here, and may wait until it is the primary: {order.Streams}",
             lost.Length == 0 ? null : $"the standby lacks the WAL that these replication slots need: {lost}",
             data.Forks.InitForks().Length == 0 ? null : "its unlogged tables will be empty",
         ];

@@ -30,6 +30,12 @@ internal sealed class PeerArchive : IDisposable
     /// <summary>Why a note of the last search could not be read. It may be another cluster's, with another key.</summary>
     public string? Unreadable { get; private set; }
 
+    /// <exception cref="ArchiveException">It cannot be read.</exception>
+    public static async Task<PeerNote?> ReadNoteAsync(VolumeArchive archive, CancellationToken stop) =>
+        await archive.TryReadObjectAsync(PeerNote.Name, stop).ConfigureAwait(false) is not { } json ? null
+        : PeerJson.TryParse(json.Span, PeerJson.Default.PeerNote) is { Format: 1 } note && note.Record?.IsValid() != false ? note
+        : throw new ArchiveException($"the archive's object {PeerNote.Name} is of a newer release");
+
     /// <summary>The notes that name this volume, and that of the one that it follows.</summary>
     /// <exception cref="ObjectStoreException">The store is away.</exception>
     public async Task<Dictionary<string, PeerNote>> ReadAsync(string? followed, bool searches, CancellationToken stop)
@@ -64,9 +70,7 @@ internal sealed class PeerArchive : IDisposable
     {
         try
         {
-            return await _catalog.Open(volume).TryReadObjectAsync(PeerNote.Name, stop).ConfigureAwait(false) is not { } json ? null
-                : PeerJson.TryParse(json.Span, PeerJson.Default.PeerNote) is { Format: 1 } note && note.Record?.IsValid() != false ? note
-                : throw new ArchiveException($"{volume}/{PeerNote.Name} is of a newer release");
+            return await ReadNoteAsync(_catalog.Open(volume), stop).ConfigureAwait(false);
         }
         catch (ArchiveException e)
         {

@@ -34,6 +34,8 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
     private string Role => (_terms.Newest is null ? status.Follow is null : !_terms.IsStandby) ? PeerRoles.Primary
         : status.Follow?.Divergence is null ? PeerRoles.Standby : PeerRoles.Diverged;
 
+    private bool OwesLastNote => _terms.WasPaired && _written.Note?.Role != PeerNote.Left;
+
     private string? Followed => _terms.IsStandby ? _terms.Newest!.PeerOf(options.Volume) : null;
 
     /// <summary>The followed volume, or else the most advanced standby.</summary>
@@ -83,7 +85,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         ulong vdl = status.Writer?.Vdl ?? status.Sleep.Vdl;
         report = report with
         {
-            PeerRole = peer?.Role,
+            PeerRole = peer?.Role == PeerNote.Left ? null : peer?.Role,
             RecordArchived = Lsn.TryParse(record?.Lsn, out var end) ? record!.Is(_terms.Stored) && own?.At > end.Value : null,
             Refusal = refused?.Refusal,
             RefusedRequest = refused?.Order.Request,
@@ -91,9 +93,12 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
             {
                 null => _archive?.Unreadable ?? "no cluster that archives to the peer URL has this one as its peer yet",
                 { Role: PeerRoles.Diverged } => "its peer has diverged, and must rejoin",
+                { Role: PeerNote.Left } => "its peer has left the pair, and does not stop for a promotion",
+                { Role: PeerRoles.Primary } when Followed is null && record is { Forced: true } =>
+                    "its peer has not confirmed that it has stopped, and may take writes too",
                 _ when Followed is null && peer.Received < vdl && SecondsSince(peer.CompleteUntil) > LongLagSeconds =>
                     "its standby is more than five minutes behind, or has stopped",
-                _ => null,
+                _ => report.Role == PeerRoles.Standby ? status.Follow?.Problem : null,
             },
         };
         return report.Role switch
@@ -130,7 +135,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
     {
         while (!stop.IsCancellationRequested)
         {
-            await _terms.WhenAsync(() => _terms.Settings.Url is not null, stop).ConfigureAwait(false);
+            await _terms.WhenAsync(() => _terms.Settings.Url is not null || OwesLastNote, stop).ConfigureAwait(false);
             var changed = _terms.Changed;
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
             limit.CancelAfter(RoundTimeout);
@@ -149,6 +154,11 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
 
     private async Task ReadAsync(CancellationToken stop)
     {
+        if (_terms.Settings.Url is null)
+        {
+            return;
+        }
+
         try
         {
             if (_terms.Settings is { Url: { } url, KeyFile: var key } && _archive?.Place != (url, key))
@@ -230,7 +240,8 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
     {
         // The term first: this volume must never claim one that it has only heard of.
         var (term, record) = (_terms.Term, _terms.Newest);
-        var note = new PeerNote(Role, term, Followed ?? Peer.Key, record?.Lsn is null ? null : record);
+        string role = _terms.Settings.Url is null ? PeerNote.Left : Role;
+        var note = new PeerNote(role, term, Followed ?? Peer.Key, record?.Lsn is null ? null : record);
         if (note.Role != PeerRoles.Standby)
         {
             return note with { Challenge = _demotion?.Challenge };

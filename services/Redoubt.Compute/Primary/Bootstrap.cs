@@ -218,7 +218,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
             yield return architecture;
         }
 
-        if (IsolationRecord.Begin(_options, data.Files, control) is { } isolated)
+        foreach (var isolated in IsolationRecord.Begin(_options, data.Files, control))
         {
             yield return isolated;
         }

@@ -10,6 +10,9 @@ internal sealed record PeerNote(string Role, long Term, string? Peer, TermRecord
 {
     public const string Name = "peer";
 
+    /// <summary>The role in the last note of a cluster whose peer is removed.</summary>
+    public const string Left = "Left";
+
     /// <summary>A primary that wants to hand over draws it, and its standby repeats it. So no clock judges what is fresh.</summary>
     public string? Challenge { get; init; }
 

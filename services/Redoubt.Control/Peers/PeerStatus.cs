@@ -44,6 +44,12 @@ public sealed record PeerStatus(
     /// <summary>Whether the handover that ends a term is in the archive.</summary>
     internal bool HasHandedOver(long term) => Term > term && (RecordArchived == true || Term > term + 1);
 
+    /// <summary>Whether an order to demote has its answer.</summary>
+    internal bool Answers(long term, string request) => HasHandedOver(term) || RefusedRequest == request || Role == PeerRoles.Diverged;
+
+    internal string DescribeDemotion(string name, long term) => HasHandedOver(term)
+        ? $"{name} is demoted at {Record!.Lsn}; its peer takes over from there" : $"{name} is not demoted: {Refusal ?? Describe()}.";
+
     internal string DescribeUnarrived() => UnarrivedCommits is { } count
         ? $"{Plural.Of(count, "commit")} never arrived there" : "an unknown number of commits never arrived there";
 

@@ -23,7 +23,7 @@ public sealed record TermRecord(
 
     private const int MostStandbys = 32;
 
-    /// <summary>Where the WAL of the term before ends. Null: this is in no WAL, and only says whose standby a new volume is.</summary>
+    /// <summary>Where the WAL that both share ends. Null: this is in no WAL, and only says whose standby a new volume is.</summary>
     [JsonPropertyName("lsn")] public string? Lsn { get; init; }
 
     /// <summary>The last primary has not handed over, and may have WAL after <see cref="Lsn"/>.</summary>

@@ -21,4 +21,7 @@ public sealed class DatabaseCluster : IKubernetesObject<V1ObjectMeta>
     [JsonPropertyName("metadata")] public V1ObjectMeta Metadata { get; set; } = new();
     [JsonPropertyName("spec")] public DatabaseClusterSpec Spec { get; set; } = new();
     [JsonPropertyName("status")] public DatabaseClusterStatus? Status { get; set; }
+
+    /// <summary>Whether it is a standby cluster: one that follows an archive, or is being created to.</summary>
+    internal bool IsStandby() => Status?.IsStandby() ?? Spec.Bootstrap.Restore?.Follow == true;
 }

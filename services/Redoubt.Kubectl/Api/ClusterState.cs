@@ -11,10 +11,6 @@ internal static class ClusterState
 
     public static bool Is(this DatabaseCluster cluster, string type) => cluster.Condition(type)?.Status == "True";
 
-    /// <summary>Whether it is a standby cluster: one that follows an archive, or is being created to.</summary>
-    public static bool IsStandby(this DatabaseCluster cluster) =>
-        cluster.Status?.IsStandby() ?? cluster.Spec.Bootstrap.Restore?.Follow == true;
-
     /// <summary>The Service that leads to the primary: the gateways' where there are any, because only they wake it.</summary>
     public static string WriteService(this DatabaseCluster cluster) =>
         $"{cluster.Name()}-{(cluster.Spec.GatewayInForce() is null || cluster.IsStandby() ? "rw" : "gateway")}";

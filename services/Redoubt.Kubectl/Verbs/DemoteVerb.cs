@@ -40,12 +40,10 @@ internal sealed class DemoteVerb : Verb
         };
         await api.PatchAsync(name, Request(new JsonObject { ["term"] = term, ["force"] = invocation.Has(Force) ? true : null }));
         var after = (await new Wait(invocation.Deadline, $"{name} to be demoted", WithdrawAsync).ForClusterAsync(
-            api, name, now => now.Status?.Peer is { } peer
-                && (peer.HasHandedOver(term) || peer.RefusedRequest == $"{now.Generation()}" || peer.Role == PeerRoles.Diverged)))
-            .Status!.Peer!;
+            api, name, now => now.Status?.Peer?.Answers(term, $"{now.Generation()}") == true)).Status!.Peer!;
         await api.PatchAsync(name, Request(null));
-        Console.WriteLine(after.HasHandedOver(term) ? $"{name} is demoted at {after.Record!.Lsn}; its peer takes over from there"
-            : throw new PluginException($"{name} is not demoted: {after.Refusal ?? after.Describe()}."));
+        string answer = after.DescribeDemotion(name, term);
+        Console.WriteLine(after.HasHandedOver(term) ? answer : throw new PluginException(answer));
         return 0;
 
         async Task<string> WithdrawAsync() => await Wait.WithdrawAsync(api, name, now => now.Status?.Peer?.Term == term, Request(null))

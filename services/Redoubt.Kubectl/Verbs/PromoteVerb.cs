@@ -67,10 +67,14 @@ internal sealed class PromoteVerb : Verb
         string aftermath = force
             ? $"The operator continues; see {Advice.Of($"status {name}")}"
             : "The operator continues; if the archive cannot be read, --force promotes without the rest of it.";
-        var promoted = await new Wait(invocation.Deadline, $"{name} to be promoted", aftermath).ForClusterAsync(
+        var promoted = await new Wait(invocation.Deadline, $"{name} to be promoted", AfterTimeoutAsync).ForClusterAsync(
             api, name, c => !c.IsStandby() && c.Is(ConditionTypes.Ready) && c.Status!.Phase != "Following");
         Console.WriteLine($"{name} is promoted and no longer follows an archive");
         promoted.PrintHeld();
         return 0;
+
+        // A request that stayed would supersede a primary that has recovered meanwhile.
+        async Task<string> AfterTimeoutAsync() => cluster.Spec.Peer is null || force ? aftermath : await Wait.WithdrawAsync(
+            api, name, now => now.IsStandby(), new JsonObject { ["spec"] = new JsonObject { ["promote"] = null, ["promoteTerm"] = null } });
     }
 }

@@ -21,7 +21,7 @@ internal static class InPlaceRestore
         var import = await ImportClient.ReadAsync(paths, cancellation);
         switch (InPlace.Against(
             !rejoins && spec?.Follows is not null, spec is not null, spec?.RestoredFrom is not null, new BranchFolder(paths).Exists,
-            import is { IsSettled: false }, !rejoins && spec?.Peer is not null))
+            !rejoins && import is { IsSettled: false }, !rejoins && spec?.Peer is not null))
         {
             case InPlace.Obstacle.Peer:
                 throw new CliException($"{name} has a peer, which cannot follow an in-place restore; run ./redoubt up {paths.Options(name)} --peer none first.");

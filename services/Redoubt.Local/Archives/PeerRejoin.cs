@@ -1,6 +1,8 @@
 using Redoubt.Archive.Targets;
+using Redoubt.Control.Imports;
 using Redoubt.Control.Peers;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Imports;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
 using Redoubt.Wal;
@@ -24,6 +26,11 @@ internal static class PeerRejoin
         }
 
         var before = await InPlaceRestore.RequireAsync(status.Name, paths, cancellation, rejoins: true);
+        if (await ImportClient.ReadAsync(paths, cancellation) is { IsSettled: false } import)
+        {
+            await Console.Error.WriteLineAsync($"Its {import.Title()} cannot continue; drop its subscription or slot on the other server.");
+        }
+
         var followed = before.Follows!;
         var request = new RestoreRequest(followed.Url, followed.KeyFile, new RecoveryTarget.Standby()) { Volume = followed.Volume };
         var (archive, point) = await ArchiveRestore.FindAsync(request, cancellation);

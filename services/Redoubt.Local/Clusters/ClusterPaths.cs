@@ -82,7 +82,7 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>Where the gateway listens for agents, and when the primary sleeps; missing without a gateway.</summary>
     public string Gateway => Path.Combine(Folder, "gateway.json");
 
-    /// <summary>The peer's archive, and orders to switch roles; missing without a peer.</summary>
+    /// <summary>The peer's archive, and orders to switch roles; missing if it never had a peer.</summary>
     public string Peer => Path.Combine(Folder, "peer.json");
 
     /// <summary>What each compute may take of the disk, MiB.</summary>

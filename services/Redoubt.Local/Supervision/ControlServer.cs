@@ -64,7 +64,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "replica remove" => new ControlAnswer(null, 0, null, await _supervisor.RemoveReplicaAsync(request.Target ?? "")),
                 "failover" or "switchover" => new ControlAnswer(null, 0, null, await _supervisor.FailoverAsync(request.Target, request.Command == "switchover")),
                 "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync(request.Target == "force")),
-                "demote" => new ControlAnswer(null, 0, null, await _supervisor.Peer.DemoteAsync(request.Force)),
+                "demote" => new ControlAnswer(null, 0, null, await _supervisor.Peer.DemoteAsync(request.Force, () => connection.Poll(0, SelectMode.SelectRead))),
                 "peer" => new ControlAnswer(null, 0, null, _supervisor.Peer.Apply()),
                 "replace" => new ControlAnswer(null, 0, null, await _supervisor.ReplaceAsync(request.Target ?? "", request.Node)),
                 "storage pool" => new(null, 0, null, _supervisor.SetPool(request.Target, request.Amount > 0 ? request.Amount : null)),

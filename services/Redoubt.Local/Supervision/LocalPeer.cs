@@ -61,14 +61,14 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
 
     /// <summary>Returns when the handover is archived.</summary>
     /// <exception cref="CliException">The cluster stays the primary, or the handover waits for the store.</exception>
-    public async Task<string> DemoteAsync(bool isForced)
+    public async Task<string> DemoteAsync(bool isForced, Func<bool>? hasCallerLeft = null)
     {
         _ = _peer ?? throw new CliException(
             $"{Name} has no peer; name its standby's archive with ./redoubt up {host.Options} --peer URL", CliException.WrongUsage);
         await host.Changing.WaitAsync(stop);
         try
         {
-            var before = (await AwaitAsync(report => report.Peer is not null)).Peer!;
+            var before = (await AwaitAsync(report => report.Peer is not null, hasCallerLeft)).Peer!;
             if (before.Role != PeerRoles.Primary)
             {
                 throw new CliException($"{Name} is not the primary: {before.Describe()}.");
@@ -77,10 +77,9 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
             string streams = string.Join(", ", host.Folder.Names());
             var order = new DemoteOrder(before.Term, Guid.NewGuid().ToString("N"), isForced, streams.Length == 0 ? null : streams);
             Order(new PeerSettings { Demote = order });
-            var after = (await AwaitAsync(report => report.Peer is { } now
-                && (now.RefusedRequest == order.Request || now.HasHandedOver(order.Term) || now.Role == PeerRoles.Diverged))).Peer!;
-            return after.HasHandedOver(order.Term) ? $"{Name} is demoted at {after.Record!.Lsn}; its peer takes over from there"
-                : throw new CliException($"{Name} is not demoted: {after.Refusal ?? after.Describe()}.");
+            var after = (await AwaitAsync(report => report.Peer?.Answers(order.Term, order.Request) == true, hasCallerLeft)).Peer!;
+            string answer = after.DescribeDemotion(Name, order.Term);
+            return after.HasHandedOver(order.Term) ? answer : throw new CliException(answer);
         }
         finally
         {
@@ -101,7 +100,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
             var after = await AwaitAsync(report => report is { Role: ProcessRoles.Primary, State: ProcessStates.Ready }
                 || (!isForced && report.Follow?.Problem is not null && clock.Elapsed > ProblemTimeout));
             return after.Follow?.Problem is not { } problem
-                ? $"{Name} is promoted in term {after.Peer?.Term}; its peer stops when it sees that"
+                ? $"{Name} is promoted in term {after.Peer?.Term}; its peer stops when it reads that, unless it has left the pair"
                 : throw new CliException($"{Name} is not promoted: {problem.TrimEnd('.')}; --force promotes it with what it has.");
         }
         finally
@@ -110,7 +109,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
         }
     }
 
-    private async Task<ComputeReport> AwaitAsync(Func<ComputeReport, bool> isDone)
+    private async Task<ComputeReport> AwaitAsync(Func<ComputeReport, bool> isDone, Func<bool>? hasCallerLeft = null)
     {
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(OrderPoll, stop))
         {
@@ -120,7 +119,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
                 return report;
             }
 
-            if (clock.Elapsed > OrderTimeout)
+            if (clock.Elapsed > OrderTimeout || hasCallerLeft?.Invoke() == true)
             {
                 throw new CliException($"{Name} has not finished its change ({report?.Peer?.Describe() ?? "it does not answer"}). "
                     + $"A term that has begun stays; see ./redoubt status {host.Options}");
@@ -163,14 +162,11 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
 
     private void WriteFile()
     {
-        if (IsPaired)
+        // A file without a URL has the agent tell its former peer that it has left.
+        if (IsPaired || File.Exists(host.Paths.Peer))
         {
             var settings = _orders with { Url = _peer?.Url, KeyFile = _peer?.KeyFile, Known = host.Spec().Term };
             ClusterFiles.Replace(host.Paths.Peer, settings.ToJson());
-        }
-        else
-        {
-            File.Delete(host.Paths.Peer);
         }
     }
 }

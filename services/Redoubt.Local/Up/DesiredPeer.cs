@@ -8,7 +8,7 @@ namespace Redoubt.Local.Up;
 internal static class DesiredPeer
 {
     /// <exception cref="CliException">The peer cannot be used, or a standby would be left without it.</exception>
-    public static ClusterSpec In(ClusterSpec spec, UpRequest request)
+    public static ClusterSpec In(ClusterSpec spec, ClusterSpec? existing, UpRequest request)
     {
         var given = request.Secrets?.Peer;
         string? url = request.Peer == "none" ? null
@@ -18,6 +18,9 @@ internal static class DesiredPeer
             null when request.PeerKey is not null => "--peer-key has no effect without a peer; add --peer URL, or leave it out",
             null when spec is { Peer: not null, Follows: not null } => $"{spec.Name} is its peer's standby; promote it before it leaves",
             not null when spec.Archive is null => "A cluster with a peer needs an archive of its own; add --archive URL, or --peer none",
+            _ when existing is { Peer: not null, Archive: { } read }
+                && (spec.Archive is null || DesiredArchive.PlaceOf(read) != DesiredArchive.PlaceOf(spec.Archive)) =>
+                "The archive cannot move while the peer reads it; run up with only --peer none first, and recreate the standby afterwards",
             _ => null,
         };
         if (problem is not null || url is null)

@@ -71,7 +71,7 @@ internal static class DesiredSpec
 
         // A Secret's key has been checked, and is in no file yet.
         (request.Secrets?.Archive?.KeyFile is null ? spec : spec with { ArchiveKey = null }).Validate();
-        return DesiredGateway.In(DesiredPool.In(DesiredPeer.In(spec, request), existing, request), request);
+        return DesiredGateway.In(DesiredPool.In(DesiredPeer.In(spec, existing, request), existing, request), request);
     }
 
     /// <summary>What counts only when the database is made.</summary>

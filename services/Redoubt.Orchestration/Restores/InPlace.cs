@@ -18,7 +18,7 @@ internal static class InPlace
     /// </summary>
     public static Obstacle? Against(bool isStandby, bool hasDatabase, bool isCopying, bool hasBranches, bool hasImport, bool hasPeer) =>
         isStandby ? Obstacle.Standby : !hasDatabase ? Obstacle.NoDatabase : isCopying ? Obstacle.StillCopying
-        : hasBranches ? Obstacle.Branches : hasImport ? Obstacle.Import : hasPeer ? Obstacle.Peer : null;
+        : hasImport ? Obstacle.Import : hasPeer ? Obstacle.Peer : hasBranches ? Obstacle.Branches : null;
 
     /// <summary>Why a snapshot cannot be read now, as a clause; null: it can. Storage up to release 0.3.0 lists no snapshots.</summary>
     public static string? AgainstSnapshot(Inventory volume, string id) => volume.Find(id) switch

@@ -72,6 +72,12 @@ public sealed class RegionSwitchTests : IAsyncDisposable
 
         await Clusters.OnAsync(East, "up", "--peer", _pair.ArchiveOf(West), "--detach");
         await Clusters.UntilAsync(East, "SELECT count(*) FROM marks", "1");
+        await StopAsync(Clusters.Dir(West));
+        string[] moving = ["up", "--peer", "none", "--archive", _pair.ArchiveOf("other"), "--detach"];
+        Assert.Contains("cannot move", await _pair.RefusedAsync(West, moving), StringComparison.Ordinal);
+        await Clusters.OnAsync(West, "up", "--peer", "none", "--detach");
+        await _pair.UntilAsync(East, peer => peer.Problem?.Contains("has left", StringComparison.Ordinal) == true);
+        Assert.Contains("both would take writes", await _pair.RefusedAsync(East, "promote"), StringComparison.Ordinal);
     }
 
     [Full]
@@ -79,6 +85,7 @@ public sealed class RegionSwitchTests : IAsyncDisposable
     public async Task A_superseded_primary_stops_counts_what_never_arrived_and_rejoins()
     {
         await _pair.StartAsync("--copies", "1");
+        await Clusters.SqlAsync(East, "SELECT pg_create_physical_replication_slot('consumer')");
         await Clusters.SqlAsync(East, "CREATE TABLE marks AS SELECT 0 AS n");
         await Clusters.UntilAsync(West, "SELECT count(*) FROM marks", "1");
         await DrillAsync(Clusters.Dir(East), "archive", "down");
@@ -89,6 +96,7 @@ public sealed class RegionSwitchTests : IAsyncDisposable
 
         await Clusters.OnAsync(West, "promote");
         await Clusters.SqlAsync(West, "INSERT INTO marks VALUES (100)");
+        Assert.Equal("0", await Clusters.SqlAsync(West, "SELECT count(*) FROM pg_replication_slots"));
 
         // Autovacuum commits too.
         Assert.InRange((await _pair.IsAsync(East, PeerRoles.Diverged, 2)).Peer!.UnarrivedCommits!.Value, 3, 10);

@@ -70,6 +70,16 @@ public sealed class TermStateTests
     }
 
     [Fact]
+    public void A_takeover_names_a_third_volume_that_writes_and_the_point_where_it_diverged()
+    {
+        var (east, west) = (Start(0, null), Start(1, Start(0, null).Handover("third", new Lsn(1), copy: null)));
+        var forced = west.Takeover(new Lsn(5));
+        Assert.Equal(("third", true), (west.OtherSuccessor, forced.Demotes("third")));
+        east.Hear(forced);
+        Assert.Equal(forced.Lsn, east.Takeover(new Lsn(9)).Lsn);
+    }
+
+    [Fact]
     public void Format_1_opens_and_a_later_one_is_refused()
     {
         string folder = Path.Combine(RepositoryLayout.Root, "tests", "releases", "peer-format-1");
