@@ -30,16 +30,24 @@ internal sealed class ClaimAdmission(PoolView view)
     /// <summary>A volume that the claim's cluster has switched to after its objects were saved; null: the nodes report none.</summary>
     public string? LaterVolume(PoolClaim claim)
     {
-        return _unrecorded.Find(copy => copy.Owner.Split('/') is [var ns, var name] && ns == claim.Namespace()
-            && Generation(name) > Math.Max(1, OfSameCluster(claim).Max(own => IsReserved(own) ? 0 : Generation(own.Name()))))?.Id.Volume;
+        var newest = Newest(claim);
+        var later = _unrecorded.Find(copy => copy.Owner.Split('/') is [var ns, var name] && ns == claim.Namespace()
+            && Names.StorageGeneration(claim.Cluster().Name, name) > Math.Max(1, GenerationOf(newest)));
 
-        int Generation(string name) => Names.StorageGeneration(claim.Cluster().Name, name);
+        // Only the answers of all nodes show that the volume which has replaced this one is deleted.
+        return later is not null || view.Answers.Count >= view.Disks.Count ? later?.Id.Volume
+            : _copiesOf[newest.Volume()].FirstOrDefault(copy => copy.ReplacedBy.Length > 0)?.ReplacedBy;
     }
+
+    /// <summary>The cluster's present volume if the claim is of an earlier one; otherwise empty.</summary>
+    public string SuccessorOf(PoolClaim claim) =>
+        Newest(claim) is var newest && GenerationOf(newest) > GenerationOf(claim) ? newest.Volume() : "";
 
     public IEnumerable<PoolClaim> OfSameCluster(PoolClaim claim) => _claimsOf[claim.Cluster()];
 
     /// <summary>Whether a claim has a copy here, or is about to. No other may hold up a drain, a roll or a deletion.</summary>
-    public bool Counts(PoolClaim claim) => claim.Spec.Node is not null && (claim.Status?.QuotaBytes is not null || Against(claim) is null);
+    public bool Counts(PoolClaim claim) => claim.Spec.Node is not null
+        && (claim.Status?.QuotaBytes is not null || Against(claim) is null || (LaterVolume(claim) is not null && !IsAnothers(claim)));
 
     public bool IsAnothers(PoolClaim claim) => _copiesOf[claim.Volume()].Any(copy => copy.Owner.Split('/')[0] != claim.Namespace()
         || (copy.Id.Placement == claim.Spec.Placement && copy.Owner != ObjectKey.Of(claim).ToString()));
@@ -55,4 +63,8 @@ internal sealed class ClaimAdmission(PoolView view)
     private static bool HasData(TenantStatus copy) => copy.Owner.Length > 0 && (copy.Phase == TenantPhase.Open || copy.UsedBytes > 0);
 
     private static bool IsReserved(PoolClaim claim) => claim.Metadata.Label(Names.ReservedLabel) is not null;
+
+    private static int GenerationOf(PoolClaim claim) => Names.StorageGeneration(claim.Cluster().Name, claim.Name());
+
+    private PoolClaim Newest(PoolClaim claim) => OfSameCluster(claim).Where(own => !IsReserved(own)).MaxBy(GenerationOf) ?? claim;
 }

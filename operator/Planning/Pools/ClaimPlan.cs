@@ -111,7 +111,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
         }
 
         _placement.Count(new GrantedMove(Arrival(claim, quota), node.Name));
-        draft.Orders.Add(new NodeOrder(node, IdOf(claim), claim, quota));
+        draft.Orders.Add(new NodeOrder(node, IdOf(claim), claim, quota, draft.Admission.SuccessorOf(claim)));
         var result = draft.View.Orders.GetValueOrDefault(claim.Uid());
         return old with
         {

@@ -8,4 +8,5 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <param name="Id">The copy.</param>
 /// <param name="Claim">What the copy shall be; null: deleted.</param>
 /// <param name="QuotaBytes">What it is granted.</param>
-internal sealed record NodeOrder(PoolNode Node, TenantId Id, PoolClaim? Claim = null, long QuotaBytes = 0);
+/// <param name="ReplacedBy">Its cluster's present volume, if that is a later one.</param>
+internal sealed record NodeOrder(PoolNode Node, TenantId Id, PoolClaim? Claim = null, long QuotaBytes = 0, string ReplacedBy = "");

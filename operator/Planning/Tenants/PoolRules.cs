@@ -14,8 +14,8 @@ internal static class PoolRules
 
     /// <summary>Why a pool serves no claim of a cluster whose objects have gone back in time.</summary>
     public static string Overtaken(string later) => $"its objects are older than its volume {later}, which may have later commits; "
-        + "restore newer ones, or only that volume's PoolClaims, or the archive. "
-        + "To delete that volume with its data, delete its claims and name its copies in the pool's spec.discard";
+        + "restore newer ones, or only that volume's PoolClaims, or the archive under another name. "
+        + "To delete that volume with its data, copy its placements from the pool's status.unclaimed to spec.discard";
 
     /// <summary>A node calls the store from the pool's namespace, and has no identity to lend.</summary>
     public static string? AgainstStore(StoragePool pool, string url)

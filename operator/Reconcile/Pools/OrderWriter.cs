@@ -37,6 +37,7 @@ internal sealed class OrderWriter(KubeApi api, ObjectCaches caches, TimeProvider
             Run = (ulong)(run?.Id ?? 0),
             Owner = ObjectKey.Of(claim).ToString(),
             QuotaBytes = (ulong)wanted.QuotaBytes,
+            ReplacedBy = wanted.ReplacedBy,
             Variables = { rules.Map(run?.Variables?.AsEnumerable() ?? []) },
         };
         foreach (var file in run?.Files ?? [])

@@ -42,6 +42,7 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
                     : order.Run == 0 ? TenantPhase.Stopped : TenantPhase.Starting,
                 Message = failure ?? "",
                 Owner = order.Owner,
+                ReplacedBy = order.ReplacedBy,
                 Cluster = order.Variables.GetValueOrDefault(Variables.Cluster, ""),
                 Index = uint.TryParse(order.Variables.GetValueOrDefault(Variables.Index), CultureInfo.InvariantCulture, out uint i) ? i : 0,
                 IsParked = open?.Open?.IsParked == true,

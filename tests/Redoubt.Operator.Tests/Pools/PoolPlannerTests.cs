@@ -68,6 +68,24 @@ public sealed class PoolPlannerTests
             Assert.Equal(hasSwitched ? 0 : world.Claims.Count, world.Plan().Orders.Count);
             Assert.Equal(hasSwitched ? next.Volume() : null, world.Plan().ClaimStatuses[old].LaterVolume);
         }
+
+        old.Status = null;
+        Assert.Equal(next.Volume(), Assert.Single(world.Plan().Unclaimed).Volume);
+    }
+
+    [Fact]
+    public void A_replaced_volume_stays_stopped_until_all_nodes_show_that_its_successor_is_gone()
+    {
+        var world = new PoolWorld(3);
+        var (old, next) = (world.Add("shop", copies: 1)[0], world.Ask("team", "shop", NewVolume, 1));
+        next.Metadata.Name = "shop-storage-v2-0";
+        world.Answers[PoolWorld.Node(0)].Tenants[0].ReplacedBy = Assert.Single(world.Plan().Orders).ReplacedBy;
+        world.Claims.Remove(next);
+        Assert.Empty(Assert.Single(world.Plan().Orders).ReplacedBy);
+
+        world.Stop(1, minutesAgo: 1);
+        Assert.Empty(world.Plan().Orders);
+        Assert.Equal(next.Volume(), world.Plan().ClaimStatuses[old].LaterVolume);
     }
 
     [Fact]
