@@ -39,7 +39,7 @@ internal sealed class AgentRoles(
             IAgent? next = exitStatus != 0 || stop.IsCancellationRequested ? null : _agent switch
             {
                 ReplicaAgent { PromotedTo: { } port } former => Successor(former, port),
-                PrimaryAgent when Options.Terms.IsStandby => Follower(),
+                PrimaryAgent former when Options.Terms.IsStandby => Follower(former.Storage),
                 _ => null,
             };
             if (next is null)
@@ -65,11 +65,13 @@ internal sealed class AgentRoles(
             return replica;
         }
 
-        ReplicaAgent Follower()
+        // The copies may have moved since the process started.
+        ReplicaAgent Follower(IReadOnlyList<StorageProcess>? known = null)
         {
             status.Set(ProcessStates.Recovering, "becoming its peer's standby");
             (status.IsReplica, status.PrimaryData) = (true, null);
-            Options = Options with { IsReplica = true, FollowsPeer = true };
+            var segments = Options.Segments.Select((segment, copy) => segment with { Address = known?[copy].Address ?? segment.Address });
+            Options = Options with { IsReplica = true, FollowsPeer = true, Segments = [.. segments] };
             storage = ReplicaAgent.FindStorage(Options);
             return Replica();
         }

@@ -5,7 +5,6 @@ using Redoubt.Archive.Stores;
 using Redoubt.Archive.Targets;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Follow;
-using Redoubt.Compute.Peers;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
@@ -149,9 +148,10 @@ internal sealed class ArchiveFollower(
     private async Task RequireFencingAsync(VolumeArchive archive, CancellationToken stop)
     {
         var note = await PeerArchive.ReadNoteAsync(archive, stop).ConfigureAwait(false);
-        if (_terms.OtherSuccessor is not null || note?.Role == PeerNote.Left)
+        bool isFenced = note is null or { Role: PeerRoles.Primary } || (note.Role != PeerNote.Left && note.Peer == options.Volume);
+        if (_terms.OtherSuccessor is not null || !isFenced)
         {
-            throw new ArchiveException("its peer has left the pair, or has handed over to another standby, so that both would take writes");
+            throw new ArchiveException("its peer has left the pair, or another standby has taken over, so that both would take writes");
         }
     }
 

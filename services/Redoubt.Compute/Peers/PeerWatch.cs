@@ -1,6 +1,7 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Follow;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Life;
 using Redoubt.Control.Peers;
@@ -94,6 +95,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
                 null => _archive?.Unreadable ?? "no cluster that archives to the peer URL has this one as its peer yet",
                 { Role: PeerRoles.Diverged } => "its peer has diverged, and must rejoin",
                 { Role: PeerNote.Left } => "its peer has left the pair, and does not stop for a promotion",
+                _ when _terms.OtherSuccessor is not null => "another standby has taken over from its peer",
                 { Role: PeerRoles.Primary } when Followed is null && record is { Forced: true } =>
                     "its peer has not confirmed that it has stopped, and may take writes too",
                 _ when Followed is null && peer.Received < vdl && SecondsSince(peer.CompleteUntil) > LongLagSeconds =>

@@ -37,7 +37,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     private PromotedVolume? _promoted;
 
     /// <summary>The connections of the replica that this process was; disposed of at the end. Null: it makes its own.</summary>
-    internal IReadOnlyList<StorageProcess>? Storage { get; init; }
+    internal IReadOnlyList<StorageProcess>? Storage { get; set; }
 
     /// <summary>The volume, if a promotion has left it open.</summary>
     internal PromotedVolume? Promoted
@@ -74,6 +74,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         await using var links = _links = new GatewayLinks(options, status, logger);
         KillLeftovers();
         var processes = (Storage ?? options.Segments.Select((endpoint, copy) => new StorageProcess(endpoint, copy, options.Tls))).ToArray();
+        Storage = processes;
         try
         {
             return await LiveUntilGoneAsync(processes, new Sleeper(options, links, status, metrics.Sleep, logger), stop).ConfigureAwait(false);

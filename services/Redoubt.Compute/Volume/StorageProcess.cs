@@ -60,6 +60,9 @@ public sealed class StorageProcess : IDisposable
     /// <summary>For the load history.</summary>
     public LoadService.LoadServiceClient Load => new(_place.Channel);
 
+    /// <summary>Where the copy is now.</summary>
+    internal Uri Address => _place.Address;
+
     public string Host => _place.Address.Host;
 
     /// <summary>By which the processes know each other; null: no TLS.</summary>

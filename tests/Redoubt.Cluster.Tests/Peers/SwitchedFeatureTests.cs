@@ -42,6 +42,22 @@ public sealed class SwitchedFeatureTests : IAsyncDisposable
         Assert.Equal([1, 2, 3], events);
     }
 
+    [Full]
+    [Fact]
+    public async Task A_demoted_primary_finds_the_copies_that_have_moved_since_it_started()
+    {
+        await _pair.StartAsync("--copies", "3");
+        foreach (int copy in Enumerable.Range(0, 3))
+        {
+            await Clusters.OnAsync(East, "storage", "replace", $"storage-{copy}");
+        }
+
+        await _pair.DemoteAsync(East);
+        await _pair.IsAsync(West, PeerRoles.Primary, 2);
+        await Clusters.SqlAsync(West, "CREATE TABLE marks AS SELECT 1 AS id");
+        await Clusters.UntilAsync(East, Marks, "1");
+    }
+
     private List<int> Events() =>
         [.. new EventFolder(Clusters.Dir("events")).ReadNew("feed.public.marks")
             .Select(e => e.GetProperty("after").GetProperty("id").GetInt32())];

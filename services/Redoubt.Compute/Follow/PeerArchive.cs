@@ -4,7 +4,7 @@ using Redoubt.Archive.Stores;
 using Redoubt.Archive.Targets;
 using Redoubt.Control.Peers;
 
-namespace Redoubt.Compute.Peers;
+namespace Redoubt.Compute.Follow;
 
 /// <summary>Reads the notes of the volumes under the peer's URL.</summary>
 internal sealed class PeerArchive : IDisposable
