@@ -62,6 +62,7 @@ size-tables         700 size --part tables
 size-garbage       4500 size --part garbage
 size-archive        400 size --part archive
 storage-pool        700 storage-pool
+regions             160 regions --copies 3
 "
 
 [[ $# -ge 1 && $1 != -* ]] || fail "Usage: run-benchmarks.sh FOLDER [all | NAME...]" 2

@@ -20,18 +20,18 @@ namespace Redoubt.Cli.Commands;
 internal static class BenchCommand
 {
     internal const int MostMiB = 65_536;
-    private const int MostClients = 150;
+    internal const int MostClients = 150;
 
     /// <summary>One benchmark: what every one takes is added here.</summary>
     internal delegate Task<BenchReport> Run(BenchOptions options, ParseResult parsed, CancellationToken cancellation);
 
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
-        Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
+        Traffic(), BenchCommitCommand.Create(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
         Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(), BenchImportCommand.Create(),
         BenchUpgradeCommand.Create(), BenchHistoryCommand.Create(), BenchSamplingCommand.Create(), BenchSizeCommand.Create(),
         BenchStoragePoolCommand.Create(),
-        BenchRegionsCommand.Create(),
+        BenchRegionsCommand.Create(), BenchCostCommand.Create(), BenchEverydayCommand.Create(),
     };
 
     private static Command Traffic()
@@ -39,31 +39,6 @@ internal static class BenchCommand
         var (seconds, scale) = (Seconds(30), Scale(20));
         return Make("traffic", "Measure the bytes sent per transaction, against what stock PostgreSQL writes to its disk.", "traffic --seconds 30", [seconds, scale], (options, parsed, cancellation) =>
             TrafficBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale) }, cancellation));
-    }
-
-    private static Command Commit()
-    {
-        var (seconds, scale) = (Seconds(12), Scale(20));
-        var rounds = Rounds(3, "Number of turns of each side for each row. They share --seconds.");
-        var clients = NumbersOption.Create("--clients", "Client counts to measure.", MostClients, 1, 4, 16, 64);
-        var rate = new Option<int>("--rate") { Description = "Inserts per second in the latency rows.", DefaultValueFactory = _ => 500 };
-        string[] all = [CommitBench.Steady, CommitBench.Inserts, CommitBench.Checkpoint];
-        var part = new Option<string[]>("--part")
-        {
-            Description = "Run one part, or several if repeated. steady: pgbench while stock writes no full-page images; "
-                + "inserts: single-row inserts and their latency; checkpoint: pgbench right after a checkpoint.",
-        };
-        part.AcceptOnlyFromAmong(all);
-        const string does = "Measure commit throughput, latency and CPU time, against a stock primary with as many durable copies.";
-        Option[] own = [seconds, scale, clients, rate.Within(1, 100_000), part, rounds];
-        return Make("commit", does, "commit --zone-delay 1ms", own, (options, parsed, cancellation) =>
-        {
-            string[] parts = parsed.GetValue(part) is { Length: > 0 } given ? given : all;
-            parsed.WarnNoEffect("without --part inserts", parts.Contains(CommitBench.Inserts) ? [] : [rate]);
-            int[] counts = [.. parsed.GetValue(clients)!.Values.Distinct()];
-            options = options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), Clients = counts };
-            return CommitBench.RunAsync(options, parsed.GetValue(rounds), parts, parsed.GetValue(rate), cancellation);
-        }, zoneDelay: ZoneDelayOption.Create());
     }
 
     private static Command Load()
@@ -76,9 +51,10 @@ internal static class BenchCommand
         };
         against.AcceptOnlyFromAmong(WalCompression.Off, WalCompression.Pglz, WalCompression.Lz4, WalCompression.Zstd);
         const string does = "Measure COPY, CREATE INDEX, a bulk UPDATE, memory and concurrent read latency, "
-            + "against a stock primary with as many durable copies.";
-        return Make("load", does, "load --mb 2048", [mib, against], (options, parsed, cancellation) => LoadBench.RunAsync(
-            options with { MiB = [parsed.GetValue(mib)] }, parsed.GetValue(against), cancellation), Rounds(3), ZoneDelayOption.Create());
+            + "against stock with as many copies.";
+        var disks = new DiskOptions();
+        return Make("load", does, "load --mb 2048", [mib, against, .. disks.All], disks.Around((options, parsed, cancellation) => LoadBench.RunAsync(
+            options with { MiB = [parsed.GetValue(mib)] }, parsed.GetValue(against), cancellation)), Rounds(3), ZoneDelayOption.Create());
     }
 
     private static Command Recovery()

@@ -13,6 +13,7 @@ using Redoubt.Local.Verify;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Tools.Bench.Cold;
+using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Usage;
 using Redoubt.Wal;
 
@@ -44,6 +45,9 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     /// <summary>Npgsql's, to the primary.</summary>
     public string ConnectionString => LocalDatabase.ConnectionString(Status);
 
+    /// <inheritdoc/>
+    public required ServerDisks Disks { get; init; }
+
     /// <summary>Where it is.</summary>
     public ClusterPaths Paths => _paths;
 
@@ -62,7 +66,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         string suffix = "", Action<ClusterPaths>? prepare = null)
     {
         var spec = SpecOf(options, archive is null ? suffix : "-archived") with { CacheSizeMb = cacheSizeMb, Archive = archive, Gateway = hasGateway ? new LocalGatewaySpec(FreePorts.Take(1)[0]) : null };
-        var cluster = await StartAsync(spec, ClusterPaths.Of(spec.Name, null), options.Say, cancellation, prepare);
+        var cluster = await StartAsync(spec, ClusterPaths.Of(spec.Name, null), options, cancellation, prepare);
         try
         {
             await (spec.Layout == PageLayout.Full ? Task.CompletedTask : cluster.Copies.InForceAsync(spec.Layout, cancellation));
@@ -84,33 +88,41 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         var spec = ArchiveRestore.Of(SpecOf(options, "-restored"), archive, point, follows);
         var paths = ClusterPaths.Of(spec.Name, null);
         ArchiveRestore.Write(paths, spec, archive, point);
-        return await StartAsync(spec, paths, options.Say, cancellation);
+        return await StartAsync(spec, paths, options, cancellation);
     }
 
     private static ClusterSpec SpecOf(BenchOptions options, string suffix) => new()
     {
         Name = $"bench-{Environment.ProcessId}{suffix}", Volume = Guid.NewGuid(), Postgres = options.Postgres, Copies = options.Copies, Groups = options.Groups,
-        Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = LeaseMs,
-        Router = options.Zones?.Links.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards,
+        Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = options.HasDefaults ? null : LeaseMs,
+        Router = options.Zones?.Links.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards, HasDefaultHistory = options.HasDefaults,
         History = options.History, Settings = options.Tuning, LoadHistory = options.LoadHistory, StoragePool = options.StoragePool,
         Archive = options.SharedArchive, Peer = options.SharedArchive is { } url ? new LocalPeerSpec(url, KeyFile: null, IsDeclared: false) : null,
     };
 
     private static async Task<BenchCluster> StartAsync(
-        ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation, Action<ClusterPaths>? prepare = null)
+        ClusterSpec spec, ClusterPaths paths, BenchOptions options, CancellationToken cancellation, Action<ClusterPaths>? prepare = null)
     {
         spec.Validate();
         spec = await ClusterPlacement.PrepareAsync(spec, paths, cancellation);
         Directory.CreateDirectory(paths.Logs);
         prepare?.Invoke(paths);
-        var supervisor = await Supervisor.StartAsync(spec, paths, say, cancellation);
+        var disks = new ServerDisks(options.Disks);
+        Supervisor? supervisor = null;
         try
         {
-            return new BenchCluster(spec, paths, supervisor, await ReadyAsync(supervisor, paths, cancellation));
+            foreach (string server in spec.Disks.Prepend(spec.Primary))
+            {
+                await disks.AddAsync(paths.Process(server));
+            }
+
+            supervisor = await Supervisor.StartAsync(spec, paths, options.Say, cancellation);
+            return new BenchCluster(spec, paths, supervisor, await ReadyAsync(supervisor, paths, cancellation)) { Disks = disks };
         }
         catch
         {
-            await supervisor.DisposeAsync();
+            await (supervisor?.DisposeAsync() ?? default);
+            await disks.DisposeAsync();
             throw;
         }
     }
@@ -300,6 +312,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     {
         NpgsqlConnection.ClearAllPools();
         await _supervisor.DisposeAsync();
+        await Disks.DisposeAsync();
         Directory.Delete(_paths.Folder, recursive: true);
     }
 

@@ -1,4 +1,5 @@
 using Redoubt.Local.Clusters;
+using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Zones;
 
 namespace Redoubt.Tools.Bench;
@@ -33,6 +34,12 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
 
     /// <summary>Redoubt's <c>spec.settings</c>; null: none.</summary>
     public IReadOnlyDictionary<string, int>? Tuning { get; init; }
+
+    /// <summary>Of the disk that each server gets; null: all share the machine's.</summary>
+    public DiskLimits? Disks { get; init; }
+
+    /// <summary>Redoubt has the lease and the history window of <c>up</c>, so it must not be suspended.</summary>
+    public bool HasDefaults { get; init; }
 
     /// <summary>What delays the links between zones; null: nothing does.</summary>
     public ZoneNetwork? Zones { get; init; }

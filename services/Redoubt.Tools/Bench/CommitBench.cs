@@ -42,7 +42,7 @@ internal sealed class CommitBench(BenchOptions options, int rounds, DiskProbe di
     /// <summary>Settings with which the default scale fits in shared buffers.</summary>
     public static IReadOnlyDictionary<string, string> SettingsOf(BenchOptions options) => options.With("shared_buffers", "512MB").Settings;
 
-    private static string NameOf(int clients) => clients == 1 ? "1 client" : $"{clients} clients";
+    internal static string NameOf(int clients) => clients == 1 ? "1 client" : $"{clients} clients";
 
     private async Task<BenchReport> RunAsync(string[] parts, int rate)
     {
@@ -62,6 +62,8 @@ internal sealed class CommitBench(BenchOptions options, int rounds, DiskProbe di
             await BenchSql.ExecuteAsync(side.ConnectionString, Table, cancellation);
             await side.CatchUpAsync(cancellation);
             await new PgBench(side.ConnectionString).TransactionsAsync(UsualClients, TurnSeconds, cancellation);
+            CommitTurn.FlushDisks();
+            side.Disks.Limit(await side.ProcessesAsync());
         }
 
         await (parts.Contains(Steady) ? SteadyAsync(three.Peer) : Task.CompletedTask);

@@ -1,4 +1,5 @@
 using Redoubt.Local.Children;
+using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench;
@@ -9,7 +10,10 @@ internal interface IBenchSide
     /// <summary>Npgsql's, to the primary, over TCP.</summary>
     string ConnectionString { get; }
 
-    /// <summary>All its processes, as they are now.</summary>
+    /// <summary>Its servers' own disks.</summary>
+    ServerDisks Disks { get; }
+
+    /// <summary>All its processes, as they are now, the primary first.</summary>
     Task<IReadOnlyList<ProcessRoot>> ProcessesAsync();
 
     /// <summary>Its counters now.</summary>

@@ -115,6 +115,7 @@ internal static class LoadBench
     {
         await BenchSql.ExecuteAsync(side.ConnectionString, CopyRows.Table, cancellation);
         await side.SettleAsync(cancellation);
+        side.Disks.Limit(await side.ProcessesAsync());
         await using var prober = await ReadProber.StartAsync(side.ConnectionString, cancellation);
         await using var connection = new NpgsqlConnection(side.ConnectionString);
         await connection.OpenAsync(cancellation);

@@ -8,6 +8,7 @@ using Redoubt.Local.Zones;
 using Redoubt.Postgres;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
+using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Usage;
 using Redoubt.Verify;
 using Redoubt.Wal;
@@ -30,7 +31,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
 
     private StockCluster(BenchOptions options, string bin)
     {
-        _options = options;
+        (_options, Disks) = (options, new ServerDisks(options.Disks));
 
         // Beside Redoubt's files: the temporary folder may be on another disk, or in memory.
         _folder = Path.Combine(RepositoryLayout.Home, $"bench-{Environment.ProcessId}-stock-{Path.GetRandomFileName()}");
@@ -51,6 +52,9 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
     /// <summary>Where clients connect.</summary>
     public StockPostgres Primary { get; }
 
+    /// <inheritdoc/>
+    public ServerDisks Disks { get; }
+
     /// <summary>Has the files of all its servers.</summary>
     public string Folder => _folder;
 
@@ -66,6 +70,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         var cluster = new StockCluster(options, await PostgresBinaries.EnsureAsync(options.Postgres, cancellation: cancellation));
         try
         {
+            await cluster.MountAsync(cluster.Primary);
             await cluster.Primary.InitDbAsync(checksums: false, cancellation);
             await cluster.StartPrimaryAsync(cancellation);
             return cluster;
@@ -184,6 +189,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
             await standby.DisposeAsync();
         }
 
+        await Disks.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -191,6 +197,12 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
 
     private StockPostgres NewServer(string bin, string name) =>
         new((PgVersion)_options.Postgres, bin, Path.Combine(_folder, name)) { TcpPort = FreePorts.Take(1)[0] };
+
+    private async Task MountAsync(StockPostgres server)
+    {
+        await Disks.AddAsync(server.Folder);
+        _ = server.MakeFolder("");
+    }
 
     /// <summary>Stops the primary, copies it for a standby in each of the zones, and waits until all of them stream.</summary>
     private async Task AddAsync(string[] zones, CancellationToken cancellation)
@@ -203,6 +215,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         {
             var standby = NewServer(Primary.BinFolder, $"s{_standbys.Count}");
             _standbys.Add(standby);
+            await MountAsync(standby);
             standby.CopyDataFrom(Primary.DataFolder);
             await File.WriteAllTextAsync(Path.Combine(standby.DataFolder, "standby.signal"), "", cancellation);
             standby.OwnData();

@@ -50,9 +50,8 @@ internal sealed class SleepingCost(BenchOptions options, BenchReport report, Can
         var (before, seconds) = (UsageSnapshot.Take(roots, new HashSet<int>()), IdlePeriods * options.Seconds);
         await Task.Delay(TimeSpan.FromSeconds(seconds), cancellation);
         var after = UsageSnapshot.Take(roots, new HashSet<int>());
-        long memory = after.Pids.SelectMany(pids => pids)
-            .Sum(pid => ProcFile.TryRead($"/proc/{pid}/smaps_rollup") is { } text ? ProcFile.Number(text, "Pss") : 0);
+        double memory = after.MemoryMiB();
         long disk = (await DiskUsage.OfAsync(folders, cancellation) ?? throw new CliException("du has printed no total.")) >> 10;
-        return [memory / 1024.0, disk / 1024.0, UsageSnapshot.Between(before, after).Values.Sum(use => use.CpuSeconds) * 1000 / seconds];
+        return [memory, disk / 1024.0, UsageSnapshot.Between(before, after).Values.Sum(use => use.CpuSeconds) * 1000 / seconds];
     }
 }

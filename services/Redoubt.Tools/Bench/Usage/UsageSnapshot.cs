@@ -15,6 +15,10 @@ internal sealed class UsageSnapshot
     /// <summary>The processes of each role.</summary>
     public ILookup<string, int> Pids => _entries.ToLookup(e => e.Value.Role, e => e.Key.Pid);
 
+    /// <summary>The proportional set size of those processes now.</summary>
+    public double MemoryMiB() =>
+        _entries.Keys.Sum(p => ProcFile.TryRead($"/proc/{p.Pid}/smaps_rollup") is { } text ? ProcFile.Number(text, "Pss") : 0) / 1024.0;
+
     /// <summary>Looks at all trees.</summary>
     /// <param name="roots">The trees.</param>
     /// <param name="except">Processes that only watch.</param>

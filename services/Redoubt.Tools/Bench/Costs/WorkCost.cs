@@ -1,0 +1,67 @@
+using Redoubt.Local.Clusters;
+using Redoubt.Tools.Bench.Disks;
+using Redoubt.Tools.Bench.Usage;
+
+namespace Redoubt.Tools.Bench.Costs;
+
+/// <summary>What all servers of one side have used for some work.</summary>
+/// <param name="Units">How much work it was.</param>
+/// <param name="Roles">CPU time.</param>
+/// <param name="Disks">The primary's first.</param>
+/// <param name="NetworkBytes">Between the servers.</param>
+/// <param name="ZoneBytes">Of those, between zones.</param>
+/// <param name="MemoryMiB">At the end.</param>
+internal sealed record WorkCost(
+    double Units, Dictionary<string, RoleUsage> Roles, DiskCounters[] Disks, long NetworkBytes, long ZoneBytes, double MemoryMiB)
+{
+    /// <summary>Measures work that returns its units.</summary>
+    public static async Task<WorkCost> OfAsync(IBenchSide side, Func<Task<double>> work, CancellationToken cancellation)
+    {
+        var servers = await side.ProcessesAsync();
+
+        // A stock primary is the first copy. A compute is beside it.
+        int firstCopy = side is StockCluster ? 0 : 1;
+        var zoned = servers.Select((server, i) => server with { Role = _ => ClusterDefinition.ZoneOf(Math.Max(0, i - firstCopy)) })
+            .ToList();
+        var (traffic, disks, usage) = (await TrafficAsync(), side.Disks.Count(), Take(servers));
+        double units = await work();
+        var (used, sent) = (Take(servers), await TrafficAsync());
+        return new WorkCost(
+            units, UsageSnapshot.Between(usage, used), [.. side.Disks.Count().Zip(disks, (now, then) => now - then)],
+            sent.BytesSince(traffic, onlyBetweenZones: false), sent.BytesSince(traffic, onlyBetweenZones: true), used.MemoryMiB());
+
+        static UsageSnapshot Take(IReadOnlyList<ProcessRoot> roots) => UsageSnapshot.Take(roots, new HashSet<int>());
+
+        Task<ServerTraffic> TrafficAsync() =>
+            ServerTraffic.NowAsync(Take(zoned).Pids.SelectMany(zone => zone.Select(pid => (pid, zone.Key))).ToDictionary(), cancellation);
+    }
+
+    /// <summary>Adds the rows of one unit of work.</summary>
+    public static void Report(BenchReport report, string of, WorkCost ours, WorkCost theirs, string peer)
+    {
+        Add("CPU time", "ms", cost => cost.Roles.Values.Sum(role => role.CpuSeconds) * 1000);
+        Add("written to all disks", "KB", cost => cost.Disks.Sum(disk => disk.BytesWritten) / 1e3);
+        Add("written to the primary's disk", "KB", cost => cost.Disks[0].BytesWritten / 1e3);
+        Add("on the network", "KB", cost => cost.NetworkBytes / 1e3);
+        Add("between zones", "KB", cost => cost.ZoneBytes / 1e3);
+        RoleParts.Add(report, of, "CPU time", "ms", roles => CpuMs(ours, roles), roles => CpuMs(theirs, roles));
+        AddRequests("reads", disk => disk.Reads);
+        AddRequests("writes", disk => disk.Writes);
+
+        static double? CpuMs(WorkCost cost, ReadOnlySpan<string> roles) =>
+            RoleParts.Sum(cost.Roles, role => role.CpuSeconds * 1000 / cost.Units, roles);
+
+        void Add(string name, string unit, Func<WorkCost, double> total) =>
+            report.Add($"{of}, {name}", unit, total(ours) / ours.Units, total(theirs) / theirs.Units, peer);
+
+        void AddRequests(string name, Func<DiskCounters, long> count)
+        {
+            foreach (var (whose, disks) in new[] { ("the primary's", ..1), ("the busiest other", 1..) })
+            {
+                report.AddPart(of, $"{name} of {whose} disk", "", Most(ours), Most(theirs));
+
+                double? Most(WorkCost cost) => cost.Disks[disks].Max(disk => (double?)count(disk)) / cost.Units;
+            }
+        }
+    }
+}
