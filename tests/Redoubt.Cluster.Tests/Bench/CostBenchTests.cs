@@ -7,7 +7,7 @@ namespace Redoubt.Cluster.Tests.Bench;
 /// <summary>The benchmarks of cost, of limited disks and of ordinary work, at their smallest sizes.</summary>
 public sealed class CostBenchTests
 {
-    [Full]
+    [Soak]
     [Fact]
     public async Task Two_of_three_copies_are_in_other_zones_and_no_disk_stays_mounted()
     {
