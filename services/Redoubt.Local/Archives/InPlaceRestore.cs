@@ -18,10 +18,10 @@ internal static class InPlaceRestore
     public static async Task<ClusterSpec> RequireAsync(string name, ClusterPaths paths, CancellationToken cancellation, bool rejoins = false)
     {
         var spec = ClusterSpec.Load(paths.Spec);
-        var import = await ImportClient.ReadAsync(paths, cancellation);
+        var import = rejoins ? null : await ImportClient.ReadAsync(paths, cancellation);
         switch (InPlace.Against(
             !rejoins && spec?.Follows is not null, spec is not null, spec?.RestoredFrom is not null, new BranchFolder(paths).Exists,
-            !rejoins && import is { IsSettled: false }, !rejoins && spec?.Peer is not null))
+            import is { IsSettled: false }, !rejoins && spec?.Peer is not null))
         {
             case InPlace.Obstacle.Peer:
                 throw new CliException($"{name} has a peer, which cannot follow an in-place restore; run ./redoubt up {paths.Options(name)} --peer none first.");

@@ -64,7 +64,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "replica remove" => new ControlAnswer(null, 0, null, await _supervisor.RemoveReplicaAsync(request.Target ?? "")),
                 "failover" or "switchover" => new ControlAnswer(null, 0, null, await _supervisor.FailoverAsync(request.Target, request.Command == "switchover")),
                 "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync(request.Target == "force")),
-                "demote" => new ControlAnswer(null, 0, null, await _supervisor.Peer.DemoteAsync(request.Force, () => connection.Poll(0, SelectMode.SelectRead))),
+                "demote" => new ControlAnswer(null, 0, null, await _supervisor.Peer.DemoteAsync(request.Force, HasCallerLeft)),
                 "peer" => new ControlAnswer(null, 0, null, _supervisor.Peer.Apply()),
                 "replace" => new ControlAnswer(null, 0, null, await _supervisor.ReplaceAsync(request.Target ?? "", request.Node)),
                 "storage pool" => new(null, 0, null, _supervisor.SetPool(request.Target, request.Amount > 0 ? request.Amount : null)),
@@ -73,7 +73,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "layout" => new ControlAnswer(null, 0, null, _supervisor.SetLayout(request.PageCopies, request.PageShards ?? 1)),
                 "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),
                 "wake" => await DoneAsync(_supervisor.WakeAsync()),
-                "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!, () => connection.Poll(0, SelectMode.SelectRead))),
+                "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!, HasCallerLeft)),
                 "stream" => new ControlAnswer(null, 0, null, null, Streams: await _supervisor.Streams.HandleAsync(request.Stream!)),
                 "import" => new ControlAnswer(null, 0, null, null, Import: await _supervisor.Import.HandleAsync(request.Import!)),
                 "upgrade" => new ControlAnswer(null, 0, null, null, Upgrade: await _supervisor.Upgrades.HandleAsync(request.Upgrade!)),
@@ -103,6 +103,8 @@ internal sealed class ControlServer : IAsyncDisposable
         {
             // The caller went away.
         }
+
+        bool HasCallerLeft() => connection.Poll(0, SelectMode.SelectRead);
     }
 
     private static async Task<ControlAnswer> DoneAsync(Task work)

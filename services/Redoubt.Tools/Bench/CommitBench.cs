@@ -42,7 +42,7 @@ internal sealed class CommitBench(BenchOptions options, int rounds, DiskProbe di
     /// <summary>Settings with which the default scale fits in shared buffers.</summary>
     public static IReadOnlyDictionary<string, string> SettingsOf(BenchOptions options) => options.With("shared_buffers", "512MB").Settings;
 
-    internal static string NameOf(int clients) => clients == 1 ? "1 client" : $"{clients} clients";
+    private static string NameOf(int clients) => clients == 1 ? "1 client" : $"{clients} clients";
 
     private async Task<BenchReport> RunAsync(string[] parts, int rate)
     {

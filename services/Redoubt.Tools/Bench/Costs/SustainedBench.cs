@@ -1,3 +1,5 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Tools.Bench.Costs;
 
 /// <summary>Writes at full speed to data that is larger than memory, through several checkpoints.</summary>
@@ -21,10 +23,10 @@ internal sealed class SustainedBench(BenchOptions options, int megabytes, Cancel
         var report = new BenchReport("commit");
         foreach (var (clients, our, their) in options.Clients.Zip(ours, theirs))
         {
-            string name = $"{CommitBench.NameOf(clients)}, {Part}";
+            string name = $"{Plural.Of(clients, "client")}, {Part}";
             report.Add(name, "tps", our.Tps, their.Tps, peer);
             report.Add($"{name}, p99", "ms", our.P99Ms, their.P99Ms, peer);
-            WorkCost.Report(report, $"{CommitBench.NameOf(clients)}, a transaction", our.Cost, their.Cost, peer);
+            WorkCost.Report(report, $"{Plural.Of(clients, "client")}, a transaction", our.Cost, their.Cost, peer);
         }
 
         report.Notes.Add($"sysbench's oltp_write_only over {megabytes} MB for {options.Seconds} s, with a checkpoint due every {every} s. "
@@ -42,7 +44,7 @@ internal sealed class SustainedBench(BenchOptions options, int megabytes, Cancel
         List<(double, double, WorkCost)> rows = [];
         foreach (int clients in options.Clients)
         {
-            options.Say($"writing with {CommitBench.NameOf(clients)}");
+            options.Say($"writing with {Plural.Of(clients, "client")}");
             var run = await sysbench.WriteAsync(clients, Math.Max(1, options.Seconds / Checkpoints), rate: 0);
             var cost = await WorkCost.OfAsync(
                 side, async () => (run = await sysbench.WriteAsync(clients, options.Seconds, rate: 0)).Transactions, cancellation);

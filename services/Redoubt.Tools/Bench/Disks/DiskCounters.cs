@@ -1,8 +1,8 @@
 namespace Redoubt.Tools.Bench.Disks;
 
 /// <summary>Requests and bytes of a block device.</summary>
-internal readonly record struct DiskCounters(long Reads, long BytesRead, long Writes, long BytesWritten)
+internal readonly record struct DiskCounters(long Reads, long Writes, long BytesWritten)
 {
     public static DiskCounters operator -(DiskCounters a, DiskCounters b) =>
-        new(a.Reads - b.Reads, a.BytesRead - b.BytesRead, a.Writes - b.Writes, a.BytesWritten - b.BytesWritten);
+        new(a.Reads - b.Reads, a.Writes - b.Writes, a.BytesWritten - b.BytesWritten);
 }

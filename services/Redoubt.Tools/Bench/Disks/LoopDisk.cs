@@ -53,7 +53,7 @@ internal sealed class LoopDisk : IAsyncDisposable
     {
         long[] fields = [.. File.ReadAllText($"{_attributes}/stat").Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(field => long.Parse(field, CultureInfo.InvariantCulture))];
-        return new DiskCounters(fields[0], fields[2] * SectorBytes, fields[4], fields[6] * SectorBytes);
+        return new DiskCounters(fields[0], fields[4], fields[6] * SectorBytes);
     }
 
     public async ValueTask DisposeAsync()
