@@ -60,6 +60,11 @@ public static class ClusterPlanner
         if (RestorePlan.Plan(draft))
         {
             StoragePlan.Plan(draft);
+            if (SuccessorPlan.Waits(draft))
+            {
+                return StatusPlan.Finish(draft);
+            }
+
             EarlierVolumesPlan.Plan(draft);
             if (!InPlacePlan.Plan(draft))
             {

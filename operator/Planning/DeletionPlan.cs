@@ -56,6 +56,9 @@ internal static class DeletionPlan
             Remove(draft, pod);
         }
 
+        // While storage can still tell whether they are empty.
+        VolumeReserve.DeleteClaims(draft);
+
         // What a silent node holds back is waited for beside the rest, not before it.
         bool hasWriter = computePods.Any(p => draft.NodeTrouble(p) is null), isArchiving = ArchiveDrainPlan.Waits(draft, hasWriter);
         if (hasWriter || isArchiving)
@@ -78,10 +81,9 @@ internal static class DeletionPlan
                 draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Metadata.Uid, null, "the cluster is deleted with its data"));
             }
         }
-        else if (draft.ReservedClaims.Any())
+        else if (draft.ReservedClaims.Any(c => c.Metadata.DeletionTimestamp is not null))
         {
             draft.Activities.Add("Deleting: deleting the empty volumes of an unfinished upgrade");
-            VolumeReserve.Release(draft, keepsClaims: false);
         }
         else if (!RetentionPlan.Settle(draft))
         {

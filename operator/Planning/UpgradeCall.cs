@@ -3,8 +3,8 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>A call about the temporary branch of a major upgrade. It depends only on what the status has recorded before.</summary>
-/// <param name="Host">The cluster with the volume that holds the branch.</param>
+/// <summary>A call of a major upgrade or an in-place restore. It depends only on what the status has recorded before.</summary>
+/// <param name="Host">The cluster with the volume that is called.</param>
 /// <param name="Call">The call.</param>
 public sealed record UpgradeCall(DatabaseCluster Host, StorageCall Call)
 {

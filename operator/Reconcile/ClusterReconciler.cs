@@ -184,7 +184,7 @@ public sealed class ClusterReconciler(
         {
             upgrades.Start(key, call);
         }
-        else if (cluster.Status?.Upgrade?.BranchVolumeId is null)
+        else if (cluster.Status?.Upgrade?.BranchVolumeId is null && cluster.Status?.Epoch > 0)
         {
             upgrades.Forget(key);
         }

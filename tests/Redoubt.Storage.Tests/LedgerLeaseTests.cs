@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 
@@ -70,6 +71,18 @@ public sealed class LedgerLeaseTests
                 test.Append(writer, test.LongFrame(1, from, end));
             }
         }
+    }
+
+    [Fact]
+    public async Task A_volume_with_a_successor_grants_no_epoch_until_the_record_is_deleted()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var writer = new TestWriter(volume, 2);
+        string later = Guid.NewGuid().ToString();
+        await volume.Client(0).SupersedeAsync(new SupersedeRequest { Volume = volume.Id().Volume, Successor = later });
+        Assert.Contains(later, (await Assert.ThrowsAsync<RpcException>(() => writer.GrantAsync(0))).Status.Detail);
+        File.Delete(Path.Combine(volume.Server(0).Host.Folder, "successor-1"));
+        await writer.GrantAsync(0);
     }
 
     private sealed class Stall

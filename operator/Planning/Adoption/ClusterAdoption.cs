@@ -77,15 +77,17 @@ public static class ClusterAdoption
     {
         string? inPool = draft.Snapshot.Claims.OfType<PooledClaim>().Select(claim => claim.Stored?.Status?.LaterVolume)
             .FirstOrDefault(volume => volume is not null && volume != draft.VolumeId);
-        var later = LaterVolume(draft) ?? VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Find(volume => volume.Id == inPool);
-        if (later is null && inPool is null)
+        string? named = inPool ?? SuccessorPlan.Reported(draft);
+        var later = LaterVolume(draft) ?? VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Find(volume => volume.Id == named);
+        if (later is null && named is null)
         {
             return false;
         }
 
         VolumeChange.StopComputes(draft, "The cluster has a later volume");
         draft.ComputeGeneration = ComputePlan.Newest(draft);
-        string message = later is null ? $"The cluster does not run: {PoolRules.Overtaken(inPool!)}" : Choices(draft, later);
+        string message = later is not null ? Choices(draft, later)
+            : $"The cluster does not run: {(inPool is null ? SuccessorPlan.Choices(draft) : PoolRules.Overtaken(inPool))}";
         draft.Problems.Add(new Problem("RetainedVolumesDiffer", message, Blocks: true));
         return true;
     }

@@ -9,6 +9,8 @@ namespace Redoubt.Operator.Planning.Builders;
 /// <summary>The pod of one copy. Its host name stays the same for the life of the volume, also when the copy moves.</summary>
 public static class StoragePodBuilder
 {
+    public const string DataDir = "/var/lib/redoubt/data";
+
     public static V1Pod Build(
         DatabaseCluster cluster, long? userId, int index, string? zone, string volumeId, string image, bool hasDefaultHistory = false,
         string? name = null)
@@ -93,7 +95,7 @@ public static class StoragePodBuilder
     {
         Index = index,
         Zone = zone ?? "none",
-        DataDir = "/var/lib/redoubt/data",
+        DataDir = DataDir,
         Listen = $"$(POD_IP):{Ports.StorageGrpc}",
         HttpListen = $"$(POD_IP):{Ports.StorageHttp}",
         HistoryWindowMs = window > TimeSpan.Zero ? (long)window.TotalMilliseconds : null,

@@ -81,7 +81,16 @@ internal static class VolumeReserve
             draft.DeletePod(pod, "its place is needed no longer, or by its storage pod");
         }
 
-        foreach (var claim in draft.ReservedClaims.Where(c => !keepsClaims && c.Metadata.DeletionTimestamp is null))
+        if (!keepsClaims)
+        {
+            DeleteClaims(draft);
+        }
+    }
+
+    /// <summary>A label from a backup may be older than the switch, so only the old volume's storage proves that they are empty.</summary>
+    public static void DeleteClaims(PlanDraft draft)
+    {
+        foreach (var claim in draft.ReservedClaims.Where(c => c.Metadata.DeletionTimestamp is null && SuccessorPlan.IsRuledOut(draft)))
         {
             draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Uid(), null, "its upgrade has ended"));
         }

@@ -5,6 +5,9 @@ namespace Redoubt.Control.Status;
 /// <summary>The <c>/status</c> document of a storage process. A member that its release does not have is null or 0.</summary>
 public sealed record StorageReport
 {
+    /// <summary>The file in the data directory that holds <see cref="Successor"/>. Its name ends with its format.</summary>
+    public const string SuccessorFile = "successor-1";
+
     /// <summary>Name of the process.</summary>
     public string? Name { get; init; }
 
@@ -42,4 +45,8 @@ public sealed record StorageReport
     /// <summary>Its earliest point while it keeps no window. Release 0.3.0 leaves it out.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryReport? Reach { get; init; }
+
+    /// <summary>The later volume that its cluster has switched to; null, and left out, if it knows none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Successor { get; init; }
 }

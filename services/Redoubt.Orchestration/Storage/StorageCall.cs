@@ -2,7 +2,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Orchestration.Storage;
 
-/// <summary>A request about a branch to a cluster's storage. Each may be repeated without harm.</summary>
+/// <summary>A request to a cluster's storage. Each may be repeated without harm.</summary>
 /// <param name="Subject">The same for every repetition.</param>
 public abstract record StorageCall(string Subject)
 {
@@ -17,4 +17,7 @@ public abstract record StorageCall(string Subject)
     public sealed record TakeSnapshot(string Volume, string Name, string NeededBy) : StorageCall($"take {Name}");
 
     public sealed record DropSnapshot(string Volume, string Name) : StorageCall($"drop {Name}");
+
+    /// <summary>Tells every copy of the root that it has a successor. It succeeds once <paramref name="Quorum"/> have stored that.</summary>
+    public sealed record Supersede(string Successor, int Quorum) : StorageCall($"supersede by {Successor}");
 }

@@ -17,6 +17,7 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
     : IDisposable
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20), Deadline = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(3);
     private readonly ConcurrentDictionary<string, GrpcChannel> _channels = [];
     private volatile string? _answered;
 
@@ -79,6 +80,9 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
                 case StorageCall.TakeSnapshot take:
                     var request = new CreateSnapshotRequest { Volume = take.Volume, Name = take.Name, NeededBy = take.NeededBy };
                     return done with { Snapshot = await CreateSnapshotAsync(request, cancel) };
+                case StorageCall.Supersede supersede:
+                    await SupersedeAsync(root, supersede, cancel);
+                    break;
                 case StorageCall.DropSnapshot drop:
                     await DeleteSnapshotAsync(drop.Volume, drop.Name, cancel);
                     break;
@@ -106,6 +110,28 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
     private static BranchService.BranchServiceClient Branches(ChannelBase to) => new(to);
 
     private static SnapshotService.SnapshotServiceClient Snapshots(ChannelBase to) => new(to);
+
+    private async Task SupersedeAsync(string root, StorageCall.Supersede call, CancellationToken cancel)
+    {
+        string?[] failures = await Task.WhenAll(processes().Select(async process =>
+        {
+            try
+            {
+                await new SegmentService.SegmentServiceClient(ChannelTo(process.Endpoint)).SupersedeAsync(
+                    new() { Volume = root, Successor = call.Successor }, deadline: DateTime.UtcNow + CopyTimeout, cancellationToken: cancel);
+                return null;
+            }
+            catch (RpcException e)
+            {
+                // Release 0.3.0 cannot store it, and its restores must go on.
+                return e.StatusCode == StatusCode.Unimplemented ? null : $"{process.Name}: {e.Reason()}";
+            }
+        }));
+        if (failures.Count(failure => failure is null) < call.Quorum)
+        {
+            throw new RpcException(new(StatusCode.Unavailable, failures.OfType<string>().FirstOrDefault("too few copies are ready")));
+        }
+    }
 
     private async Task<T> AskAsync<T>(Func<ChannelBase, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel)
     {

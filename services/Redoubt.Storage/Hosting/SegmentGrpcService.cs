@@ -26,7 +26,16 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
     }
 
     public override Task<SegmentState> OpenEpoch(OpenEpochRequest request, ServerCallContext context) =>
-        context.Segment(request.Segment).OpenEpochAsync(request, context.CancellationToken);
+        request.Segment?.Volume == context.Tenant().Root.Id && SuccessorFile.Read(context.Tenant().Folder) is { } later
+            ? throw Refusal.Shape.ToException($"volume {later} has replaced this one, which lacks the commits since")
+            : context.Segment(request.Segment).OpenEpochAsync(request, context.CancellationToken);
+
+    public override Task<SupersedeReply> Supersede(SupersedeRequest request, ServerCallContext context)
+    {
+        _ = context.Volume(request.Volume);
+        SuccessorFile.Write(context.Tenant().Folder, request.Successor);
+        return Task.FromResult(new SupersedeReply());
+    }
 
     public override Task<SegmentState> Truncate(TruncateRequest request, ServerCallContext context) =>
         Task.FromResult(context.Segment(request.Segment).Truncate(request));

@@ -161,6 +161,7 @@ internal static class StatusEndpoints
             Holdings = host.Branches.Holdings,
             History = HistoryOf(host),
             Reach = host.Segments[0].Window is null ? ReachOf(host) : null,
+            Successor = SuccessorFile.Read(host.Folder),
         };
     }
 

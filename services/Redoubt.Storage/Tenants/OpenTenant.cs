@@ -103,6 +103,8 @@ internal sealed class OpenTenant : IDisposable
 
     public int Index => _options.Index;
 
+    public string Folder => _options.DataDir;
+
     /// <summary>True while it has no open file (docs/decisions/0280). It serves all the same.</summary>
     public bool IsParked => Segments.TrueForAll(static segment => segment.IsParked) && Branches.Open.All.Count == 0;
 

@@ -93,6 +93,35 @@ public sealed class OlderBackupTests
         Assert.Equal(("once", volume), (_world.Status.RestoredTo, _world.Status.VolumeId));
     }
 
+    [Theory]
+    [InlineData(UpgradePhases.Rehearsing, false)]
+    [InlineData(UpgradePhases.Preparing, true)]
+    [InlineData(UpgradePhases.Pausing, false)]
+    [InlineData(UpgradePhases.Pausing, true)]
+    public void Etcd_from_before_the_switch_neither_serves_the_old_volume_nor_deletes_the_new_one(string phase, bool isSilent)
+    {
+        _world.Change(spec => spec.Postgres.Version = 18);
+        _world.RunTo(phase);
+        _world.Round();
+        var (restore, claims) = (_world.BackUp(), _world.NamesOf<V1PersistentVolumeClaim>());
+        _world.Settle();
+        string live = _world.Status.VolumeId!;
+        restore();
+        _world.Change(spec => spec.Postgres.Version = 17);
+        _world.Vary = seen => isSilent ? seen with { Reports = new Dictionary<string, PodReport>() } : seen;
+        _world.Settle(10);
+        _world.Vary = seen => seen;
+        _world.Settle(5);
+        Assert.Equal(claims, _world.NamesOf<V1PersistentVolumeClaim>());
+        Assert.Empty(_world.Pods(Names.Compute));
+        Assert.Contains(live, _world.Condition(ConditionTypes.Degraded)!.Message);
+
+        _world.Successors.Clear();
+        _world.Settle(20);
+        Assert.Equal("Ready", _world.Status.Phase);
+        Assert.Single(Claims);
+    }
+
     private void Upgrade()
     {
         _world.Change(spec => spec.Postgres.Version = 18);

@@ -45,6 +45,9 @@ internal sealed class UpgradeWorld
     /// <summary>What a job says once storage has its branch.</summary>
     public UpgradeReport Outcome { get; set; } = new() { To = 18, Stage = UpgradeStages.Done, Superuser = "postgres", NextXid = 800 };
 
+    /// <summary>What the disks of each replaced volume say.</summary>
+    public Dictionary<string, string> Successors { get; } = [];
+
     public List<string> Slots { get; } = [];
 
     /// <summary>Pods that stay pending.</summary>
@@ -94,6 +97,24 @@ internal sealed class UpgradeWorld
         }
 
         Remove(o => o is DatabaseSnapshot);
+    }
+
+    /// <summary>Backs etcd up.</summary>
+    /// <returns>Restores it, under an operator that has not heard from any pod yet.</returns>
+    public Action BackUp()
+    {
+        var cluster = Copy(Cluster);
+        List<IKubernetesObject<V1ObjectMeta>> objects =
+        [
+            .. Copy(All<V1Pod>()), .. Copy(All<V1PersistentVolumeClaim>()), .. Copy(All<V1Secret>()), .. Copy(All<DatabaseSnapshot>()),
+        ];
+        return () =>
+        {
+            (Cluster.Spec, Cluster.Status, _hasReports) = (cluster.Spec, cluster.Status, false);
+            _results.Clear();
+            _objects.Clear();
+            _objects.AddRange(objects);
+        };
     }
 
     public void Settle(int rounds = 50)
@@ -208,6 +229,10 @@ internal sealed class UpgradeWorld
             Assert.Null(old);
             Made.Add(pod);
             CheckVersion(pod);
+            if (pod.Role() == Names.Compute && Cluster.Status?.Restore?.RootVolumeId is { } replaced)
+            {
+                Assert.Equal(Status.VolumeId, Successors.GetValueOrDefault(replaced));
+            }
         }
     }
 
@@ -242,6 +267,10 @@ internal sealed class UpgradeWorld
         try
         {
             _results[call.Call.Subject] = Storage.CallAsync(call.Host, call.Call, CancellationToken.None).Result;
+            if (call.Call is StorageCall.Supersede supersede)
+            {
+                Successors[call.Host.Status!.VolumeId!] = supersede.Successor;
+            }
         }
         catch (RpcException e)
         {
@@ -267,11 +296,18 @@ internal sealed class UpgradeWorld
 
     private PodReport Report(V1Pod pod) => pod.Role() switch
     {
-        Names.Storage => new(new() { State = "ready", Segments = [new() { Epoch = 1, State = SegmentStates.Complete }] }, null, null),
+        Names.Storage => new(StorageReportOf(Env(pod, Variables.Volume)!), null, null),
         Names.Upgrade => new(null, new() { Upgrade = HasBranch(pod) ? Outcome : new() { Stage = UpgradeStages.Waiting } }, null),
         Names.Gateway => new(null, null, null),
         Names.Compute => new(null, new() { Role = "primary", State = "ready", Epoch = 1, Slots = Slots, CharIsSigned = false }, null),
         _ => new(null, new() { Role = "replica", State = "ready", LagMs = 1, LagBytes = 0 }, null),
+    };
+
+    private StorageReport StorageReportOf(string volume) => new()
+    {
+        State = "ready",
+        Segments = [new() { Epoch = 1, State = SegmentStates.Complete }],
+        Successor = Successors.GetValueOrDefault(volume),
     };
 
     private bool HasBranch(V1Pod job) => Storage.Stored.Values.Any(b => b.Volume == Env(job, Variables.Volume));
