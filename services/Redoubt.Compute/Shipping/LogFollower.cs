@@ -6,8 +6,9 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Shipping;
 
 /// <summary>
-/// Follows PostgreSQL's log in the files of <c>pg_wal</c> on a thread of its own: woken at every write, it reads what is new, cuts it into records, hands them
-/// to the writer and ships them, before anybody flushes. A flush then waits in pgshim for <see cref="FlushGate"/>.
+/// Follows PostgreSQL's log in the files of <c>pg_wal</c> on a thread of its own: woken by a flush or by 256 KiB of writes,
+/// it reads what is new, cuts it into records, hands them
+/// to the writer and ships them. A flush waits in pgshim for <see cref="FlushGate"/>.
 /// </summary>
 /// <remarks>
 /// The last page written may hold records that are still being copied into PostgreSQL's buffers: the valid log ends where the chain of lengths, CRCs and

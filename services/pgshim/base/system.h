@@ -39,6 +39,19 @@ static inline ssize_t sys_send(int fd, const void *buf, size_t n, int flags) { r
 /* glibc 2.33 gave fstat a new version, which older images lack. */
 static inline int sys_fstat(int fd, struct stat *st) { return (int) syscall(SYS_fstat, fd, st); }
 
+/*
+ * Fills only st_ino and st_size. From Linux 6.13 on, a look at a file's times makes its next write update them, through the journal.
+ * struct statx has the inode at 32 and the size at 40.
+ */
+static inline int sys_fsize(int fd, struct stat *st)
+{
+    const unsigned inode_and_size = 0x300;
+    uint64_t fields[32];
+    if (syscall(SYS_statx, fd, "", AT_EMPTY_PATH, inode_and_size, fields) != 0) return sys_fstat(fd, st);
+    st->st_ino = fields[4], st->st_size = (off_t) fields[5];
+    return 0;
+}
+
 static inline int64_t now_ms(void)
 {
     struct timespec t;

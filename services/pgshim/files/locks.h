@@ -29,10 +29,10 @@ static inline uint32_t *lock_of_inode(uint64_t inode)
     return (uint32_t *) (lock_slots + (mix(inode) & lock_slot_mask) * LOCK_SLOT_BYTES);
 }
 
-/* Also fills *st. Returns NULL with errno on failure. */
+/* Also fills the inode and the size of *st. Returns NULL with errno on failure. */
 static inline uint32_t *lock_of(int fd, struct stat *st)
 {
-    if (sys_fstat(fd, st) != 0) return NULL;
+    if (sys_fsize(fd, st) != 0) return NULL;
     return lock_of_inode(st->st_ino);
 }
 

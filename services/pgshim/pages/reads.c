@@ -100,7 +100,7 @@ static int fill_unaligned(int fd, const struct iovec *iov, int n, off_t off, ssi
 {
     char page[PAGE] __attribute__((aligned(4096)));
     struct stat st;
-    if (sys_fstat(fd, &st) != 0) return -1;
+    if (sys_fsize(fd, &st) != 0) return -1;
     for (off_t at = off / PAGE * PAGE; at < off + got && at + PAGE <= st.st_size; at += PAGE)
     {
         off_t from = at > off ? at : off, to = at + PAGE < off + got ? at + PAGE : off + got;
@@ -142,7 +142,7 @@ static int fill(int fd, const struct iovec *iov, int n, off_t off, ssize_t got)
         int fetched;
         if (!is_zero(page)) { at += PAGE; continue; }
         seen = eviction_count(fd, off + (off_t) at, window);
-        if (st.st_size < 0 && sys_fstat(fd, &st) != 0) return -1;
+        if (st.st_size < 0 && sys_fsize(fd, &st) != 0) return -1;
         if ((hole = hole_length(fd, off + (off_t) at, st.st_size)) < 0) return -1;
         if (hole < PAGE)
         {
@@ -197,7 +197,7 @@ int prefetch_hole(int fd, off_t off, off_t length)
     struct stat st;
     int saved = errno;
     off_t hole = 0, start = off / PAGE * PAGE;
-    if (sys_fstat(fd, &st) == 0 && start < st.st_size) hole = hole_length(fd, start, st.st_size);
+    if (sys_fsize(fd, &st) == 0 && start < st.st_size) hole = hole_length(fd, start, st.st_size);
     /* recovery_prefetch asks for the pages of every record, including those that will be skipped. */
     if (hole >= PAGE && !(replays() && skip_is_on()))
         prefetch_pages(fd_paths[fd], start, start + (length == 0 || length > hole ? hole : length));

@@ -62,7 +62,7 @@ int store_pages(int fd, uint32_t count, char *const *pages, off_t off, size_t wi
     lock_file(word);
     note_write_range(word, st.st_ino, off, (size_t) count * PAGE);
     note_use(fd, off, (size_t) count * PAGE);
-    if (sys_fstat(fd, &st) != 0) result = -1;
+    if (sys_fsize(fd, &st) != 0) result = -1;
     else if (!keep || eviction_count(fd, off, window) != seen)
     {
         for (uint32_t i = 0; i < count && result == 0; i++)

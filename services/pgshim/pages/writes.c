@@ -60,7 +60,7 @@ static int keep_rest(int fd, uint32_t *word, off_t at, struct stat *st)
         unlock_file(word);
         result = fetch_pages(fd_paths[fd], (uint32_t) (start / PAGE), 1, pages);
         lock_file(word);
-        if (result || sys_fstat(fd, st) != 0) return -1;
+        if (result || sys_fsize(fd, st) != 0) return -1;
         if (eviction_count(fd, start, PAGE) == seen && hole_length(fd, start, st->st_size) >= PAGE)
             return sys_pwrite(fd, page, PAGE, start) == PAGE ? 0 : -1;
     }
@@ -80,7 +80,7 @@ static int grow(int fd, off_t length)
         if (has_no_room(fd, end)) return -1;
         take_room((size_t) (end - st.st_size));
         lock_file(word);
-        if ((result = sys_fstat(fd, &st)) == 0 && st.st_size < end)
+        if ((result = sys_fsize(fd, &st)) == 0 && st.st_size < end)
         {
             note_use(fd, st.st_size, (size_t) (end - st.st_size));
             if ((result = write_zeros(fd, st.st_size, end)) == 0) st.st_size = end;
@@ -107,7 +107,7 @@ ssize_t pages_pwritev(int fd, const struct iovec *iov, int n, off_t off)
         lock_file(word);
         note_write_range(word, st.st_ino, off, length);
         note_use(fd, off, length);
-        if (sys_fstat(fd, &st) == 0 && keep_rest(fd, word, off, &st) == 0 && keep_rest(fd, word, off + (off_t) length, &st) == 0
+        if (sys_fsize(fd, &st) == 0 && keep_rest(fd, word, off, &st) == 0 && keep_rest(fd, word, off + (off_t) length, &st) == 0
             && (off <= st.st_size || write_zeros(fd, st.st_size, off) == 0))
             done = sys_pwritev(fd, iov, n, off);
         unlock_file(word);
@@ -151,8 +151,8 @@ int pages_ftruncate(int fd, off_t length)
     int result = -1;
     if (!(word = lock_of(fd, &st))) return -1;
     lock_file(word);
-    if (!is_scratch(fd) && sys_fstat(fd, &st) == 0 && length < st.st_size) note_truncation(st.st_ino);
-    if (sys_fstat(fd, &st) == 0 && keep_rest(fd, word, length, &st) == 0)
+    if (!is_scratch(fd) && sys_fsize(fd, &st) == 0 && length < st.st_size) note_truncation(st.st_ino);
+    if (sys_fsize(fd, &st) == 0 && keep_rest(fd, word, length, &st) == 0)
         result = length > st.st_size ? write_zeros(fd, st.st_size, length) : (int) syscall(SYS_ftruncate, fd, length);
     unlock_file(word);
     return result;

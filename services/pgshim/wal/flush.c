@@ -1,7 +1,7 @@
 /*
- * The commit path: a write of WAL wakes the agent, and a sync waits for the write quorum.
+ * The commit path: a sync of WAL wakes the agent, and waits for the write quorum.
  *
- * A write raises log_page.written_end, then increments log_page.writes, then wakes the agent. The agent answers with log_page.durable: the
+ * A write raises log_page.written_end, then increments log_page.writes. The agent answers with log_page.durable: the
  * newest count of writes whose complete records are all on a write quorum. A sync waits until that reaches the count it found at its start.
  *
  * A sync never fails, because PostgreSQL would panic. It never returns early: not for a signal, and not if the agent is gone or fenced.
@@ -13,6 +13,9 @@
 #include "../files/descriptors.h"
 #include "../files/log_page.h"
 #include "overlap.h"
+
+/* The WAL writer writes each page of asynchronous commits when it is full. A round to the quorum for each would slow their sessions. */
+#define UNFLUSHED_BATCH (256 << 10)
 
 /* Retries on a full disk, because an error would end the server. */
 static ssize_t write_with_retries(int fd, const struct iovec *iov, int n, off_t off, size_t length)
@@ -28,20 +31,25 @@ static ssize_t write_with_retries(int fd, const struct iovec *iov, int n, off_t 
     }
 }
 
-/* Notifies the agent of a write of [off, off + done). */
+static void wake_agent(void)
+{
+    int saved = errno;
+    if (__atomic_load_n(&log_page->agent_sleeps, __ATOMIC_SEQ_CST) && __atomic_exchange_n(&log_page->agent_sleeps, 0, __ATOMIC_SEQ_CST))
+        syscall(SYS_futex, &log_page->writes, FUTEX_WAKE, 1, NULL, NULL, 0);
+    errno = saved;
+}
+
+/* Publishes a write of [off, off + done). */
 static ssize_t log_written(int fd, off_t off, ssize_t done)
 {
     uint64_t start, end, seen;
-    int saved = errno;
     if (done <= 0 || !log_page) return done;
     memcpy(&start, fd_paths[fd], sizeof start);
     end = start + (uint64_t) off + (uint64_t) done;
     seen = __atomic_load_n(&log_page->written_end, __ATOMIC_RELAXED);
     while (seen < end && !__atomic_compare_exchange_n(&log_page->written_end, &seen, end, 0, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) { }
     __atomic_add_fetch(&log_page->writes, 1, __ATOMIC_SEQ_CST);
-    if (__atomic_load_n(&log_page->agent_sleeps, __ATOMIC_SEQ_CST) && __atomic_exchange_n(&log_page->agent_sleeps, 0, __ATOMIC_SEQ_CST))
-        syscall(SYS_futex, &log_page->writes, FUTEX_WAKE, 1, NULL, NULL, 0);
-    errno = saved;
+    if (end / UNFLUSHED_BATCH > seen / UNFLUSHED_BATCH) wake_agent();
     return done;
 }
 
@@ -69,6 +77,7 @@ static void await_durable(uint32_t target)
     {
         uint32_t durable = __atomic_load_n(&log_page->durable, __ATOMIC_SEQ_CST);
         if ((int32_t) (durable - target) >= 0) break;
+        if (!sleeps) wake_agent();
         /* Register before reading the word again, so that the agent sees a sleeper if it changes the word after that read. */
         if (!sleeps) { __atomic_add_fetch(&log_page->sleepers, 1, __ATOMIC_SEQ_CST); sleeps = 1; continue; }
         clock_gettime(CLOCK_MONOTONIC, &until);
