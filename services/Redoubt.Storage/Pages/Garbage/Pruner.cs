@@ -134,7 +134,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
             return CollectSmall(rows, batch);
         }
 
-        if (settled > horizon && rows.Count > 1 && rows[^1].Last > horizon)
+        if (settled > horizon && rows.Count > 1 && rows[1].First <= settled && rows[^1].Last > horizon)
         {
             ShortenChain(rows, batch);
         }
@@ -149,15 +149,18 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         var key = PageKey.Read(rows[0].Key.AsSpan(1));
         ulong floor = store.Cuts.Floor(key, ulong.MaxValue);
         int newest = LastUpTo(rows, settled), changes = 0, bytes = 0;
-        for (int i = newest; i >= 0 && rows[i].First > floor; i--)
+
+        // The row that a page begins with serves as its image. Otherwise one change would have each loaded page written again.
+        for (int i = newest; i >= (rows[0].IsUnread ? 1 : 0) && rows[i].First > floor; i--)
         {
             Look(rows, i);
-            changes += rows[i].Changes;
-            bytes += rows[i].Changes > 0 ? rows[i].Bytes : 0;
             if (rows[i].Kind != RowKind.Change)
             {
                 break;
             }
+
+            changes += rows[i].Changes;
+            bytes += rows[i].Bytes;
         }
 
         if (changes < ImageAfter || rows[newest].Last <= horizon)
