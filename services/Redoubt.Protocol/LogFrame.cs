@@ -50,6 +50,9 @@ public readonly ref struct LogFrame
     /// <summary>The entries, in order. Stops the enumeration with <see cref="LogFrameException"/> on the first damaged one.</summary>
     public LogFrameReader Entries => new(this);
 
+    /// <summary>For a stored frame: the entries' CRCs were checked when it came, and its own CRC covers them.</summary>
+    internal LogFrameReader StoredEntries => new(this, checksEntries: false);
+
     /// <summary>How long the frame that begins here says it is; 0 when these bytes begin no frame.</summary>
     public static int PeekLength(ReadOnlySpan<byte> bytes)
     {

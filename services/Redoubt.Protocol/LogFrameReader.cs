@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Redoubt.Wal;
 
 namespace Redoubt.Protocol;
@@ -8,14 +9,16 @@ public ref struct LogFrameReader
 {
     private readonly ulong _epoch;
     private readonly Lsn _end;
+    private readonly bool _checksEntries;
     private ReadOnlySpan<byte> _rest;
     private Lsn _prevEnd;
     private int _left;
     private LogEntry _current;
     private bool _begun;
 
-    internal LogFrameReader(LogFrame frame)
+    internal LogFrameReader(LogFrame frame, bool checksEntries = true)
     {
+        _checksEntries = checksEntries;
         _epoch = frame.Epoch;
         _prevEnd = frame.PrevEnd;
         _end = frame.End;
@@ -34,7 +37,7 @@ public ref struct LogFrameReader
         {
             if (_rest.Length != 0 || _prevEnd != _end)
             {
-                throw new LogFrameException($"log frame ends at {_prevEnd} with {_rest.Length} bytes left over; its header says {_end}");
+                throw WrongEnd();
             }
 
             return false;
@@ -47,11 +50,12 @@ public ref struct LogFrameReader
 
         var kind = (LogEntryKind)_rest[0];
         uint crc = BinaryPrimitives.ReadUInt32LittleEndian(_rest[1..]);
-        _rest = _rest[5..];
-        ulong endDelta = ReadVarint();
-        ulong startDelta = ReadVarint();
-        ulong mask = ReadVarint();
-        ulong length = ReadVarint();
+        int at = 5;
+        ulong endDelta = ReadVarint(ref at);
+        ulong startDelta = ReadVarint(ref at);
+        ulong mask = ReadVarint(ref at);
+        ulong length = ReadVarint(ref at);
+        _rest = _rest[at..];
         if (!kind.IsKnown() || length > (ulong)Math.Min(_rest.Length, LogFrame.MaxBodyLength) || endDelta == 0
             || endDelta > _end.Value - _prevEnd.Value || startDelta == 0 || startDelta > _prevEnd.Value + endDelta)
         {
@@ -77,9 +81,9 @@ public ref struct LogFrameReader
             GroupMask = mask,
             Body = body,
         };
-        if (LogFrameWriter.EntryCrc(_current) != crc)
+        if (_checksEntries && LogFrameWriter.EntryCrc(_current) != crc)
         {
-            throw new LogFrameException($"log entry that ends at {end} (epoch {_epoch}) fails its CRC");
+            throw WrongCrc();
         }
 
         _prevEnd = end;
@@ -87,22 +91,28 @@ public ref struct LogFrameReader
         return true;
     }
 
-    private ulong ReadVarint()
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private readonly ulong ReadVarint(scoped ref int at)
     {
+        var rest = _rest;
         ulong value = 0;
-        for (int i = 0, shift = 0; i < _rest.Length && shift < 64; i++, shift += 7)
+        for (int shift = 0; (uint)at < (uint)rest.Length && shift < 64; shift += 7)
         {
-            byte b = _rest[i];
+            byte b = rest[at++];
             value |= (ulong)(b & 0x7F) << shift;
             if (b < 0x80)
             {
-                _rest = _rest[(i + 1)..];
                 return value;
             }
         }
 
         throw Damaged();
     }
+
+    private readonly LogFrameException WrongEnd() =>
+        new($"log frame ends at {_prevEnd} with {_rest.Length} bytes left over; its header says {_end}");
+
+    private readonly LogFrameException WrongCrc() => new($"log entry that ends at {_current.End} (epoch {_epoch}) fails its CRC");
 
     private readonly LogFrameException Damaged() => new($"log entry after {_prevEnd} (epoch {_epoch}) is damaged");
 }

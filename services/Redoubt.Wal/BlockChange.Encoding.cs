@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Redoubt.Wal;
 
@@ -92,6 +93,7 @@ public readonly ref partial struct BlockChange
         };
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int WritePart(Span<byte> destination, ReadOnlySpan<byte> part)
     {
         int at = Varint.Write(destination, (uint)part.Length);

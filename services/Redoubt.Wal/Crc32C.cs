@@ -29,10 +29,16 @@ public static class Crc32C
             bytes = bytes[(3 * LaneLength)..];
         }
 
-        while (bytes.Length >= 8)
+        foreach (ulong word in MemoryMarshal.Cast<byte, ulong>(bytes))
         {
-            state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-            bytes = bytes[8..];
+            state = BitOperations.Crc32C(state, LittleEndian(word));
+        }
+
+        bytes = bytes[(bytes.Length & ~7)..];
+        if (bytes.Length >= sizeof(uint))
+        {
+            state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt32LittleEndian(bytes));
+            bytes = bytes[sizeof(uint)..];
         }
 
         foreach (byte b in bytes)

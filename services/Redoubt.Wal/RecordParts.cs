@@ -270,12 +270,14 @@ public ref struct RecordParts
 
         public readonly int Remaining => _bytes.Length - Position;
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public byte Byte() => Take(1)[0];
 
         public ushort UInt16() => BinaryPrimitives.ReadUInt16LittleEndian(Take(2));
 
         public uint UInt32() => BinaryPrimitives.ReadUInt32LittleEndian(Take(4));
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public ReadOnlySpan<byte> Take(int count)
         {
             if (Remaining < count)

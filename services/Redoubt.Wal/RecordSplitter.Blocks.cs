@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Redoubt.Wal.Redo;
 
 namespace Redoubt.Wal;
@@ -9,6 +10,7 @@ public static partial class RecordSplitter
     private const int ReferenceLength = 6;
     private const byte FullPageImage = 0xB0;
 
+    [SkipLocalsInit]
     private static unsafe void SplitBlocks<TSink>(
         PgVersion version, scoped in WalRecord record, scoped in RecordParts parts, ControlState control, ref TSink sink)
         where TSink : struct, IRecordSink, allows ref struct

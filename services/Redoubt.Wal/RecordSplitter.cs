@@ -70,6 +70,7 @@ public static partial class RecordSplitter
 
     /// <summary>Throws when <see cref="Split"/> would refuse this rmgr and kind; cheap, for the agent's door.</summary>
     /// <exception cref="UnsupportedRecordException">No redo exists for this resource manager or kind.</exception>
+    [SkipLocalsInit]
     public static void RequireSupported(PgVersion version, in WalRecord record)
     {
         if (record.Rmgr < RmgrId.MinCustom)

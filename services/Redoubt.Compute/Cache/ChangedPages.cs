@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -54,6 +55,7 @@ public sealed unsafe class ChangedPages : IDisposable
         file.Length > HeaderLength && BitConverter.ToUInt64(file) == Magic ? BitConverter.ToUInt64(file[EpochAt..]) : null;
 
     /// <summary>Takes the next record of the log.</summary>
+    [SkipLocalsInit]
     public void Follow(PgVersion version, in WalRecord record)
     {
         if (record.Rmgr is RmgrId.Transaction or RmgrId.Standby or RmgrId.LogicalMessage or RmgrId.Clog or RmgrId.MultiXact)

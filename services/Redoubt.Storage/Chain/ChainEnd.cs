@@ -9,8 +9,15 @@ public readonly record struct ChainEnd(ulong To, ulong RecordStart, ulong Record
     /// <summary>The end of all of these entries.</summary>
     public static ChainEnd Of(ReadOnlySpan<EntryMark> marks)
     {
+        // Nothing before the last record's end matters.
+        int from = marks.Length - 1;
+        while (from > 0 && !marks[from].EndsRecord)
+        {
+            from--;
+        }
+
         var end = default(ChainEnd);
-        foreach (var mark in marks)
+        foreach (var mark in marks[Math.Max(from, 0)..])
         {
             end = end.Then(mark);
         }

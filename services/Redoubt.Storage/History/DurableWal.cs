@@ -73,7 +73,7 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
         bool hasBegun = false;
         foreach (var (frame, from, to) in Frames(group, position, upTo, cancellation))
         {
-            foreach (var entry in LogFrame.Checked(frame.Span).Entries)
+            foreach (var entry in LogFrame.Checked(frame.Span).StoredEntries)
             {
                 ulong end = entry.End.Value;
                 if (end <= position || end <= from || end > to)

@@ -7,17 +7,18 @@ namespace Redoubt.Storage.Pages;
 internal sealed partial class ApplyBatch
 {
     /// <remarks>The map's fork grows with the heap, as PostgreSQL's redo makes it grow, so that a data directory is made with a map.</remarks>
-    private void MarkSpace(in BlockChange change, bool isHeld)
+    private void MarkSpace(in BlockChange change, ChangeRun? run)
     {
         var effect = HeapSpace.Of(_version, change);
-        if (effect == SpaceEffect.None)
+        if (effect == SpaceEffect.None || effect == run?.Marked)
         {
             return;
         }
 
         var key = change.Key;
-        if (isHeld)
+        if (run is not null)
         {
+            run.Marked = effect;
             var bit = HeapStripe.Bit(key.Block);
             ref var marks = ref CollectionsMarshal.GetValueRefOrAddDefault(_marks, HeapStripe.Of(key), out _);
             marks |= new StaleBlocks(bit, effect == SpaceEffect.Freed ? bit : 0);

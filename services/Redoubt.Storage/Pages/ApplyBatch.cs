@@ -245,16 +245,17 @@ internal sealed partial class ApplyBatch : IDisposable
         {
             // Sizes are the same on all copies.
             Grow(key);
-            MarkSpace(change, isHeld: false);
+            MarkSpace(change, run: null);
             return;
         }
 
         bool first = (change.Flags & (BlockChangeFlags.WillInit | BlockChangeFlags.ApplyImage)) != 0
             || (change.Rmgr == BlockChange.Implicit
                 && (ImplicitChange)change.Info is ImplicitChange.SlruZeroPage or ImplicitChange.Import);
-        _batchBytes += RunFor(key, first).Add(_lsn, change);
+        var run = RunFor(key, first);
+        _batchBytes += run.Add(_lsn, change);
         _ordinal++;
-        MarkSpace(change, isHeld: true);
+        MarkSpace(change, run);
     }
 
     /// <summary>The run that the page's next change goes to. The fork grows with a run's beginning: what makes it smaller ends all runs.</summary>

@@ -31,6 +31,9 @@ internal sealed class ChangeRun
     /// <summary>Number of changes.</summary>
     public int Count { get; private set; }
 
+    /// <summary>What its batch has last noted about the page's free space.</summary>
+    public SpaceEffect Marked { get; set; }
+
     /// <summary>True when the first change does not need the page before it.</summary>
     public bool StartsPage => _kind == RowKind.FirstChange;
 
@@ -46,6 +49,7 @@ internal sealed class ChangeRun
         First = _last = first;
         Ordinal = ordinal;
         Count = 0;
+        Marked = SpaceEffect.None;
         _kind = startsPage ? RowKind.FirstChange : RowKind.Change;
         _used = Begin;
     }

@@ -9,20 +9,26 @@ namespace Redoubt.Storage.Pages;
 /// </summary>
 internal sealed class RecentStripes(ChangeMarks marks)
 {
-    private readonly (PageKey Stripe, ulong Lsn)[] _recent = new (PageKey, ulong)[8];
+    private const uint Slots = 8;
+
+    private readonly (PageKey Stripe, ulong Lsn)[] _recent = new (PageKey, ulong)[Slots];
 
     /// <summary>As <see cref="ChangeMarks.MarkPage"/>, at the latest with <see cref="Flush"/>.</summary>
     public void Mark(in PageKey key, ulong lsn)
     {
         uint number = key.Block / GroupRouter.StripeBlocks;
-        var stripe = key with { Block = number * GroupRouter.StripeBlocks };
-        ref var slot = ref _recent[(number + key.Rel.RelNumber) % _recent.Length];
-        if (slot.Lsn != 0 && slot.Stripe != stripe)
+        ref var slot = ref _recent[(number + key.Rel.RelNumber) % Slots];
+        if (slot.Stripe.Block / GroupRouter.StripeBlocks != number || slot.Stripe.Fork != key.Fork || slot.Stripe.Rel != key.Rel)
         {
-            marks.MarkPage(slot.Stripe, slot.Lsn);
+            if (slot.Lsn != 0)
+            {
+                marks.MarkPage(slot.Stripe, slot.Lsn);
+            }
+
+            slot.Stripe = key with { Block = number * GroupRouter.StripeBlocks };
         }
 
-        slot = (stripe, lsn);
+        slot.Lsn = lsn;
     }
 
     public void Flush()

@@ -332,7 +332,7 @@ internal sealed class Applier : IDisposable
 
     private bool ApplyFrame(byte[] bytes, LogRun run, ulong limit, ref ulong last)
     {
-        foreach (var entry in LogFrame.Checked(bytes).Entries)
+        foreach (var entry in LogFrame.Checked(bytes).StoredEntries)
         {
             if (entry.End.Value <= last || entry.End.Value <= run.From)
             {
