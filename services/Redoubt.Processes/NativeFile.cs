@@ -127,6 +127,17 @@ public static partial class NativeFile
         return Identity(s);
     }
 
+    /// <summary>The major and minor number of a file's device, and what its direct I/O must be a multiple of; 0: unknown.</summary>
+    internal static unsafe (string Device, uint Alignment) DirectAlignment(SafeFileHandle file)
+    {
+        // struct statx: stx_mask at 0, stx_dev_major and stx_dev_minor at 136, stx_dio_offset_align at 156.
+        const uint Wanted = 0x2000;
+        byte* s = stackalloc byte[256];
+        return StatXHandle(file, "", EmptyPath, Wanted, s) == 0 && (*(uint*)s & Wanted) != 0
+            ? ($"{*(uint*)(s + 136)}:{*(uint*)(s + 140)}", *(uint*)(s + 156))
+            : ("", 0);
+    }
+
     /// <param name="s">struct statx: stx_ino at 32, stx_btime at 80 (seconds, then nanoseconds).</param>
     private static unsafe (ulong Inode, long Born) Identity(byte* s) => (*(ulong*)(s + 32), (*(long*)(s + 80) * 1_000_000_000) + *(uint*)(s + 88));
 

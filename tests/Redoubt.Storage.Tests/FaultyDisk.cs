@@ -22,6 +22,12 @@ internal sealed class FaultyDisk : IDisk
     /// <summary>Is told of a file that is about to be written whole, and may take its time.</summary>
     public Action<string>? Writing { get; set; }
 
+    /// <summary>Direct writes pretend to have sectors of this length; null: they are real.</summary>
+    public int? Sector { get; init; }
+
+    /// <summary>Is told the place and the length of each direct write.</summary>
+    public Action<long, int>? WritingDirectly { get; set; }
+
     /// <summary>Writes that have failed.</summary>
     public int Failures => _failures;
 
@@ -49,7 +55,10 @@ internal sealed class FaultyDisk : IDisk
         return new Faulty(this, _real.Open(path, create), isDirect: false);
     }
 
-    public IDiskFile? OpenDirect(string path) => _real.OpenDirect(path) is { } file ? new Faulty(this, file, isDirect: true) : null;
+    public IDiskFile? OpenDirect(string path) =>
+        (Sector is null ? _real.OpenDirect(path) : _real.Open(path, create: false)) is { } file
+            ? new Faulty(this, file, isDirect: true)
+            : null;
 
     public byte[] ReadAll(string path) => _real.ReadAll(path);
 
@@ -99,6 +108,8 @@ internal sealed class FaultyDisk : IDisk
 
         public long WrittenLength => file.WrittenLength;
 
+        public int SectorLength => disk.Sector ?? Sectors.Large;
+
         public bool TryAllocate(long length)
         {
             disk.Check();
@@ -119,6 +130,7 @@ internal sealed class FaultyDisk : IDisk
             }
 
             disk.Check();
+            (isDirect ? disk.WritingDirectly : null)?.Invoke(at, bytes.Length);
             file.Write(bytes, at);
         }
 

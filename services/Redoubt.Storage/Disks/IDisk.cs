@@ -18,7 +18,7 @@ internal interface IDisk
     /// <param name="create">Makes it, or empties one that is there.</param>
     IDiskFile Open(string path, bool create);
 
-    /// <summary>Opens a file for writes that are durable when they return; places and lengths are multiples of 4096. Null: not to be had.</summary>
+    /// <summary>Opens a file for writes that are durable when they return; places and lengths are multiples of a sector. Null: not to be had.</summary>
     IDiskFile? OpenDirect(string path);
 
     /// <summary>Announces a new file of a size in bytes: a disk that holds space in reserve releases what the file lacks.</summary>

@@ -9,6 +9,9 @@ internal interface IDiskFile : IDisposable
     /// <summary>Bytes before the first block that is allocated and was never written; the length where that is not known.</summary>
     long WrittenLength => Length;
 
+    /// <summary>Places and lengths of direct writes are multiples of it.</summary>
+    int SectorLength => Sectors.Large;
+
     /// <summary>Gives an empty file a length and its space without writing it. It reads as zeros. False: that cannot be done.</summary>
     bool TryAllocate(long length) => false;
 

@@ -10,6 +10,8 @@ internal sealed class RealFile(SafeFileHandle handle) : IDiskFile
 
     public long WrittenLength => NativeFile.SeekHole(handle, 0) is >= 0 and var hole ? hole : Length;
 
+    public int SectorLength => Sectors.LengthOf(handle);
+
     public bool TryAllocate(long length) => NativeFile.Allocate(handle, 0, length);
 
     public bool TryDeallocate(long from) => NativeFile.PunchHole(handle, from, Length - from);

@@ -11,7 +11,7 @@ namespace Redoubt.Storage.LogFiles;
 /// the processor time of a small write and <c>fdatasync</c>.</remarks>
 internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
 {
-    /// <summary>Places and lengths of direct writes are multiples of it; no device in use has larger sectors.</summary>
+    /// <summary>The buffer holds whole blocks of this length; no device in use has larger sectors.</summary>
     public const int BlockLength = 4096;
 
     /// <summary>A write of so many bytes gains less from written blocks than writing them first costs.</summary>
@@ -30,6 +30,7 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
     private int _begin;      // where the buffer's first byte stands in the file
     private int _kept;       // bytes of the last block that were written before
     private int _shortWrites;
+    private int _sector = BlockLength;
 
     /// <summary>Room for <paramref name="length"/> bytes that follow the file's end; to be filled in, then written with <see cref="Write"/>.</summary>
     /// <exception cref="IOException">The file cannot be opened or read.</exception>
@@ -66,7 +67,12 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
             }
 
             new Span<byte>(_buffer + all, padded - all).Clear();
-            _direct.Write(new ReadOnlySpan<byte>(_buffer, padded), _begin);
+
+            // A part of a block that was never written would have the file system zero the rest first.
+            var (from, to) = length < BulkLength && _begin + padded <= file.WrittenTo
+                ? (_kept / _sector * _sector, (all + _sector - 1) / _sector * _sector)
+                : (0, padded);
+            _direct.Write(new ReadOnlySpan<byte>(_buffer + from, to - from), _begin + from);
             file.WrittenTo = Math.Max(file.WrittenTo, _begin + padded);
         }
         else
@@ -117,6 +123,7 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
         {
             Forget();
             _direct = file.Size % BlockLength == 0 ? disk.OpenDirect(file.Path) : null;
+            _sector = _direct?.SectorLength ?? BlockLength;
             _file = file;
         }
 
