@@ -25,17 +25,7 @@ internal sealed class CopyRows
     private const int RowsInBuffer = 512;
     private static readonly byte[] Signature = [.. "PGCOPY\n"u8, 0xFF, .. "\r\n\0"u8, 0, 0, 0, 0, 0, 0, 0, 0];
     private readonly byte[] _buffer = new byte[RowsInBuffer * RowBytes];
-    private readonly byte[] _letters = new byte[(1 << 16) + PadBytes];
     private long _made;
-
-    public CopyRows()
-    {
-        var random = new Random(1);
-        for (int i = 0; i < _letters.Length; i++)
-        {
-            _letters[i] = (byte)('0' + random.Next(64));
-        }
-    }
 
     /// <summary>What comes before the first row.</summary>
     public static ReadOnlyMemory<byte> Header => Signature;
@@ -57,7 +47,7 @@ internal sealed class CopyRows
         return _buffer;
     }
 
-    private void Write(Span<byte> row, long id)
+    private static void Write(Span<byte> row, long id)
     {
         BinaryPrimitives.WriteInt16BigEndian(row, 3);
         BinaryPrimitives.WriteInt32BigEndian(row[2..], 8);
@@ -66,7 +56,14 @@ internal sealed class CopyRows
         ulong spread = Spread((ulong)id);
         BinaryPrimitives.WriteUInt64BigEndian(row[18..], spread);
         BinaryPrimitives.WriteInt32BigEndian(row[26..], PadBytes);
-        _letters.AsSpan((int)(spread & 0xFFFF), PadBytes).CopyTo(row[30..]);
+
+        // Eight of the 64 letters from '0' on at a time. No row repeats a part of another.
+        for (int at = 30; at < RowBytes; at += sizeof(ulong))
+        {
+            spread = Spread(spread);
+            BinaryPrimitives.WriteUInt64LittleEndian(
+                row[Math.Min(at, RowBytes - sizeof(ulong))..], (spread & 0x3F3F3F3F3F3F3F3F) + 0x3030303030303030);
+        }
     }
 
     /// <summary>SplitMix64's last step: every number once, in no order.</summary>

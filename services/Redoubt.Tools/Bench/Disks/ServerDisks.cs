@@ -29,19 +29,23 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
 
     public DiskCounters[] Count() => [.. _disks.Select(disk => disk.Count())];
 
-    /// <summary>Puts the limits in force. A limit of memory empties the file cache first, which would not count otherwise.</summary>
-    public void Limit(IReadOnlyList<ProcessRoot> servers, int? memoryMiB = null)
-    {
-        foreach (var (disk, server) in _disks.Zip(servers))
-        {
-            if (memoryMiB is not null)
-            {
-                FileCache.Drop(disk.Folder);
-            }
+    /// <summary>Puts the limits of the disks in force.</summary>
+    public void Limit(IReadOnlyList<ProcessRoot> servers) => Limit(servers, limits, memoryMiB: null);
 
-            disk.Group.Limit(limits!, memoryMiB, UsageSnapshot.Take([server], new HashSet<int>()).Pids.SelectMany(pids => pids));
-        }
+    /// <summary>Empties the file cache first, which would not count otherwise.</summary>
+    public void LimitMemory(IReadOnlyList<ProcessRoot> servers, int memoryMiB)
+    {
+        _disks.ForEach(disk => FileCache.Drop(disk.Folder));
+        Limit(servers, DiskLimits.None, memoryMiB);
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));
+
+    private void Limit(IReadOnlyList<ProcessRoot> servers, DiskLimits? inForce, int? memoryMiB)
+    {
+        foreach (var (disk, server) in _disks.Zip(servers))
+        {
+            disk.Group.Limit(inForce!, memoryMiB, UsageSnapshot.Take([server], new HashSet<int>()).Pids.SelectMany(pids => pids));
+        }
+    }
 }
