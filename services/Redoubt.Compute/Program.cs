@@ -132,6 +132,7 @@ using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context =>
 });
 
 _ = new ConfigurationWatch(options, status, cancellation => agent.ReloadAsync(cancellation)).RunAsync(stop.Token);
+_ = QuietMemory.RunAsync(status, stop.Token);
 int exitStatus;
 try
 {

@@ -69,8 +69,9 @@ public sealed class SleepScheduleTests
     {
         var (schedule, writer) = Begin(seed);
         writer.FallSilent();
-        schedule.RunFor(5);
-        int awake = CallsIn(schedule, seconds: 60);
+        int awake = 10 * CallsIn(schedule, seconds: 6);
+        schedule.RunFor(15);
+        Assert.InRange(CallsIn(schedule, seconds: 60), 1, awake / 5);
         Sleep(schedule, writer, after: 0);
         schedule.RunFor(60);
         Assert.All(schedule.Nodes, n => Assert.True(n.Groups[0].Budget.IsIdle));

@@ -23,12 +23,14 @@ internal sealed class Evictor : IDisposable
     private const int OftenUsed = 3;
     private const int ChunkBits = 16; // a file has up to 8,192
     private const int IdleMs = 100;
+    private const int QuietMs = 2_000;
     private const int RetryMs = 20;
     private const int FullAfterMs = 5_000;
     private const int WriteEveryMs = 2_000;
     private const int LookShare = 20;
     private const int LookShareInNeed = 3;
     private const int MostLookMs = 10_000;
+    private const int QuietLookMs = 30_000;
     private const int IdleMsPerFile = 5; // about a thousand times what a look at it takes
     private const long Never = long.MinValue / 2;
 
@@ -113,11 +115,13 @@ internal sealed class Evictor : IDisposable
     public void Dispose()
     {
         _stopping = true;
-        _page.Interrupt();
-        if (_thread.IsAlive)
+
+        // An interruption just before it waits is lost.
+        do
         {
-            _thread.Join();
+            _page.Interrupt();
         }
+        while (_thread.IsAlive && !_thread.Join(RetryMs));
     }
 
     private void Run()
@@ -136,7 +140,7 @@ internal sealed class Evictor : IDisposable
         {
             try
             {
-                _page.WaitForWish(_lookedAt == Never ? 0 : IdleMs);
+                _page.WaitForWish(_lookedAt == Never ? 0 : room == _budgetedRoom ? QuietMs : IdleMs);
                 if (_stopping)
                 {
                     return;
@@ -215,7 +219,7 @@ internal sealed class Evictor : IDisposable
     private bool TrySkipIdleLook(ref long room)
     {
         long now = Environment.TickCount64;
-        if (room != _budgetedRoom || !_files.IsComplete || now - _lookedAt > (long)_files.Count * IdleMsPerFile)
+        if (room != _budgetedRoom || !_files.IsComplete || now - _lookedAt > Math.Max(QuietLookMs, (long)_files.Count * IdleMsPerFile))
         {
             return false;
         }

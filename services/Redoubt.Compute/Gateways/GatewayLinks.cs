@@ -3,6 +3,7 @@ using Redoubt.Compute.Gateways.Login;
 using Redoubt.Compute.Life;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Gateways;
 
@@ -205,7 +206,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
 
             Take(file.Settings);
             await _dialer.UpdateAsync(file.Gateways, LookPeriod, _stop.Token).ConfigureAwait(false);
-            await _look.WaitAsync(LookPeriod, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _look.WaitAsync(Cadence.Left(LookPeriod), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

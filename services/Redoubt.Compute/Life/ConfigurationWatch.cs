@@ -1,5 +1,6 @@
 using Redoubt.Compute.Configuration;
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Life;
@@ -22,11 +23,11 @@ public sealed class ConfigurationWatch(ComputeOptions options, AgentStatus statu
     /// <summary>Looks until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Period);
         try
         {
-            while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
+            while (true)
             {
+                await Cadence.WaitAsync(Period, cancellationToken).ConfigureAwait(false);
                 await LookAsync(cancellationToken).ConfigureAwait(false);
             }
         }

@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
+using Redoubt.Processes;
 using Redoubt.Protocol.Recovery;
 
 namespace Redoubt.Compute.Life;
@@ -61,7 +62,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyF
         {
             while (true)
             {
-                await Task.Delay(AskEvery, stop).ConfigureAwait(false);
+                await Cadence.WaitAsync(AskEvery, stop).ConfigureAwait(false);
                 try
                 {
                     xmin = await AskAsync(stop).ConfigureAwait(false) ?? xmin;

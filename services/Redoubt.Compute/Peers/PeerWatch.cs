@@ -120,7 +120,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
     {
         while (true)
         {
-            await _reread.WaitAsync(UsualPause, stop).ConfigureAwait(false);
+            await _reread.WaitAsync(Cadence.Left(UsualPause), stop).ConfigureAwait(false);
             try
             {
                 _terms.ReadFile();

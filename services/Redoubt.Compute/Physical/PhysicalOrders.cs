@@ -25,6 +25,7 @@ internal sealed class PhysicalOrders(
         + "checksums; after the cutover, pg_amcheck checks the cluster.";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200), LoginInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
     private readonly ScratchDatabase _scratch = new(options, account);
     private PhysicalRecord? _record;
     private ImportReport? _shown;
@@ -200,7 +201,7 @@ internal sealed class PhysicalOrders(
         Pause?.Stop();
         var watch = new SourceWatch(Source);
         ImportFinding[] occupied = [];
-        for (; options.Import.OrderFile is not null; await Task.Delay(PollInterval, cancellation))
+        for (; options.Import.OrderFile is not null; await Cadence.WaitAsync(Order is null ? IdleInterval : PollInterval, cancellation))
         {
             if (Read() is { Goal: ImportGoal.Check } && !IsChecked && Refusal is null)
             {

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Npgsql;
 using Redoubt.Control.Postgres;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -34,7 +35,7 @@ internal sealed class StandbyWatch(ServerFiles files, ServerSettings settings, A
     {
         while (true)
         {
-            await Task.Delay(Period, stop).ConfigureAwait(false);
+            await Cadence.WaitAsync(Period, stop).ConfigureAwait(false);
             await LookAsync(stop).ConfigureAwait(false);
         }
     }

@@ -7,7 +7,6 @@ namespace Redoubt.Compute.Shipping;
 /// does, and then reads what all have said. Every <see cref="SeeAllMs"/>, and when that copy is silent, it listens to all.</remarks>
 internal sealed class AckThread : IDisposable
 {
-    private const int NewStreamsAfterMs = 10;
     private const int SilenceMs = 6_000;
     private const int SeeAllMs = 20;
     private const int StallMs = 5_000;
@@ -18,6 +17,7 @@ internal sealed class AckThread : IDisposable
     private readonly Action<Exception> _failed;
     private readonly ILogger _logger;
     private readonly Thread _thread;
+    private readonly PollSignal _signal = new();
     private volatile bool _stopping;
 
     /// <param name="streams">All streams of a writer, group by group.</param>
@@ -36,9 +36,13 @@ internal sealed class AckThread : IDisposable
         _thread.Start();
     }
 
+    /// <summary>Ends its wait: a stream has come, gone or filled up, or a heartbeat is due early.</summary>
+    public void Wake() => _signal.Set();
+
     public void Dispose()
     {
         _stopping = true;
+        Wake();
         if (Thread.CurrentThread != _thread)
         {
             _thread.Join();
@@ -55,11 +59,15 @@ internal sealed class AckThread : IDisposable
         {
             _failed(e);
         }
+        finally
+        {
+            _signal.Dispose();
+        }
     }
 
     private void Listen()
     {
-        var polled = new PollFd[_streams.Length];
+        var polled = new PollFd[_streams.Length + 1];
         var which = new SegmentStream[_streams.Length];
         int patience = 0;
         long allSeenAt = 0, turnBegan = Environment.TickCount64;
@@ -67,7 +75,7 @@ internal sealed class AckThread : IDisposable
         while (!_stopping)
         {
             int count = 0;
-            bool all = true, some = heard && Environment.TickCount64 - allSeenAt < SeeAllMs;
+            bool some = heard && Environment.TickCount64 - allSeenAt < SeeAllMs;
             foreach (var stream in _streams)
             {
                 if (stream.TryGetPoll(out int fd, out bool wantsRoom))
@@ -75,10 +83,6 @@ internal sealed class AckThread : IDisposable
                     polled[count] = new PollFd { Fd = fd, Events = (short)(NativePoll.Readable | (wantsRoom ? NativePoll.Writable : 0)) };
                     which[count++] = stream;
                     some &= !wantsRoom;
-                }
-                else
-                {
-                    all = false;
                 }
             }
 
@@ -91,8 +95,13 @@ internal sealed class AckThread : IDisposable
                 polled[i].Fd = decider is null || decider == which[i] ? polled[i].Fd : -1; // poll(2) leaves it out
             }
 
-            // A socket that fills up while this thread waits is noticed at the next turn.
-            int ready = NativePoll.Wait(polled.AsSpan(0, count), all ? patience : Math.Min(patience, NewStreamsAfterMs));
+            polled[count] = _signal.Polled;
+            int ready = NativePoll.Wait(polled.AsSpan(0, count + 1), patience);
+            if (ready > 0 && polled[count].Returned != 0)
+            {
+                _signal.Reset();
+            }
+
             long polledAt = Environment.TickCount64;
             for (int i = 0; i < count && ready > 0; i++)
             {

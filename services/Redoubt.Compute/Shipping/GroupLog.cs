@@ -16,7 +16,7 @@ public sealed class GroupLog(ulong epoch, ulong end)
     private const int FullFrame = 512 << 10;
 
     /// <summary>Shipments are sent as one up to this size (bytes): what one TLS record holds.</summary>
-    private const int Together = 16 << 10;
+    internal const int Together = 16 << 10;
 
     private readonly LogFrameWriter _frame = new();
     private readonly List<Shipment> _kept = [];
@@ -43,6 +43,9 @@ public sealed class GroupLog(ulong epoch, ulong end)
 
     /// <summary>Up to here only storage has the group's WAL, on a write quorum; may be read without the gate.</summary>
     internal ulong DroppedEnd => Volatile.Read(ref _droppedEnd);
+
+    /// <summary>May be used without the gate.</summary>
+    internal FrameCompressor Compressor { get; } = new();
 
     /// <summary>Shipments made so far.</summary>
     public long NextSequence { get; private set; }

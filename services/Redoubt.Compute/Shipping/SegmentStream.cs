@@ -39,6 +39,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     private Shipment? _sending;     // what did not fit the socket: the rest of it goes first
     private int _sent;
     private bool _wantsRoom;
+    private bool _compresses;
     private long _cursor;
     private long _heardAt;
     private long _regreetsUntil;
@@ -341,7 +342,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
             return false;
         }
 
-        var rest = _sending!.Message.Span[_sent..];
+        var rest = (_compresses ? log.Compressor.MessageOf(_sending!) : _sending!.Message).Span[_sent..];
         try
         {
             while (rest.Length > 0)
@@ -351,6 +352,11 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
                 BytesSent += n;
                 rest = rest[n..];
                 _wantsRoom = _channel.HasUnsent;
+                if (_wantsRoom)
+                {
+                    writer.WakeAcks();
+                }
+
                 if (_wantsRoom && rest.Length > 0)
                 {
                     return false;
@@ -363,7 +369,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
             return false;
         }
 
-        if (_sending.End != 0)
+        if (_sending!.End != 0)
         {
             _sentEnd = _sending.End;
             if (_probedEnd == 0)
@@ -395,6 +401,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         _channel?.Dispose();
         _channel = null;
         _broken.TrySetResult(why);
+        writer.WakeAcks();
     }
 
     private void Disconnect()
@@ -427,6 +434,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         lock (_sendLock)
         {
             (_seat, _vote, _cursor) = (seat, state.Vote, cursor);
+            _compresses = state.TakesCompressedFrames && writer.Streams[0].Count > 1;
         }
 
         // A copy whose disk is full answers no batch, and still says whom it obeys.

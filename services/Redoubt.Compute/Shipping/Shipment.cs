@@ -30,6 +30,9 @@ public sealed class Shipment(byte[] buffer, int length)
     /// <summary>Ticks when it had been handed to every connected stream; 0 before.</summary>
     public long SentAt { get; set; }
 
+    /// <summary>The same batch with its frame compressed, which is released with this one.</summary>
+    internal Shipment? Compressed { get; set; }
+
     public void AddReference() => Interlocked.Increment(ref _references);
 
     /// <summary>Gives a reference back; the last one returns the buffer to the pool.</summary>
@@ -38,6 +41,7 @@ public sealed class Shipment(byte[] buffer, int length)
         if (Interlocked.Decrement(ref _references) == 0 && Interlocked.Exchange(ref _buffer, null) is { } returned)
         {
             ArrayPool<byte>.Shared.Return(returned);
+            Compressed?.Release();
         }
     }
 }

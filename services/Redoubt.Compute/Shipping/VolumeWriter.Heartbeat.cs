@@ -9,7 +9,7 @@ public sealed partial class VolumeWriter
 {
     private const int BeatMs = 20;
     private const int IdleBeatMs = 1000;
-    private const int IdlePollMs = 50;
+    private const int LeaseEndPollMs = 50;
     private const int HorizonSteps = 12;
     private const int LowPart = 60;
 
@@ -51,8 +51,13 @@ public sealed partial class VolumeWriter
 
                 _heartbeatVdl = ulong.MaxValue;
             }
+
+            WakeAcks();
         }
     }
+
+    /// <inheritdoc cref="AckThread.Wake"/>
+    internal void WakeAcks() => _acks?.Wake();
 
     internal void StreamsChanged()
     {
@@ -62,6 +67,8 @@ public sealed partial class VolumeWriter
             _streamsChanged.TrySetResult();
             _streamsChanged = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
+
+        WakeAcks();
     }
 
     /// <summary>Tells idle streams how far the VDL has come, so that segments apply; once a second in any case, to hear what they have applied.</summary>
@@ -77,7 +84,7 @@ public sealed partial class VolumeWriter
 
         KeepLease();
         WatchRoom();
-        int late = KeepUp(now);
+        int late = Math.Min(KeepUp(now), (int)Math.Max(LeaseEndPollMs, ((long)LeaseUntilMs - (long)BootClock.NowMs) / 2));
 
         Shipment[] beats;
         lock (_gate)
@@ -87,7 +94,7 @@ public sealed partial class VolumeWriter
             bool moved = _quorum.Vdl != _heartbeatVdl;
             if (sinceBeat < (moved ? BeatMs : IdleBeatMs))
             {
-                return Math.Min(late, moved ? (int)(BeatMs - sinceBeat) : IdlePollMs);
+                return Math.Min(late, (int)((moved ? BeatMs : IdleBeatMs) - sinceBeat));
             }
 
             _heartbeatVdl = _quorum.Vdl;

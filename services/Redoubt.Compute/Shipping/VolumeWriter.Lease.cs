@@ -166,6 +166,8 @@ public sealed partial class VolumeWriter
             {
                 _quorum.Confirm(segment.Group, _quorum.SeatOf(segment.Group, segment.Copy, vote), asked);
             }
+
+            WakeAcks();
         }
         catch (Exception)
         {

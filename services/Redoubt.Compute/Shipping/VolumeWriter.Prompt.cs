@@ -152,7 +152,7 @@ public sealed partial class VolumeWriter
 
         // While nothing is shipped nobody promises to come by soon: the next shipment goes to all.
         Volatile.Write(ref _lateAt, any ? now : 0);
-        return any ? LateMs : IdlePollMs;
+        return any ? LateMs : IdleBeatMs;
     }
 
     private void PumpLate(int g, ulong prompt)

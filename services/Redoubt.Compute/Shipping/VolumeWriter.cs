@@ -193,8 +193,8 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     /// <summary>Connects to all segments.</summary>
     public void Start()
     {
-        _tasks = [.. _streams.SelectMany(s => s).Select(s => Task.Run(() => s.RunAsync(_stop.Token)))];
         _acks = new AckThread([.. _streams.SelectMany(s => s)], Beat, Decider, e => Broken?.Invoke(e), _logger);
+        _tasks = [.. _streams.SelectMany(s => s).Select(s => Task.Run(() => s.RunAsync(_stop.Token)))];
     }
 
     /// <summary>Takes the next entry; a record of more than <see cref="LogFrame.MaxBodyLength"/> bytes becomes parts. Nothing need be sent before

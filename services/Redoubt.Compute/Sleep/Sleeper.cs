@@ -6,6 +6,7 @@ using Redoubt.Compute.Sampling;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Sleep;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Warming;
 
@@ -11,6 +12,7 @@ namespace Redoubt.Compute.Warming;
 internal sealed class CacheWarming : IAsyncDisposable
 {
     private static readonly TimeSpan DrainInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan QuietInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan LastSaveTimeout = TimeSpan.FromSeconds(5);
 
@@ -76,9 +78,11 @@ internal sealed class CacheWarming : IAsyncDisposable
         _tracker.Inherit(stored);
         _stored = stored;
         bool wantsPrimarysList = _store.IsReplica && stored.Pages == 0;
-        using var timer = new PeriodicTimer(DrainInterval);
-        for (long checkedAt = Stopwatch.GetTimestamp(); await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);)
+        var pause = DrainInterval;
+        for (long checkedAt = Stopwatch.GetTimestamp(); ;)
         {
+            await Cadence.WaitAsync(pause, stop).ConfigureAwait(false);
+            pause = _ring.IsFilling ? DrainInterval : QuietInterval;
             _ring.DrainInto(_tracker);
             if (wantsPrimarysList && _tracker.IsActive)
             {

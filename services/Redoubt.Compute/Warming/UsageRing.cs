@@ -20,6 +20,9 @@ internal sealed unsafe class UsageRing(string path) : IDisposable
     private ulong _next;
     private ulong _lastHead;
 
+    /// <summary>Whether so many entries are new that a few times as many could be lost.</summary>
+    public bool IsFilling => Volatile.Read(ref *(ulong*)_file.Start) - _lastHead > Entries / 64;
+
     /// <summary>Passes the new entries on.</summary>
     public void DrainInto(UsageTracker tracker)
     {

@@ -1,5 +1,6 @@
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
+using Redoubt.Processes;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -9,7 +10,7 @@ namespace Redoubt.Migration.Logical;
 /// </summary>
 public sealed class ImportRunner(IImportHost host)
 {
-    private static readonly TimeSpan IdlePeriod = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
 
     /// <summary>By name: what the private files hold.</summary>
@@ -39,7 +40,7 @@ public sealed class ImportRunner(IImportHost host)
                 host.Report(problem is null ? null : new ImportReport { Id = "", Phase = ImportPhases.Refused, Refusal = problem });
             }
 
-            await Task.Delay(IdlePeriod, cancellation);
+            await Cadence.WaitAsync(IdlePeriod, cancellation);
         }
     }
 

@@ -18,6 +18,6 @@ public abstract record StorageCall(string Subject)
 
     public sealed record DropSnapshot(string Volume, string Name) : StorageCall($"drop {Name}");
 
-    /// <summary>Tells every copy of the root that it has a successor. It succeeds once <paramref name="Quorum"/> have stored that.</summary>
+    /// <summary>Tells every copy that its volume has a successor, and succeeds once a quorum of them have stored that.</summary>
     public sealed record Supersede(string Successor, int Quorum) : StorageCall($"supersede by {Successor}");
 }

@@ -118,7 +118,8 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
             try
             {
                 await new SegmentService.SegmentServiceClient(ChannelTo(process.Endpoint)).SupersedeAsync(
-                    new() { Volume = root, Successor = call.Successor }, deadline: DateTime.UtcNow + CopyTimeout, cancellationToken: cancel);
+                    new() { Volume = root, Successor = call.Successor },
+                    deadline: DateTime.UtcNow + CopyTimeout, cancellationToken: cancel);
                 return null;
             }
             catch (RpcException e)

@@ -188,7 +188,15 @@ internal sealed class GroupCopy
     /// <summary>What <c>Housekeeper</c> does once a second: horizon, mark, flush, and removing log.</summary>
     public void Upkeep(bool flush, bool trim, bool mark, bool waitsForArchive = true, bool parks = false)
     {
-        (Ledger.Status.HasWork ? (Action)Budget.Wake : Budget.BeginIdleIfDue)();
+        if (Ledger.Status.HasBackgroundWork)
+        {
+            Budget.Wake();
+        }
+        else
+        {
+            Budget.BeginIdleIfDue(Ledger.Appends.HasWriter);
+        }
+
         Ledger.Horizon.PersistHorizon();
         Ledger.Rollbacks.KeepDiskMemory(atOnce: false);
         Pages.Collect();

@@ -143,7 +143,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     /// <summary>An idle process that has nothing to archive pauses for longer than the others would trust it otherwise.</summary>
     private async Task PauseAsync(TimeSpan usual, CancellationToken cancellation)
     {
-        _isResting = context.Budget.IsIdle && Works && State.Problem is null && ledger.Archive.Archived >= ledger.Chain.Durable().GroupEnd;
+        _isResting = context.Budget.IsQuiet && Works && State.Problem is null && ledger.Archive.Archived >= ledger.Chain.Durable().GroupEnd;
         var whileIdle = !_isResting ? usual : State.IsWriter ? WriterWhileIdle : OthersWhileIdle;
         await context.Budget.PauseAsync(usual, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_isResting)

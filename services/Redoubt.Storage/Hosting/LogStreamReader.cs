@@ -8,7 +8,13 @@ namespace Redoubt.Storage.Hosting;
 internal sealed class LogStreamReader(StreamChannel channel)
 {
     private const int UsualBuffer = 256 << 10;
+
+    /// <summary>TLS returns a few KiB at a time, however much waits. After less than this, nothing does.</summary>
+    private const int FullRead = 2 << 10;
     private byte[] _buffer = GC.AllocateUninitializedArray<byte>(UsualBuffer);
+    private byte[] _expanded = [];
+    private int _expandedEnd;
+    private bool _hasBatch;
     private int _start;
     private int _end;
     private int _wanted;    // length of the batch of which a part is here
@@ -16,6 +22,13 @@ internal sealed class LogStreamReader(StreamChannel channel)
     /// <summary>Waits for more bytes; what was read before is gone. False: the writer closed the stream.</summary>
     public bool Receive()
     {
+        _expandedEnd = 0;
+        if (_hasBatch)
+        {
+            _hasBatch = false;
+            return true;
+        }
+
         if (_start > 0)
         {
             _buffer.AsSpan(_start, _end - _start).CopyTo(_buffer);
@@ -33,6 +46,13 @@ internal sealed class LogStreamReader(StreamChannel channel)
 
         int n = channel.Receive(_buffer.AsSpan(_end));
         _end += n;
+
+        // All that has gathered during the last write shares the next one.
+        for (int more = n; more >= FullRead && _end < _buffer.Length && channel.Socket.Available > 0; _end += more)
+        {
+            more = channel.Receive(_buffer.AsSpan(_end));
+        }
+
         return n > 0;
     }
 
@@ -62,7 +82,28 @@ internal sealed class LogStreamReader(StreamChannel channel)
         _wanted = 0;
         header = _buffer.AsSpan(_start + 4, LogStream.BatchHeaderLength - 4);
         frame = _buffer.AsMemory(_start + LogStream.BatchHeaderLength, frameLength);
+        if (CompressedFrame.PeekLength(frame.Span) is { } length && !TryExpand(ref frame, length))
+        {
+            _hasBatch = true;
+            return false;
+        }
+
         _start += LogStream.BatchHeaderLength + frameLength;
+        return true;
+    }
+
+    /// <returns>False if it has to wait until the frames before it are written.</returns>
+    private bool TryExpand(ref ReadOnlyMemory<byte> frame, int length)
+    {
+        if (length > LogFrame.MaxLength - _expandedEnd)
+        {
+            return false;
+        }
+
+        _expanded = _expanded.Length > 0 ? _expanded : GC.AllocateUninitializedArray<byte>(LogFrame.MaxLength);
+        var whole = _expanded.AsMemory(_expandedEnd, length);
+        CompressedFrame.Read(frame.Span, whole.Span);
+        (frame, _expandedEnd) = (whole, _expandedEnd + length);
         return true;
     }
 }

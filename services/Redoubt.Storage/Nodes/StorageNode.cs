@@ -16,6 +16,7 @@ internal sealed class StorageNode : IDisposable
 
     private readonly FileStream _lockFile;
     private readonly MemoryReturn? _memory;
+    private readonly MemoryRelease? _garbage;
     private DiskState _loggedState;
     private int _parked;
 
@@ -39,6 +40,7 @@ internal sealed class StorageNode : IDisposable
         _memory = options.ReturnsMemory
             ? new MemoryReturn(options.Time, static () => Environment.CpuUsage.TotalTime, static () => Environment.WorkingSet)
             : null;
+        _garbage = options.ReturnsMemory ? new MemoryRelease() : null;
         Scheduler = new Scheduler(options, logger) { Roots = { BeforeUpkeep = ReportDisk, AfterUpkeep = EndRound } };
     }
 
@@ -105,9 +107,10 @@ internal sealed class StorageNode : IDisposable
     {
         Space.RefillBallast();
         var roots = Scheduler.Roots;
-        if (roots.Volumes.All(static root => root.Budget.IsIdle))
+        if (roots.Volumes.All(static root => root.Budget.IsQuiet))
         {
-            Scheduler.Pauses.BeginIfDue();
+            Scheduler.Pauses.BeginIfDue(hasWriter: !roots.Volumes.All(static root => root.Budget.IsIdle));
+            _garbage?.RunIfQuiet();
         }
 
         int parked = roots.Volumes.Sum(static root => root.Segments.Count(static segment => segment.Store.IsParked));

@@ -10,13 +10,21 @@ namespace Redoubt.Storage.Pacing;
 /// <param name="node">The pauses of a tenant's node, whose idleness ends with the tenant's.</param>
 internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? node = null)
 {
+    /// <summary>While a writer is connected, no pause grows more than this.</summary>
+    public const int QuietSlowdown = 10;
+
     private readonly object _gate = new();
     private readonly List<(WakeUp Wanted, TimeSpan Usual)> _waiters = [];
     private long _activeAt = time.GetTimestamp();
     private long _usedAt = time.GetTimestamp();
-    private volatile bool _isIdle;
+    private volatile bool _isQuiet;
+    private volatile bool _hasWriter;
 
-    public bool IsIdle => _isIdle;
+    /// <summary>True when nothing has happened for long enough.</summary>
+    public bool IsQuiet => _isQuiet;
+
+    /// <summary>True when it is quiet, and no writer is connected.</summary>
+    public bool IsIdle => _isQuiet && !_hasWriter;
 
     /// <summary>True when nothing but <see cref="KeepPace"/> has happened for long enough.</summary>
     public bool IsUnused => time.GetElapsedTime(Volatile.Read(ref _usedAt)) >= after;
@@ -34,9 +42,9 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
         lock (_gate)
         {
             _activeAt = time.GetTimestamp();
-            if (_isIdle)
+            if (_isQuiet)
             {
-                _isIdle = false;
+                _isQuiet = false;
                 _waiters.ForEach(w => w.Wanted.EndAfter(w.Usual));
                 Monitor.PulseAll(_gate);
             }
@@ -46,18 +54,23 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
     }
 
     /// <summary>There is no work now: idleness begins if nothing has happened for long enough.</summary>
-    public void BeginIfDue()
+    public void BeginIfDue(bool hasWriter)
     {
         lock (_gate)
         {
-            _isIdle = time.GetElapsedTime(_activeAt) >= after;
+            _hasWriter = hasWriter;
+            _isQuiet = time.GetElapsedTime(_activeAt) >= after;
         }
     }
+
+    /// <summary>The length of a pause that begins now.</summary>
+    public TimeSpan Choose(TimeSpan usual, TimeSpan whileIdle) =>
+        !_isQuiet || whileIdle <= usual ? usual : _hasWriter && usual * QuietSlowdown < whileIdle ? usual * QuietSlowdown : whileIdle;
 
     /// <summary>Pauses a task.</summary>
     /// <exception cref="OperationCanceledException">It was cancelled.</exception>
     public Task PauseAsync(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
-        _isIdle ? WaitAsync(new WakeUp(time), usual, whileIdle, cancellation) : Pause.ForAsync(usual, time, cancellation);
+        _isQuiet ? WaitAsync(new WakeUp(time), usual, whileIdle, cancellation) : Pause.ForAsync(usual, time, cancellation);
 
     /// <summary>Pauses a task, at most until it is wanted.</summary>
     /// <exception cref="OperationCanceledException">It was cancelled.</exception>
@@ -66,8 +79,8 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
         Task waiting;
         lock (_gate)
         {
-            waiting = wanted.WaitAsync(_isIdle && whileIdle > usual ? whileIdle : usual, cancellation);
-            if (_isIdle)
+            waiting = wanted.WaitAsync(Choose(usual, whileIdle), cancellation);
+            if (_isQuiet)
             {
                 _waiters.Add((wanted, usual));
             }
@@ -92,7 +105,8 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
     {
         lock (_gate)
         {
-            if (_isIdle && whileIdle > usual && !cancellation.IsCancellationRequested && !Monitor.Wait(_gate, whileIdle))
+            var pause = Choose(usual, whileIdle);
+            if (pause > usual && !cancellation.IsCancellationRequested && !Monitor.Wait(_gate, pause))
             {
                 return !cancellation.IsCancellationRequested;
             }

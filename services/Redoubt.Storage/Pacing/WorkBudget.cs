@@ -53,6 +53,9 @@ internal sealed class WorkBudget
     /// <summary>True when no volume of the tenant has had a writer, a request or work for a while.</summary>
     public bool IsIdle => _pauses.IsIdle;
 
+    /// <summary>The same, or its writers send only heartbeats.</summary>
+    public bool IsQuiet => _pauses.IsQuiet;
+
     /// <inheritdoc cref="IdlePauses.IsUnused"/>
     public bool IsUnused => _pauses.IsUnused;
 
@@ -100,7 +103,10 @@ internal sealed class WorkBudget
     public void KeepPace() => _pauses.KeepPace();
 
     /// <summary>There is no work now: the tenant is idle if nothing has happened for long enough.</summary>
-    public void BeginIdleIfDue() => _pauses.BeginIfDue();
+    public void BeginIdleIfDue(bool hasWriter = false) => _pauses.BeginIfDue(hasWriter);
+
+    /// <inheritdoc cref="IdlePauses.Choose"/>
+    public TimeSpan ChoosePause(TimeSpan usual, TimeSpan whileIdle) => _pauses.Choose(usual, whileIdle);
 
     /// <inheritdoc cref="IdlePauses.PauseAsync"/>
     public Task PauseAsync(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>

@@ -71,7 +71,7 @@ internal sealed class Peer : IDisposable
     /// <summary>For the load history.</summary>
     public LoadService.LoadServiceClient Load => new(Invoker);
 
-    private CallInvoker Invoker => (_budget is { IsIdle: true } ? _quiet : _usual).Use();
+    private CallInvoker Invoker => (_budget is { IsQuiet: true } ? _quiet : _usual).Use();
 
     /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>
     public void Follow(VolumeConfiguration? configuration)
@@ -100,7 +100,7 @@ internal sealed class Peer : IDisposable
     public void CloseIfUnused(bool isShared)
     {
         _quiet.CloseIfUnused(isShared ? SharedKept : QuietKept);
-        if (_budget is { IsIdle: true })
+        if (_budget is { IsQuiet: true })
         {
             _usual.CloseIfUnused(UsualKept);
         }

@@ -1,4 +1,5 @@
 using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
 using Redoubt.Wal;
 
@@ -10,6 +11,10 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     private const long FirstLogBytesPerSecond = 64 << 20;
     private const long MinBytesPerSecond = 1 << 20;
     private const long PassSeconds = 300;
+
+    /// <summary>With a writer that sends no WAL, a pass takes as long as under load.</summary>
+    private const long QuietPassSeconds = PassSeconds * WorkBudget.BusySlowdown;
+    private const long QuietMinBytesPerSecond = 256 << 10;
 
     /// <summary>While the process is idle, a pass takes a day at most.</summary>
     private const long IdlePassSeconds = 86_400;
@@ -68,6 +73,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     /// <summary>Bytes to read of so many in all. A disk that has lied once is read at full pace, whatever else there is to do.</summary>
     private long PerRound(long rate, long all) => context.Budget.IsIdle
         ? Math.Max(IdleMinBytes, (long)(Math.Min(rate, all / IdlePassSeconds) * context.Options.Node.IdleUpkeepEvery.TotalSeconds))
+        : context.Budget.IsQuiet ? IdlePauses.QuietSlowdown * Math.Min(rate, Math.Max(QuietMinBytesPerSecond, all / QuietPassSeconds))
         : Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds) / (context.Metrics.CorruptionFound > 0 ? 1 : context.Budget.Slowdown));
 
     private void ReadLog(long rate, long least)

@@ -108,7 +108,9 @@ internal sealed class OpenTenant : IDisposable
     /// <summary>True while it has no open file (docs/decisions/0280). It serves all the same.</summary>
     public bool IsParked => Segments.TrueForAll(static segment => segment.IsParked) && Branches.Open.All.Count == 0;
 
-    private bool HasWork => Budget.MustFreeSpace || Segments.Exists(static s => s.HasWork) || Branches.HasWork;
+    private bool HasWork => Budget.MustFreeSpace || Segments.Exists(static s => s.HasBackgroundWork) || Branches.HasWork;
+
+    private bool HasWriter => Volumes.Exists(static volume => volume.Segments.Exists(static s => s.HasWriter));
 
     private bool LacksData =>
         Segments[0].State().Hydrating || Branches.Members.Incomplete > 0 || Segments[0].Core.Ledger.PinIndex.Lacking.Count > 0;
@@ -204,7 +206,7 @@ internal sealed class OpenTenant : IDisposable
     {
         // A poll that needs rows does not count as a use, and would otherwise open the store in every round.
         bool isTooSoon = _parkedAt is { } at && _options.Time.GetElapsedTime(at) < _options.Node.IdleAfter;
-        if (!Budget.IsUnused || isTooSoon || IsParked || HasWork || Branches.Open.All.Count > 0
+        if (!Budget.IsUnused || isTooSoon || IsParked || HasWork || HasWriter || Branches.Open.All.Count > 0
             || Segments.Exists(static segment => segment.AwaitsArchive))
         {
             return;
@@ -223,7 +225,7 @@ internal sealed class OpenTenant : IDisposable
         }
         else if (!Budget.IsIdle)
         {
-            Budget.BeginIdleIfDue();
+            Budget.BeginIdleIfDue(HasWriter);
 
             // The node frees buffers only when all its tenants are quiet, which a shared one may never be.
             if (Budget.IsIdle && Root.Parts.Scheduler.Roots.Volumes.Any(other => other != Root))

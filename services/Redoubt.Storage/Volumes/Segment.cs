@@ -93,8 +93,11 @@ internal sealed partial class Segment : IDisposable
     public bool IsIdle => _context.Budget.IsIdle;
 
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
-    public bool HasWork => _ledger.Status.HasWork || _parts.Slot.Base.Remote is not null || _parts.Housekeeper.IsCollecting
-        || Window?.IsBehind == true || (_parts.Scrubber.IsUrgent && _context.Seat is null);
+    public bool HasWork => HasWriter || HasBackgroundWork;
+
+    /// <summary>As <see cref="HasWork"/>, but a writer does not count.</summary>
+    public bool HasBackgroundWork => _ledger.Status.HasBackgroundWork || _parts.Slot.Base.Remote is not null
+        || _parts.Housekeeper.IsCollecting || Window?.IsBehind == true || (_parts.Scrubber.IsUrgent && _context.Seat is null);
 
     /// <summary>True while it has no open file.</summary>
     public bool IsParked => _parts.Slot.IsParked && Log.IsParked;
@@ -379,6 +382,7 @@ internal sealed partial class Segment : IDisposable
     {
         state.PageStoreBytes = (ulong)_parts.Slot.Bytes;
         state.Idle = IsIdle;
+        state.TakesCompressedFrames = true;
         state.Zone = _context.Options.Node.Zone;
         state.Archives = _archive?.Works ?? false;
         state.ArchiveFormat = Redoubt.Archive.ObjectSeal.SplitFormat;

@@ -46,7 +46,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     public IEnumerable<VolumeHost> Volumes => _entries.Select(static entry => entry.Volume);
 
     /// <summary>How long the applying threads wait when nobody wakes them.</summary>
-    private TimeSpan RetryEvery => pauses.IsIdle ? options.IdleUpkeepEvery : UpkeepEvery;
+    private TimeSpan RetryEvery => pauses.Choose(UpkeepEvery, options.IdleUpkeepEvery);
 
     private TimeSpan UpkeepPause => Volumes.Any(static v => v.Budget.IsUrgent) ? UpkeepWhenUrgent : UpkeepEvery;
 
@@ -327,7 +327,8 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         { IsResting: true } => false,
 
         // A busy neighbour does not raise the pace of an idle tenant.
-        { IsIdle: true } when !pauses.IsIdle => Environment.TickCount64 - entry.MaintainedAt >= options.IdleUpkeepEvery.TotalMilliseconds,
+        var budget when budget.ChoosePause(UpkeepEvery, options.IdleUpkeepEvery) is var pause && pause > RetryEvery =>
+            Environment.TickCount64 - entry.MaintainedAt >= pause.TotalMilliseconds,
         var budget => isUsual || !forBranches || budget.IsUrgent,
     };
 

@@ -34,6 +34,26 @@ public sealed class IdleProcessTests
     }
 
     [Fact]
+    public async Task Heartbeats_leave_a_process_quiet_but_not_idle_and_WAL_ends_that()
+    {
+        var time = new SkippedTime();
+        await using var volume = await TestVolume.StartAsync(1, change: o => o with { Time = time, RehearseAfter = TimeSpan.FromDays(30) });
+        await using var writer = await WriteAsync(volume, [0]);
+        var (budget, second) = (volume.Server(0).Host.Budget, TimeSpan.FromSeconds(1));
+        await Wait.UntilAsync("the process to be quiet", async () =>
+        {
+            time.Skip(volume.Options(0).IdleAfter);
+            await writer.HeartbeatAsync(0);
+            return budget.IsQuiet;
+        });
+        Assert.False((await volume.StateAsync(0)).Idle);
+        Assert.InRange(budget.ChoosePause(second, TimeSpan.FromHours(1)), second, 10 * second);
+
+        await writer.SendAsync(0, writer.Frame([1]));
+        await Wait.UntilAsync("the usual pace", () => budget.ChoosePause(second, TimeSpan.FromHours(1)) == second);
+    }
+
+    [Fact]
     public async Task An_idle_copy_finds_corruption_and_repairs_it()
     {
         // Only skipped time makes it idle, so that the end of its idleness is no state that passes.

@@ -49,7 +49,8 @@ internal sealed class BranchHost : IDisposable
     public OpenBranches Open { get; }
 
     /// <summary>True while a branch keeps the tenant from being idle.</summary>
-    public bool HasWork => _visits.IsScrubbing || Open.All.Exists(static b => b.Volume?.Segments.Exists(static s => s.HasWork) ?? true);
+    public bool HasWork =>
+        _visits.IsScrubbing || Open.All.Exists(static b => b.Volume?.Segments.Exists(static s => s.HasBackgroundWork) ?? true);
 
     /// <summary>Without temporary branches. Null: there is no other.</summary>
     public BranchesReport? Report

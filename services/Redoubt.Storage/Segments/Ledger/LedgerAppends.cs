@@ -82,9 +82,10 @@ internal sealed class LedgerAppends(
     /// <summary>What a writer's batch says beside its frame.</summary>
     public void Hear(ILogWriter writer, ulong vdl, ulong groupVdl, ulong gcHorizon)
     {
-        bool kick;
+        bool kick, isNews;
         lock (shared.Gate)
         {
+            isNews = vdl > shared.Core.Vdl;
             shared.Core.HearVdl(writer.Epoch, vdl, groupVdl);
             HasHeardOthers = true;
             if (writer.Epoch == shared.Core.Epochs.Epoch && shared.Core.Epochs.IsSettled && gcHorizon <= Math.Max(shared.Core.Vdl, 1))
@@ -93,6 +94,11 @@ internal sealed class LedgerAppends(
             }
 
             kick = shared.Core.ApplyLimit > store.ApplyPosition;
+        }
+
+        if (context.Budget.IsQuiet && (isNews || context.Budget.MustFreeSpace))
+        {
+            context.Budget.Wake();
         }
 
         if (kick)
@@ -175,6 +181,11 @@ internal sealed class LedgerAppends(
             {
                 damage.Erase(frame.At);
             }
+        }
+
+        if (context.Budget.IsQuiet)
+        {
+            context.Budget.Wake();
         }
 
         shared.Kick();

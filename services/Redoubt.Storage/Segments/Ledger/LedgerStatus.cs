@@ -17,11 +17,13 @@ internal sealed class LedgerStatus(
     private bool _lags;
 
     /// <summary>True while there is a writer, or WAL to apply, or anything to repair.</summary>
-    public bool HasWork => HasLogWork || shards.HasPartitionWork || shards.IsRegainingPins;
+    public bool HasWork => appends.HasWriter || HasBackgroundWork;
+
+    /// <summary>As <see cref="HasWork"/>, but a writer does not count.</summary>
+    public bool HasBackgroundWork => IsLogUnsettled || shards.HasPartitionWork || shards.IsRegainingPins;
 
     /// <summary>As <see cref="HasWork"/>, without shards to copy or delete, which may wait for other copies for long.</summary>
-    public bool HasLogWork => shared.Locked(() => shared.Writers.Count > 0 || store.Applied < shared.Core.GroupVdl
-        || NeedLocked() != PeerNeed.None || !appends.HasHeardOthers || _lags || (Failure ?? store.Repairing) is not null);
+    public bool HasLogWork => appends.HasWriter || IsLogUnsettled;
 
     /// <summary>Of a branch: a peer has WAL, truncations or a VDL that are not known here, as gossip or a pin has shown.</summary>
     public bool Lags
@@ -31,6 +33,9 @@ internal sealed class LedgerStatus(
                 && shared.File.Pins.Any(p => p.IsInForce() && p.GroupEnd > shared.Core.GroupVdl)));
         set => shared.Locked(() => _lags = value);
     }
+
+    private bool IsLogUnsettled => shared.Locked(() => store.Applied < shared.Core.GroupVdl
+        || NeedLocked() != PeerNeed.None || !appends.HasHeardOthers || _lags || (Failure ?? store.Repairing) is not null);
 
     private bool IsDivisible => context.Options.Shape is { Copies: PageLayouts.Copies, Groups: 1 };
 

@@ -1,0 +1,23 @@
+using Redoubt.Processes;
+
+namespace Redoubt.Compute.Life;
+
+/// <summary>Frees what a start or a load has left in the agent's heaps, once no WAL is written that a collection would delay.</summary>
+internal static class QuietMemory
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+
+    public static async Task RunAsync(AgentStatus status, CancellationToken stop)
+    {
+        var memory = new MemoryRelease();
+        while (true)
+        {
+            ulong? before = status.Writer?.Vdl;
+            await Cadence.WaitAsync(Period, stop).ConfigureAwait(false);
+            if (before is not null && before == status.Writer?.Vdl)
+            {
+                memory.RunIfQuiet();
+            }
+        }
+    }
+}

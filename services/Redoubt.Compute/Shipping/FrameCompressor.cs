@@ -1,0 +1,56 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using Redoubt.Protocol;
+
+namespace Redoubt.Compute.Shipping;
+
+/// <summary>Compresses each large shipment of a group once, for all copies, when the first of them is sent it. Thread-safe.</summary>
+internal sealed class FrameCompressor
+{
+    /// <summary>Smaller shipments may be sent together with others.</summary>
+    private const int LeastBytes = GroupLog.Together;
+
+    /// <summary>After a frame that does not shrink by a fifth, so many are not tried.</summary>
+    private const int SkippedAfterFailure = 15;
+
+    private readonly Lock _gate = new();
+    private long _nextTried;
+
+    /// <param name="shipment">The caller has a reference, which also keeps the result.</param>
+    /// <returns>The shortest form of its message.</returns>
+    public ReadOnlyMemory<byte> MessageOf(Shipment shipment)
+    {
+        if (shipment.Length <= LeastBytes)
+        {
+            return shipment.Message;
+        }
+
+        lock (_gate)
+        {
+            if (shipment.Sequence >= _nextTried)
+            {
+                shipment.Compressed = Compress(shipment.Message.Span);
+                _nextTried = shipment.Sequence + 1 + (shipment.Compressed is null ? SkippedAfterFailure : 0);
+            }
+
+            return (shipment.Compressed ?? shipment).Message;
+        }
+    }
+
+    private static Shipment? Compress(ReadOnlySpan<byte> batch)
+    {
+        const int Header = LogStream.BatchHeaderLength;
+        int most = batch.Length / 5 * 4;
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(most);
+        int length = CompressedFrame.Write(batch[Header..], buffer.AsSpan(Header..most));
+        if (length == 0)
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+            return null;
+        }
+
+        batch[..Header].CopyTo(buffer);
+        BinaryPrimitives.WriteInt32LittleEndian(buffer, Header - sizeof(int) + length);
+        return new Shipment(buffer, Header + length);
+    }
+}
