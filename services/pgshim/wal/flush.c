@@ -31,10 +31,11 @@ static ssize_t write_with_retries(int fd, const struct iovec *iov, int n, off_t 
     }
 }
 
+/* Only the agent clears its flag: a sync may come without a new write, just before the agent falls asleep. */
 static void wake_agent(void)
 {
     int saved = errno;
-    if (__atomic_load_n(&log_page->agent_sleeps, __ATOMIC_SEQ_CST) && __atomic_exchange_n(&log_page->agent_sleeps, 0, __ATOMIC_SEQ_CST))
+    if (__atomic_load_n(&log_page->agent_sleeps, __ATOMIC_SEQ_CST))
         syscall(SYS_futex, &log_page->writes, FUTEX_WAKE, 1, NULL, NULL, 0);
     errno = saved;
 }
