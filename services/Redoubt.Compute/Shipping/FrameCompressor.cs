@@ -5,7 +5,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Shipping;
 
 /// <summary>Compresses each large shipment of a group once, for all copies, when the first of them is sent it. Thread-safe.</summary>
-internal sealed class FrameCompressor
+internal sealed class FrameCompressor(TimeProvider time)
 {
     /// <summary>Smaller shipments may be sent together with others.</summary>
     private const int LeastBytes = GroupLog.Together;
@@ -13,7 +13,11 @@ internal sealed class FrameCompressor
     /// <summary>After a frame that does not shrink by a fifth, so many are not tried.</summary>
     private const int SkippedAfterFailure = 15;
 
+    /// <summary>Commits wait for the thread that compresses, so that takes at most one part in so many of the time.</summary>
+    private const int TimeParts = 8;
+
     private readonly Lock _gate = new();
+    private long _paidUntil;
     private long _nextTried;
 
     /// <param name="shipment">The caller has a reference, which also keeps the result.</param>
@@ -29,8 +33,15 @@ internal sealed class FrameCompressor
         {
             if (shipment.Sequence >= _nextTried)
             {
-                shipment.Compressed = Compress(shipment.Message.Span);
-                _nextTried = shipment.Sequence + 1 + (shipment.Compressed is null ? SkippedAfterFailure : 0);
+                _nextTried = shipment.Sequence + 1;
+                if (time.GetTimestamp() is var began && began >= _paidUntil)
+                {
+                    shipment.Compressed = Compress(shipment.Message.Span);
+                    _nextTried += shipment.Compressed is null ? SkippedAfterFailure : 0;
+
+                    // Up to a second of unused time counts.
+                    _paidUntil = Math.Max(_paidUntil, began - time.TimestampFrequency) + (TimeParts * (time.GetTimestamp() - began));
+                }
             }
 
             return (shipment.Compressed ?? shipment).Message;

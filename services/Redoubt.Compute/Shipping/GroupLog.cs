@@ -45,7 +45,7 @@ public sealed class GroupLog(ulong epoch, ulong end)
     internal ulong DroppedEnd => Volatile.Read(ref _droppedEnd);
 
     /// <summary>May be used without the gate.</summary>
-    internal FrameCompressor Compressor { get; } = new();
+    internal FrameCompressor Compressor { get; } = new(TimeProvider.System);
 
     /// <summary>Shipments made so far.</summary>
     public long NextSequence { get; private set; }
