@@ -30,7 +30,8 @@ internal sealed class MemoryRelease
     }
 
     /// <summary>The same where work may come at any time: only after a while without any, and seldom with a large heap.</summary>
-    public void RunIfQuiet()
+    /// <param name="free">Gives up buffers first.</param>
+    public void RunIfQuiet(Action? free = null)
     {
         var (elapsed, cpu) = (Stopwatch.GetElapsedTime(_since.At), Environment.CpuUsage.TotalTime);
         if (elapsed < QuietFor)
@@ -38,8 +39,9 @@ internal sealed class MemoryRelease
             return;
         }
 
-        if (cpu - _since.Cpu < elapsed * QuietShare && GC.GetTotalAllocatedBytes() - _allocated > _live / 2)
+        if (cpu - _since.Cpu < elapsed * QuietShare && GC.GetTotalAllocatedBytes() - _allocated > Math.Max(MaxGarbageBytes, _live / 2))
         {
+            free?.Invoke();
             Run();
         }
 

@@ -103,6 +103,8 @@ internal sealed class StorageNode : IDisposable
         }
     }
 
+    private void FreeBuffers() => Scheduler.Roots.ForEach(static root => root.Segments.ForEach(static segment => segment.ReleaseMemory()));
+
     private void EndRound()
     {
         Space.RefillBallast();
@@ -110,7 +112,7 @@ internal sealed class StorageNode : IDisposable
         if (roots.Volumes.All(static root => root.Budget.IsQuiet))
         {
             Scheduler.Pauses.BeginIfDue(hasWriter: !roots.Volumes.All(static root => root.Budget.IsIdle));
-            _garbage?.RunIfQuiet();
+            _garbage?.RunIfQuiet(Options.IsShared ? null : FreeBuffers);
         }
 
         int parked = roots.Volumes.Sum(static root => root.Segments.Count(static segment => segment.Store.IsParked));
@@ -118,7 +120,7 @@ internal sealed class StorageNode : IDisposable
         _parked = parked;
         _memory?.Round(
             isBusy: roots.Volumes.Any(static root => root.Budget.Slowdown > 1 || root.Budget.MustFreeSpace),
-            () => roots.ForEach(static root => root.Segments.ForEach(static segment => segment.ReleaseMemory())),
+            FreeBuffers,
             ProcessMemory.Release);
     }
 }
