@@ -38,7 +38,8 @@ internal static class SuccessorPlan
             return false;
         }
 
-        draft.Activities.Insert(0, $"Closing the old volume{(result is null ? "" : $" ({result.Error})")}");
+        string trouble = result is null ? "" : $" ({result.Error}); if its storage is lost, delete its pods";
+        draft.Activities.Insert(0, $"Closing the old volume{trouble}");
         (draft.ComputeGeneration, draft.ChosenComputeImages) = (ComputePlan.Newest(draft), draft.OldComputeImages);
         return true;
     }
