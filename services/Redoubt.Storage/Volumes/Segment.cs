@@ -212,7 +212,7 @@ internal sealed partial class Segment : IDisposable
         }
 
         await _parts.Joining.RequireAsync(cancellation).ConfigureAwait(false);
-        if (!request.KnowsTerms && Group == 0 && _parts.Slot.Peek() is not null && !_term.TakesWritesAt(0))
+        if (!request.KnowsTerms && Group == 0 && _parts.Slot.Peek() is not null && IsDemoted())
         {
             throw new ShapeMismatchException("the volume is demoted, which this release of the compute would ignore; use a newer image");
         }
@@ -369,6 +369,14 @@ internal sealed partial class Segment : IDisposable
             _parts.Applier.Dispose();
             _parts.Slot.Dispose();
         }
+    }
+
+    /// <exception cref="SegmentNotReadyException">The store was parked, and does not open.</exception>
+    private bool IsDemoted()
+    {
+        using var lease = _parts.Slot.Acquire();
+        _ledger.Store.Unpark(lease.Store);
+        return !_term.TakesWritesAt(0);
     }
 
     /// <summary>Whoever opens the volume reads it next.</summary>
