@@ -1,5 +1,6 @@
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;
@@ -18,21 +19,20 @@ internal static class SuccessorPlan
     public static bool Waits(PlanDraft draft)
     {
         int generation = draft.StorageGeneration - 1;
-        if (draft is not { WasOpened: false, Restore.Before: not null } || draft.ComputePods.Any(pod => pod.IsLiving()))
+        if (draft is not { WasOpened: false, Restore.Before: not null } || draft.ComputePods.Any(pod => pod.IsLiving())
+            || VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Find(volume => volume.Generation == generation) is not { } replaced)
         {
             return false;
         }
 
-        var copies = draft.Snapshot.Claims.Where(claim => Names.StorageGeneration(draft.Name, claim.Metadata.Name) == generation)
-            .IntersectBy(draft.OtherStoragePods.Where(pod => pod.IsLiving()).Select(pod => pod.Metadata.Name), claim => claim.Metadata.Name)
-            .Where(claim => claim is not PooledClaim).ToList();
-        if (copies.Count < draft.Shape.WriteQuorum || copies[0].Metadata.Label(Names.VolumeLabel) is not { } old)
+        var old = new PlanDraft(draft.Snapshot with { Cluster = VolumeView.Earlier(draft.Snapshot, replaced.Id, generation) });
+        if (old.Copies.Count(copy => copy.Claim is not (null or PooledClaim) && copy.Pod?.IsLiving() == true) < draft.Shape.WriteQuorum)
         {
             return false;
         }
 
         var call = new StorageCall.Supersede(draft.VolumeId, draft.Shape.WriteQuorum);
-        var result = draft.Ask(call, VolumeView.Earlier(draft.Snapshot, old, generation));
+        var result = draft.Ask(call, old.Cluster);
         if (result is { Error: null })
         {
             return false;

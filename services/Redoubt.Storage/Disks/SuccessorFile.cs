@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 
 namespace Redoubt.Storage.Disks;
 
@@ -22,17 +23,9 @@ internal static class SuccessorFile
             throw new ArgumentException("the successor must be a volume id");
         }
 
-        string path = Path.Combine(folder, StorageReport.SuccessorFile), temporary = path + ".tmp";
         lock (Gate)
         {
-            using (var file = File.Create(temporary))
-            {
-                file.Write(Encoding.UTF8.GetBytes(successor + "\n"));
-                file.Flush(flushToDisk: true);
-            }
-
-            RealDisk.Instance.Move(temporary, path);
-            RealDisk.Instance.SyncFolder(folder);
+            DurableFile.Replace(Path.Combine(folder, StorageReport.SuccessorFile), Encoding.UTF8.GetBytes(successor + "\n"));
         }
     }
 }

@@ -103,7 +103,7 @@ internal sealed class WorkBudget
     public void KeepPace() => _pauses.KeepPace();
 
     /// <summary>There is no work now: the tenant is idle if nothing has happened for long enough.</summary>
-    public void BeginIdleIfDue(bool hasWriter = false) => _pauses.BeginIfDue(hasWriter);
+    public void BeginIdleIfDue(bool hasWriter) => _pauses.BeginIfDue(hasWriter);
 
     /// <inheritdoc cref="IdlePauses.Choose"/>
     public TimeSpan ChoosePause(TimeSpan usual, TimeSpan whileIdle) => _pauses.Choose(usual, whileIdle);
