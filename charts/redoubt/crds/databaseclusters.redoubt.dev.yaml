@@ -174,7 +174,6 @@ spec:
                         checkpoint_flush_after: {x-kubernetes-int-or-string: true}
                         backend_flush_after: {x-kubernetes-int-or-string: true}
                         bgwriter_flush_after: {x-kubernetes-int-or-string: true}
-                        wal_writer_flush_after: {x-kubernetes-int-or-string: true}
                         logging_collector: {x-kubernetes-int-or-string: true}
                         log_destination: {x-kubernetes-int-or-string: true}
                         log_directory: {x-kubernetes-int-or-string: true}
@@ -211,8 +210,8 @@ spec:
                           message: parameters of WAL archiving and standby servers (archive_mode, archive_command, archive_library, restore_command, primary_conninfo, primary_slot_name, hot_standby) are not supported; remove them, because the storage segments keep the WAL
                         - rule: "!has(self.ssl) && !has(self.ssl_cert_file) && !has(self.ssl_key_file) && !has(self.ssl_ca_file) && !has(self.hosts_file)"
                           message: TLS is on, with a certificate of the cluster's own CA or that of spec.tls.secretName; remove ssl, ssl_cert_file, ssl_key_file, ssl_ca_file and hosts_file
-                        - rule: "!has(self.wal_log_hints) && !has(self.wal_init_zero) && !has(self.wal_sync_method) && !has(self.summarize_wal) && !has(self.debug_io_direct) && !has(self.unix_socket_permissions) && !has(self.checkpoint_flush_after) && !has(self.backend_flush_after) && !has(self.bgwriter_flush_after) && !has(self.wal_writer_flush_after)"
-                          message: a parameter in spec.postgres.parameters is about writing WAL and pages to the local disk, which is only a cache, and is fixed (wal_log_hints, wal_init_zero, wal_sync_method, summarize_wal, debug_io_direct, unix_socket_permissions, …_flush_after); remove it
+                        - rule: "!has(self.wal_log_hints) && !has(self.wal_init_zero) && !has(self.wal_sync_method) && !has(self.summarize_wal) && !has(self.debug_io_direct) && !has(self.unix_socket_permissions) && !has(self.checkpoint_flush_after) && !has(self.backend_flush_after) && !has(self.bgwriter_flush_after)"
+                          message: a parameter in spec.postgres.parameters is about writing WAL and pages to the local disk, which is only a cache, and is fixed (wal_log_hints, wal_init_zero, wal_sync_method, summarize_wal, debug_io_direct, unix_socket_permissions, checkpoint_flush_after, backend_flush_after, bgwriter_flush_after); remove it
                         - rule: "!has(self.logging_collector) && !has(self.log_destination) && !has(self.log_directory) && !has(self.log_filename)"
                           message: the log of PostgreSQL goes to the log of its pod (logging_collector, log_destination, log_directory and log_filename are fixed); remove them, and read it with kubectl logs
                         - rule: "!has(self.recovery_target) && !has(self.recovery_target_action) && !has(self.recovery_target_inclusive) && !has(self.recovery_target_lsn) && !has(self.recovery_target_name) && !has(self.recovery_target_time) && !has(self.recovery_target_timeline) && !has(self.recovery_target_xid)"

@@ -20,6 +20,9 @@ public static class Parameters
 
         // With five other transactions at work a commit waits a moment for theirs: one round to the quorum for all of them.
         ("commit_delay", "400"),
+
+        // No recovery replays from a checkpoint, and each one writes every changed page again.
+        ("checkpoint_timeout", "15min"),
         ("dynamic_shared_memory_type", "posix"),
         ("max_wal_size", "1GB"),
         ("min_wal_size", "80MB"),

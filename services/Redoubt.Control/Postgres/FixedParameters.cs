@@ -64,7 +64,6 @@ public static class FixedParameters
         new("checkpoint_flush_after", Cache, "0"),
         new("backend_flush_after", Cache, "0"),
         new("bgwriter_flush_after", Cache, "0"),
-        new("wal_writer_flush_after", Cache, "0"),
         new("debug_io_direct", "pages from storage arrive through buffered reads", ""),
         new("include", Include),
         new("include_dir", Include),
