@@ -20,7 +20,7 @@ internal sealed partial class ApplyBatch
         {
             run.Marked = effect;
             var bit = HeapStripe.Bit(key.Block);
-            ref var marks = ref CollectionsMarshal.GetValueRefOrAddDefault(_marks, HeapStripe.Of(key), out _);
+            ref var marks = ref CollectionsMarshal.GetValueRefOrAddDefault(_writer.Marks, HeapStripe.Of(key), out _);
             marks |= new StaleBlocks(bit, effect == SpaceEffect.Freed ? bit : 0);
         }
 
@@ -34,7 +34,7 @@ internal sealed partial class ApplyBatch
         {
             for (scan.Seek(stale); scan.Valid() && scan.GetKeySpan().StartsWith(stale); scan.Next())
             {
-                _marks[InCopy(StoreKeys.ReadStripe(scan.GetKeySpan()))] = StaleBlocks.All;
+                _writer.Marks[InCopy(StoreKeys.ReadStripe(scan.GetKeySpan()))] = StaleBlocks.All;
             }
 
             PageStore.Check(scan);

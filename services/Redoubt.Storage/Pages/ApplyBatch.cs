@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Redoubt.Protocol;
-using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
@@ -17,8 +16,10 @@ namespace Redoubt.Storage.Pages;
 internal sealed partial class ApplyBatch : IDisposable
 {
     private const int MaxBatchBytes = 8 << 20;
-    private const int MaxRunBytes = 64 << 10;
     private const int MaxSpareRunBytes = 64 << 10;
+
+    /// <summary>One more change of a whole page still fits a buffer that is kept.</summary>
+    private const int MaxRunBytes = MaxSpareRunBytes - (9 << 10);
     private const int MaxSpareBytes = 8 << 20;
     private const int MaxSizes = 100_000;
     private readonly RecentStripes _recent;
@@ -28,12 +29,11 @@ internal sealed partial class ApplyBatch : IDisposable
     private readonly int _group;
     private readonly PgVersion _version;
     private readonly Dictionary<(RelFileLocator Rel, byte Fork), uint?> _sizes = [];
-    private readonly Dictionary<HeapStripe, StaleBlocks> _marks = [];
     private readonly Dictionary<PageKey, ChangeRun> _runs = [];
     private readonly List<PageKey> _keys = [];
     private readonly Stack<ChangeRun> _spareRuns = [];
     private RecordAssembler _records = new();
-    private WriteBatch _batch = new();
+    private readonly BatchWriter _writer;
     private int _spareBytes;
     private Partitions _taken;
     private readonly PageHeat _heat;
@@ -44,6 +44,7 @@ internal sealed partial class ApplyBatch : IDisposable
     private ulong _lsn;
     private uint _xid;
     private ulong _added;
+    private ulong _handedOver;
     private ushort _ordinal;
     private long _batchBytes;
 
@@ -59,7 +60,8 @@ internal sealed partial class ApplyBatch : IDisposable
         _group = group;
         _version = version;
         _heat = heat;
-        Applied = Position = _added = store.ReadApplied();
+        _writer = new BatchWriter(store);
+        Applied = Position = _added = _handedOver = store.ReadApplied();
         _journal = new MarkJournal(store, Applied);
         _recent = new RecentStripes(Changed);
         _imagesAhead = store.Get(StoreKeys.ImagesAhead) is { Length: 8 } ahead ? BinaryPrimitives.ReadUInt64LittleEndian(ahead) : 0;
@@ -150,11 +152,33 @@ internal sealed partial class ApplyBatch : IDisposable
     /// <summary>Writes what was added, with the new applied LSN.</summary>
     public void Commit()
     {
-        if (_added == Applied)
+        _writer.Wait();
+        if (_added != _handedOver)
         {
-            return;
+            Seal();
+            Write();
         }
 
+        Changed.Through = Applied = _handedOver = _added;
+    }
+
+    /// <summary>The same on another thread, while more entries are added. <see cref="Applied"/> moves at the next <see cref="Commit"/>.</summary>
+    /// <remarks>Until then only sizes are read from the store, and those that the write changes are in memory.</remarks>
+    public void BeginCommit(Func<Action, Task> run)
+    {
+        if (_added != _handedOver)
+        {
+            Seal();
+            _writer.BeginWrite(_taken, run);
+            (_taken, _batchBytes, _handedOver) = (Partitions.None, 0, _added);
+        }
+    }
+
+    /// <summary>Waits for the write of <see cref="BeginCommit"/>, and throws its error.</summary>
+    public void AwaitWrite() => _writer.Wait();
+
+    private void Seal()
+    {
         EndRuns();
         if (_hasControl && _control is { } control)
         {
@@ -167,11 +191,8 @@ internal sealed partial class ApplyBatch : IDisposable
         _recent.Flush();
         if (_journal.IsKept || KeepsMarks?.Invoke() == true)
         {
-            _journal.Append(_batch, _added);
+            _journal.Append(_writer.Rows, _added);
         }
-
-        Write();
-        Changed.Through = Applied = _added;
     }
 
     /// <summary>Frees the buffers that the largest batch has left, unless rows wait for <see cref="Commit"/>.</summary>
@@ -181,8 +202,7 @@ internal sealed partial class ApplyBatch : IDisposable
         {
             _spareRuns.Clear();
             _spareBytes = 0;
-            _batch.Dispose();
-            _batch = new WriteBatch();
+            _writer.ReleaseMemory();
         }
     }
 
@@ -200,23 +220,19 @@ internal sealed partial class ApplyBatch : IDisposable
         }
     }
 
-    public void Dispose() => _batch.Dispose();
+    public void Dispose() => _writer.Dispose();
 
     private void Write()
     {
-        _store.Held.Record();
-        _store.FreeSpace.Write(_batch, _marks);
-        _store.Held.Written(_taken);
+        _writer.Write(_taken);
         _taken = _runs.Count > 0 ? _taken : Partitions.None;
-        _marks.Clear();
-        _batch.Clear();
         _batchBytes = 0;
     }
 
     private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         Rows++;
-        _batch.Put(key, value);
+        _writer.Rows.Put(key, value);
         _batchBytes += key.Length + value.Length + 16;
     }
 

@@ -26,6 +26,7 @@ internal sealed unsafe class RocksDb : IRowStore
     private const double MuchGarbage = 0.4;
     private const double LittleGarbage = 0.2;
     private const int MostNewTables = 8;
+    private const int MostSubcompactions = 4;
     private const long RoomForTable = 128 << 20;
     private readonly nint _reads = ReadOptions(fillCache: true);
     private readonly nint _scans = ReadOptions(fillCache: false);
@@ -477,6 +478,9 @@ internal sealed unsafe class RocksDb : IRowStore
         RocksNative.rocksdb_options_set_compression(options, RocksNative.Lz4);
         RocksNative.rocksdb_options_set_max_open_files(options, cache.OpenFiles);
         RocksNative.rocksdb_options_set_max_background_compactions(options, 1);
+
+        // One compaction at a time keeps the space that it needs bounded. Its key ranges are merged side by side.
+        RocksNative.rocksdb_options_set_max_subcompactions(options, (uint)Math.Clamp(Environment.ProcessorCount / 2, 1, MostSubcompactions));
         RocksNative.rocksdb_options_set_max_background_flushes(options, 1);
         RocksNative.rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
         RocksNative.rocksdb_options_set_target_file_size_base(options, TableBytes);

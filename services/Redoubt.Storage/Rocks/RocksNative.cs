@@ -138,6 +138,9 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_options_set_max_background_flushes(nint options, int count);
 
     [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_max_subcompactions(nint options, uint count);
+
+    [LibraryImport(Library)]
     public static partial void rocksdb_options_set_level_compaction_dynamic_level_bytes(nint options, byte yes);
 
     [LibraryImport(Library)]

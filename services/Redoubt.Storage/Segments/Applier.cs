@@ -14,6 +14,9 @@ internal sealed class Applier : IDisposable
 {
     private const int ApplyBatchBytes = 4 << 20;
     private const int SmallApplyBatchBytes = 1 << 20;
+
+    /// <summary>With so many bytes waiting, the writer is about to be slowed down: rows are then written on another thread, in slices.</summary>
+    private const int OverlapLagBytes = 6 << 20, OverlapSliceBytes = 1 << 20;
     private const int GatePatienceMs = 10;
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(10);
     private readonly SegmentContext _context;
@@ -121,22 +124,7 @@ internal sealed class Applier : IDisposable
             ulong before = _apply.Position, last = before;
             try
             {
-                long bytes = 0;
-                foreach (var run in runs)
-                {
-                    if (!_ledger.Log.TryRead(run.At, ref _buffer, fromMemory: true))
-                    {
-                        _ledger.Damage.FoundBadFrame(run);
-                        break;
-                    }
-
-                    bytes += run.At.Length;
-                    if (!ApplyFrame(_buffer, run, limit, ref last) || (inBackground && GivesWay))
-                    {
-                        break;
-                    }
-                }
-
+                long bytes = ApplyRuns(runs, limit, inBackground, ref last);
                 if (last == before)
                 {
                     return false;
@@ -328,6 +316,44 @@ internal sealed class Applier : IDisposable
         // Log is removed only after its pages are flushed, and full write buffers would not fit: one log file at a time pays for the next.
         _awaitsFlush = _ledger.Store.Applied > _lease.Store.FlushedApplied + (ulong)_context.Options.LogFileBytes;
         return _awaitsFlush ? [] : _ledger.Store.RunsToApply(SmallApplyBatchBytes, out limit);
+    }
+
+    /// <returns>The bytes that were read.</returns>
+    private long ApplyRuns(List<LogRun> runs, ulong limit, bool inBackground, ref ulong last)
+    {
+        var helper = inBackground && _ledger.Store.ApplyLag > OverlapLagBytes ? _context.RunInBackground : null;
+        long bytes = 0, handedOver = 0;
+        try
+        {
+            foreach (var run in runs)
+            {
+                if (helper is not null && bytes - handedOver >= OverlapSliceBytes)
+                {
+                    _apply.BeginCommit(helper);
+                    handedOver = bytes;
+                }
+
+                if (!_ledger.Log.TryRead(run.At, ref _buffer, fromMemory: true))
+                {
+                    _ledger.Damage.FoundBadFrame(run);
+                    break;
+                }
+
+                bytes += run.At.Length;
+                if (!ApplyFrame(_buffer, run, limit, ref last) || (inBackground && GivesWay))
+                {
+                    break;
+                }
+            }
+
+            return bytes;
+        }
+        catch
+        {
+            // The next batch begins at the store's applied LSN. A write that came later would have WAL applied twice.
+            _apply.AwaitWrite();
+            throw;
+        }
     }
 
     private bool ApplyFrame(byte[] bytes, LogRun run, ulong limit, ref ulong last)

@@ -41,6 +41,9 @@ internal sealed record SegmentContext(
     /// <summary>Blocks a thread that may until something is done; a simulation lets its time pass meanwhile.</summary>
     public Action<Task> Wait { get; init; } = static task => task.GetAwaiter().GetResult();
 
+    /// <summary>Runs a part of the apply on another core; null: there is none.</summary>
+    public Func<Action, Task>? RunInBackground { get; init; }
+
     /// <summary>What a branch reads through to; null: this is no branch's segment.</summary>
     public ParentSegment? Parent { get; init; }
 

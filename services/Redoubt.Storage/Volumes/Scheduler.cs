@@ -29,7 +29,7 @@ internal sealed class Scheduler : IDisposable
     /// <summary>For opening and closing tenants, and for base backups, which lower their priority when they are large.</summary>
     public ElasticThreads Blocking { get; } = new("blocking", nice: 0);
 
-    /// <summary>For hydration and WAL summaries.</summary>
+    /// <summary>For hydration, WAL summaries, and the writes of an apply that is behind.</summary>
     public ElasticThreads Background { get; } = new("background", BackgroundNice);
 
     /// <summary>Runs a blocking job again and again until it is cancelled. It has no thread while it pauses.</summary>

@@ -90,6 +90,7 @@ internal sealed record VolumeParts
             Time = Options.Time,
             Disk = Disk,
             Hot = Hot,
+            RunInBackground = Environment.ProcessorCount > 1 ? Scheduler.Background.RunAsync : null,
             Window = Window,
             IsArchived = () => Archive is not null || IsBackedUp?.Invoke() == true,
             Seat = Seats?[group],

@@ -120,6 +120,11 @@ public sealed class RandomTreeTests
                 for (int i = random.Next(1, 25); i > 0; i--)
                 {
                     Change(store, random);
+                    if (i % 7 == 0)
+                    {
+                        store.BeginCommit();
+                    }
+
                     if (store.Pins.Count < 4 && random.Next(40) == 0)
                     {
                         store.Pin();

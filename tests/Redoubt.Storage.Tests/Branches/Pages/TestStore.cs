@@ -88,6 +88,9 @@ internal sealed class TestStore : IDisposable
 
     public void Commit() => _batch.Commit();
 
+    /// <summary>The write comes late, so that the next records are added before it.</summary>
+    public void BeginCommit() => _batch.BeginCommit(write => Task.Delay(2).ContinueWith(_ => write(), TaskScheduler.Default));
+
     /// <summary>Pins the end. The batch under way goes on, so that its runs reach across the pin.</summary>
     public TestPin Pin()
     {
