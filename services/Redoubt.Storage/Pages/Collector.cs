@@ -30,6 +30,9 @@ internal sealed class Collector
     /// <summary>Above the horizon and up to here, long chains get an image too, and keep their rows. 0: none does.</summary>
     public ulong Settled { get; set; }
 
+    /// <summary>An extent waits until this share of its rows is new. Those of a survey or of a deleted pin do not.</summary>
+    public double LeastYield { get; set; }
+
     /// <summary>Is told of each range that was pruned, and whether a sweep did that.</summary>
     public Action<Pruned, bool>? Observer { get; set; }
 
@@ -115,7 +118,7 @@ internal sealed class Collector
         long removed = 0;
         for (long left = rows; left > 0;)
         {
-            var due = extents.Begin(horizon, Settled);
+            var due = extents.Begin(horizon, Settled, LeastYield);
             _mayBeDue = due is not null;
             if (due is not { } range)
             {

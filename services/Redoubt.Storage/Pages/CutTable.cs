@@ -9,17 +9,23 @@ namespace Redoubt.Storage.Pages;
 /// </summary>
 internal sealed class CutTable
 {
-    public static readonly CutTable Empty = new(ImmutableDictionary<RelFileLocator, ForkCuts[]>.Empty);
+    public static readonly CutTable Empty = new(ImmutableDictionary<RelFileLocator, ForkCuts[]>.Empty, 0);
 
     private readonly ImmutableDictionary<RelFileLocator, ForkCuts[]> _cuts;
 
-    private CutTable(ImmutableDictionary<RelFileLocator, ForkCuts[]> cuts) => _cuts = cuts;
+    private CutTable(ImmutableDictionary<RelFileLocator, ForkCuts[]> cuts, ulong newest) => (_cuts, Newest) = (cuts, newest);
 
     public bool IsEmpty => _cuts.IsEmpty;
 
+    /// <summary>No cut is above this LSN.</summary>
+    public ulong Newest { get; }
+
     /// <summary>A table of cuts as <see cref="With"/> takes them, those of a fork with ascending LSNs.</summary>
-    public static CutTable Of(IEnumerable<(RelFileLocator Rel, PageCut Cut)> cuts) =>
-        new(cuts.GroupBy(c => c.Rel, c => c.Cut).ToImmutableDictionary(own => own.Key, ByFork));
+    public static CutTable Of(IEnumerable<(RelFileLocator Rel, PageCut Cut)> cuts)
+    {
+        var all = cuts.GroupBy(c => c.Rel, c => c.Cut).ToImmutableDictionary(own => own.Key, ByFork);
+        return new(all, all.Values.SelectMany(own => own).Select(fork => fork.All[^1].Lsn).DefaultIfEmpty().Max());
+    }
 
     /// <summary>With a cut more; adding it again changes nothing.</summary>
     /// <param name="rel">Relation number 0: the whole database in that tablespace; 0/0/0: an SLRU.</param>
@@ -28,7 +34,7 @@ internal sealed class CutTable
     {
         var own = _cuts.GetValueOrDefault(rel, []);
         var fork = Array.Find(own, f => f.Fork == cut.Fork)?.With(cut) ?? new ForkCuts([cut]);
-        return new CutTable(_cuts.SetItem(rel, [.. own.Where(f => f.Fork != cut.Fork), fork]));
+        return new CutTable(_cuts.SetItem(rel, [.. own.Where(f => f.Fork != cut.Fork), fork]), Math.Max(Newest, cut.Lsn));
     }
 
     /// <summary>Without some cuts.</summary>
@@ -41,7 +47,7 @@ internal sealed class CutTable
             cuts = left.Length == 0 ? cuts.Remove(own.Key) : cuts.SetItem(own.Key, left);
         }
 
-        return new CutTable(cuts);
+        return new CutTable(cuts, Newest);
     }
 
     /// <summary>Versions of the page at or below the result do not exist for a read at <paramref name="readPoint"/>; 0: none is hidden.</summary>

@@ -21,6 +21,9 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
 
     /// <summary>Where this share of the rows is garbage, the collector goes on at its highest pace.</summary>
     private const double RichYield = 0.75;
+
+    /// <summary>Scattered writes add a few rows to every extent, and would have the whole store read again and again.</summary>
+    private const double LeastYieldBesideWriter = 0.1;
     private const long MaxCollectRows = 100_000;
     private const long MaxCollectRowsWhenLow = 500_000;
 
@@ -228,6 +231,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         var damaged = new List<PageKey>();
         long cuts = _collector.CutsRemoved;
         _collector.Settled = context.Window is { IsSuspended: false } ? ledger.Horizon.Settled : 0;
+        _collector.LeastYield = !low && ledger.Appends.HasWriter ? LeastYieldBesideWriter : 0;
         var store = lease.Store;
         _collector.Observer = (pruned, isSweep) =>
         {

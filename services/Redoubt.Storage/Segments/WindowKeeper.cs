@@ -10,15 +10,11 @@ namespace Redoubt.Storage.Segments;
 /// </summary>
 internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger, SegmentReach reach, HistoryWindow window)
 {
-    private static readonly TimeSpan CountDropsEvery = TimeSpan.FromSeconds(10);
-
-    /// <summary>Counting drops takes one part in so many of the time at most.</summary>
-    private const int CountDropsParts = 200;
+    private readonly DropCounter _counter = new(context.Time, TimeSpan.FromSeconds(10));
     private readonly WindowClock _clock = new(context.Time, window.Length);
     private readonly CommitCursor _aged = new(ledger);
     private readonly ParkedAnswer<ulong> _countersNeed = new(CounterReads.LogNeededAt);
     private List<(ulong Lsn, long Bytes)> _drops = [];
-    private (long At, TimeSpan Pause, ulong Applied, ulong Flushed) _dropsCounted;
     private ulong _logFrom;
 
     /// <summary>WAL that ends above this is kept.</summary>
@@ -30,7 +26,7 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     /// <summary>In each round of maintenance, before the horizon moves and WAL is removed.</summary>
     public void Update(PageStore store)
     {
-        CountDrops(store);
+        _drops = _counter.CountIfDue(store, window.Start, ledger.Store.Applied) ?? _drops;
         ulong indexedFrom = ledger.Chain.StartOfNewest(window.MaxFrames);
         window.Note(context.Group, new WindowUsage(ledger.Log.Finished(), _drops, store.Bytes, ledger.Store.Applied, indexedFrom));
         if (context.Group != 0)
@@ -60,18 +56,4 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
         MaxBytes = window.Budget.MaxBytes,
         LimitedBy = earliest.FromTime <= _clock.Cutoff && !window.IsSuspended ? null : window.Limit,
     };
-
-    private void CountDrops(PageStore store)
-    {
-        var (at, pause, applied, flushed) = _dropsCounted;
-        if (context.Time.GetElapsedTime(at) < pause || (applied, flushed) == (ledger.Store.Applied, store.FlushedApplied))
-        {
-            return;
-        }
-
-        long began = context.Time.GetTimestamp();
-        _dropsCounted = (began, CountDropsEvery, ledger.Store.Applied, store.FlushedApplied);
-        _drops = DroppedPages.After(store, window.Start);
-        _dropsCounted.Pause += context.Time.GetElapsedTime(began) * CountDropsParts;
-    }
 }

@@ -5,32 +5,19 @@ namespace Redoubt.Storage.Window;
 /// <summary>Estimates the space of dropped pages that no history needs, and that is about to be free. For maintenance.</summary>
 internal sealed class ReleasedDrops(TimeProvider time)
 {
-    /// <summary>Counting takes one part in so many of the time at most.</summary>
-    private const int CountParts = 200;
-    private static readonly TimeSpan CountEvery = TimeSpan.FromSeconds(5);
-
     /// <summary>A replica or a slow disk may hold the space for longer, and a volume must then be allowed to grow.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
     /// <summary>By LSN. The sizes that they were counted from are collected before their space is free.</summary>
     private readonly Dictionary<ulong, (long Bytes, long? ReleasedAt)> _drops = [];
-    private (long At, TimeSpan Pause, ulong Applied) _counted;
+    private readonly DropCounter _counter = new(time, TimeSpan.FromSeconds(5));
 
     /// <summary>For any thread.</summary>
     public long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Looks for new drops above the horizon, now and then.</summary>
-    public void Count(PageStore store, ulong horizon, ulong applied)
-    {
-        if (applied == _counted.Applied || time.GetElapsedTime(_counted.At) < _counted.Pause || store.Cuts.IsEmpty)
-        {
-            return;
-        }
-
-        long began = time.GetTimestamp();
-        DroppedPages.After(store, horizon).ForEach(drop => _drops.TryAdd(drop.Lsn, (drop.Bytes, null)));
-        _counted = (began, CountEvery + (time.GetElapsedTime(began) * CountParts), applied);
-    }
+    public void Count(PageStore store, ulong horizon, ulong applied) =>
+        _counter.CountIfDue(store, horizon, applied)?.ForEach(drop => _drops.TryAdd(drop.Lsn, (drop.Bytes, null)));
 
     /// <param name="released">No history needs what was dropped up to this LSN.</param>
     /// <param name="freed">Collection has done all that it can up to this LSN.</param>

@@ -30,6 +30,28 @@ public sealed class CollectionCostTests : IDisposable
     }
 
     [Fact]
+    public void Scattered_writes_wait_until_they_are_worth_a_visit_and_are_not_forgotten()
+    {
+        _store.LeastYield = 0.1;
+        for (int block = 0; block < ColdPages; block += 500)
+        {
+            _store.Write(Cold, block, 1);
+        }
+
+        var poor = _store.Collect();
+        Assert.InRange(poor.Seen, 0, 10 * poor.Removed);
+        Assert.InRange(poor.Removed, 0, 5);
+        Assert.True(_store.IsAtEnd);
+        _store.Write(Cold, 30_000, 1000);
+        var rich = _store.Collect();
+        Assert.InRange(rich.Removed, 800, 1020);
+        Assert.InRange(rich.Seen, 1, FewRows);
+
+        _store.LeastYield = 0;
+        Assert.Equal(1000 + (ColdPages / 500), poor.Removed + rich.Removed + _store.Collect().Removed);
+    }
+
+    [Fact]
     public void A_truncation_and_a_drop_cost_their_own_pages()
     {
         _store.Cut(Cold, (byte)Fork.Main, ColdPages - 10);

@@ -19,6 +19,8 @@ internal sealed class SparseStore : IDisposable
 
     public bool IsAtEnd => _collector.IsAtEnd;
 
+    public double LeastYield { set => _collector.LeastYield = value; }
+
     public static RelFileLocator Table(uint number) => new(1663, 5, number);
 
     /// <summary>Bytes that do not compress, and differ for each page.</summary>

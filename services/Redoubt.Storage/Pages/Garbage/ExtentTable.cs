@@ -57,7 +57,7 @@ internal sealed class ExtentTable
 
     /// <summary>Begins the visit of the extent that promises the most garbage for its size. It stays due if the visit fails.</summary>
     /// <returns>Null when none is due.</returns>
-    public RowRange? Begin(ulong horizon, ulong settled)
+    public RowRange? Begin(ulong horizon, ulong settled, double leastYield)
     {
         lock (_gate)
         {
@@ -66,7 +66,7 @@ internal sealed class ExtentTable
             for (int n = 1; n <= _extents.Count && !(isInTurn && best >= 0); n++)
             {
                 int i = (_inTurn + n) % _extents.Count;
-                if (_extents[i].Yield(horizon, settled) is var own && own > yield)
+                if (_extents[i].Yield(horizon, settled) is var own && own > yield && (own >= leastYield || _extents[i].Expected > 0))
                 {
                     (best, yield) = (i, own);
                 }
