@@ -1,5 +1,6 @@
 using Redoubt.Control.Load;
 using Redoubt.Load.Samples;
+using Redoubt.Processes;
 
 namespace Redoubt.Load.Files;
 
@@ -198,7 +199,7 @@ public sealed class LoadFolder(string path, TimeProvider time)
             RandomAccess.Write(handle, file, 0);
             if (!header.HasSeconds)
             {
-                RandomAccess.FlushToDisk(handle);
+                NativeIo.Sync(handle);
             }
         }
 

@@ -5,6 +5,7 @@ using Redoubt.Archive.Stores;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Values;
 using Redoubt.Local.Children;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 
@@ -289,17 +290,7 @@ public sealed record ClusterSpec
     }
 
     /// <summary>Writes cluster.json, whole or not at all.</summary>
-    public void Save(string file)
-    {
-        string temporary = file + ".new";
-        using (var stream = File.Create(temporary))
-        {
-            stream.Write(JsonSerializer.SerializeToUtf8Bytes(this, FileJson.Indented.ClusterSpec));
-            stream.Flush(flushToDisk: true);
-        }
-
-        File.Move(temporary, file, overwrite: true);
-    }
+    public void Save(string file) => DurableFile.Replace(file, JsonSerializer.SerializeToUtf8Bytes(this, FileJson.Indented.ClusterSpec));
 
     /// <summary>Checks what a person may have chosen.</summary>
     /// <exception cref="CliException">A choice that does not exist.</exception>

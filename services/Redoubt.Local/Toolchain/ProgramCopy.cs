@@ -1,3 +1,5 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Local.Toolchain;
 
 /// <summary>
@@ -114,7 +116,8 @@ internal sealed class ProgramCopy : IDisposable
             File.SetUnixFileMode(file.SafeFileHandle, Executables.Contains(entry.Name) ? Executable : Readable);
 
             // After a power failure the rename must not be there without the contents.
-            file.Flush(flushToDisk: true);
+            file.Flush();
+            NativeIo.Sync(file.SafeFileHandle);
         }
     }
 
