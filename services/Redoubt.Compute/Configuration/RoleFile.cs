@@ -1,3 +1,5 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Compute.Configuration;
 
 /// <summary>
@@ -7,6 +9,9 @@ namespace Redoubt.Compute.Configuration;
 public static class RoleFile
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>A file may be a link out of its folder.</summary>
+    private static readonly TimeSpan WatchedPeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>Null when the file says neither, or cannot be read now.</summary>
     /// <param name="path">The file.</param>
@@ -28,12 +33,15 @@ public static class RoleFile
     /// <exception cref="UnauthorizedAccessException">The file cannot be read.</exception>
     public static bool Follows(string? followPath) => followPath is not null && File.ReadAllText(followPath).Trim() == "yes";
 
-    /// <summary>Completes when the file makes a replica the primary. Such a volume swaps a symbolic link, which file notifications follow badly.</summary>
+    /// <summary>Completes when the file makes a replica the primary.</summary>
     public static async Task WhenPrimaryAsync(string path, string? followPath, CancellationToken cancellationToken)
     {
-        while (IsReplica(path, followPath) is not false)
+        using var changes = new FolderChanges(followPath is null ? [path] : [path, followPath]);
+        for (var changed = changes.Next; IsReplica(path, followPath) is not false; changed = changes.Next)
         {
-            await Task.Delay(Period, cancellationToken).ConfigureAwait(false);
+            var pause = Cadence.WaitAsync(changes.IsBlind ? Period : WatchedPeriod, cancellationToken);
+            await Task.WhenAny(changed, pause).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
         }
     }
 }

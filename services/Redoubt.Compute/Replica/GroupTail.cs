@@ -95,6 +95,11 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
     /// <summary>The descriptor is not readable: a copy that is lost, or says nothing for long while others have more, is left.</summary>
     public void NoteSilence()
     {
+        if (_segment is not null)
+        {
+            volume.NoteAwaited(_segment);
+        }
+
         if (_segment is not null && volume.IsLost(_segment))
         {
             // Also while there is no log to miss: a promotion would wait for this copy.
@@ -102,7 +107,8 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
         }
         else if (volume.DurableEnd(group) <= Math.Max(Position, VdlRecovery.FirstRecord))
         {
-            _inTimeAt = Environment.TickCount64;
+            // WAL may have come since the last look.
+            _inTimeAt = Math.Max(_inTimeAt, Environment.TickCount64 - volume.SkippedMs);
         }
         else if (Environment.TickCount64 - _inTimeAt > MostLatenessMs)
         {

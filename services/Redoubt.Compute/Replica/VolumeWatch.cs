@@ -23,6 +23,7 @@ namespace Redoubt.Compute.Replica;
 public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
 {
     private const int MostPending = 256;
+    private const int MostSkippedLooks = 3;
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StragglerPatience = TimeSpan.FromMilliseconds(30);
@@ -40,6 +41,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     private Task _looking = Task.CompletedTask;
     private ulong _replayed;
     private ulong _deliveredEpoch;
+    private volatile int _skippedLooks;
 
     public VolumeWatch(ComputeOptions options, IReadOnlyList<StorageProcess> processes)
     {
@@ -116,6 +118,12 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
 
     /// <summary>End of the group's last durable record, as far as any copy knows.</summary>
     public ulong DurableEnd(int group) => _copies[group].Max(c => c.State?.GroupVdl ?? 0);
+
+    /// <summary>By how much <see cref="DurableEnd"/> is older than usual, in ms.</summary>
+    internal long SkippedMs => _skippedLooks * (long)LookEvery.TotalMilliseconds;
+
+    /// <inheritdoc cref="WatchedCopy.NoteAwaited"/>
+    internal void NoteAwaited(GrpcSegment segment) => _copies[segment.Group][segment.Copy].NoteAwaited();
 
     /// <summary>True only when every copy of some group says that its log begins after a position.</summary>
     public bool HasLost(Lsn position) => _copies.Any(g => g.All(c => c.IsHeard && c.State!.LogStart > position.Value));
@@ -418,6 +426,10 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
                     await _wanted.Task.WaitAsync(TimeSpan.FromMilliseconds(WatchedCopy.IdlePauseMs), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     _stop.Token.ThrowIfCancellationRequested();
                 }
+                else
+                {
+                    await SkipQuietLooksAsync().ConfigureAwait(false);
+                }
             }
         }
         catch (OperationCanceledException)
@@ -429,6 +441,19 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             // Without this storage would soon keep nothing for the replica any more.
             _tooLate.TrySetResult($"an unexpected error: {e.Message}");
         }
+    }
+
+    /// <summary>While no WAL comes and no page is read, only the failure of the copy whose WAL is awaited must show as soon as ever.</summary>
+    private async Task SkipQuietLooksAsync()
+    {
+        while (_skippedLooks < MostSkippedLooks && !_wanted.Task.IsCompleted && _copies.All(g => g.All(c => c.IsAtRest)))
+        {
+            _skippedLooks++;
+            Array.ForEach(_copies, group => Array.ForEach(group, copy => _ = copy.ProbeIfAwaitedAsync(CallTimeout)));
+            await Task.Delay(LookEvery, _stop.Token).ConfigureAwait(false);
+        }
+
+        _skippedLooks = 0;
     }
 
     /// <summary>Where half of the copies can answer at once is the next read point, as soon as it is replayed.</summary>

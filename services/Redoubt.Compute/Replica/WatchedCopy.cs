@@ -10,9 +10,10 @@ internal sealed class WatchedCopy(GrpcSegment segment)
     /// <summary>Added to the pause between two looks while the volume is idle.</summary>
     public const int IdlePauseMs = 5_000;
 
-    private const int HeardLatelyMs = 3_000;
+    private const int HeardLatelyMs = 3_000, AwaitedLatelyMs = 1_000;
     private volatile AttendReply? _last;
     private long _heardUntil;
+    private long _awaitedUntil;
 
     public GrpcSegment Segment => segment;
 
@@ -26,6 +27,9 @@ internal sealed class WatchedCopy(GrpcSegment segment)
 
     public bool IsHeard => Environment.TickCount64 < Volatile.Read(ref _heardUntil);
 
+    /// <summary>True while it answers, and has applied all its WAL.</summary>
+    public bool IsAtRest => IsHeard && State!.Applied >= State.Scl;
+
     /// <summary>From now on, raw streams go only to the run that has answered.</summary>
     public void Heard(AttendReply reply)
     {
@@ -34,4 +38,17 @@ internal sealed class WatchedCopy(GrpcSegment segment)
     }
 
     public void IsGone() => Volatile.Write(ref _heardUntil, 0);
+
+    /// <summary>A stream waits for this copy's WAL.</summary>
+    public void NoteAwaited() => Volatile.Write(ref _awaitedUntil, Environment.TickCount64 + AwaitedLatelyMs);
+
+    /// <summary>Finds out whether a copy whose WAL is awaited still answers. Any other is not asked.</summary>
+    public async Task ProbeIfAwaitedAsync(TimeSpan timeout)
+    {
+        if (Environment.TickCount64 < Volatile.Read(ref _awaitedUntil)
+            && await TimedCalls.TryAsync(segment.GetStateAsync, timeout, TimeProvider.System, default).ConfigureAwait(false) is null)
+        {
+            IsGone();
+        }
+    }
 }

@@ -34,7 +34,7 @@ internal static class TailStreamHandler
                 {
                     Send(TailStream.Log, length);
                 }
-                else if (!log.AwaitMore(segment.IsIdle ? IdleLookEveryMs : LookEveryMs) && channel.Socket.Poll(0, SelectMode.SelectRead))
+                else if (!log.AwaitMore(segment.IsQuiet ? IdleLookEveryMs : LookEveryMs) && channel.Socket.Poll(0, SelectMode.SelectRead))
                 {
                     return; // all that a replica may still say is that it has gone
                 }

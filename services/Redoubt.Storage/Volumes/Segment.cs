@@ -92,6 +92,9 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="Pacing.WorkBudget.IsIdle"/>
     public bool IsIdle => _context.Budget.IsIdle;
 
+    /// <inheritdoc cref="Pacing.WorkBudget.IsQuiet"/>
+    public bool IsQuiet => _context.Budget.IsQuiet;
+
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
     public bool HasWork => HasWriter || HasBackgroundWork;
 
@@ -391,6 +394,7 @@ internal sealed partial class Segment : IDisposable
         state.PageStoreBytes = (ulong)_parts.Slot.Bytes;
         state.Idle = IsIdle;
         state.TakesCompressedFrames = true;
+        state.KeepsWal = _context is { Seat: null, Window.OutlastsCheckpoints: true };
         state.Zone = _context.Options.Node.Zone;
         state.Archives = _archive?.Works ?? false;
         state.ArchiveFormat = Redoubt.Archive.ObjectSeal.SplitFormat;
