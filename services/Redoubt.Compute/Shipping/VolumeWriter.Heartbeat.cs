@@ -18,6 +18,7 @@ public sealed partial class VolumeWriter
     private readonly ulong[] _told;     // per group: the VDL that copies have heard who get log at once
     private ulong _heartbeatVdl;
     private long _heartbeatAt;
+    private long _shippedAt;
     private ulong _gcHorizon;
 
     /// <summary>How long ago the lowest read point is taken as the horizon, ms. A read that takes longer may be refused, and is made again at a
@@ -97,12 +98,14 @@ public sealed partial class VolumeWriter
                 return Math.Min(late, (int)((moved ? BeatMs : IdleBeatMs) - sinceBeat));
             }
 
+            // A copy answers only a heartbeat with a clock. A single group's last shipment has just renewed the lease.
+            bool isOnlyNews = moved && _heartbeatVdl != ulong.MaxValue && _groups.Length == 1 && now - _shippedAt < 2 * BeatMs;
             _heartbeatVdl = _quorum.Vdl;
             _heartbeatAt = now;
             beats = new Shipment[_groups.Length];
             for (int g = 0; g < _groups.Length; g++)
             {
-                beats[g] = MakeBeatLocked(g, BootClock.NowUs);
+                beats[g] = MakeBeatLocked(g, isOnlyNews ? 0 : BootClock.NowUs);
             }
         }
 

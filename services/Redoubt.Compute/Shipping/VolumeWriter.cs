@@ -469,7 +469,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         {
             // The shipment says what a heartbeat would.
             _heartbeatVdl = _quorum.Vdl;
-            _heartbeatAt = Environment.TickCount64;
+            _heartbeatAt = _shippedAt = Environment.TickCount64;
         }
     }
 
