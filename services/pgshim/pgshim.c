@@ -19,8 +19,8 @@
  *   REDOUBT_SHIM_CACHE       file shared with the agent (struct cache_page); missing: the disk is never full and nothing is evicted
  *   REDOUBT_SHIM_USAGE       file shared with the agent (struct usage_ring); missing: the use of pages is not reported
  *   REDOUBT_SHIM_MARKS       file shared with a replica's agent (struct marks in skip.h); missing: every record is replayed
- *   REDOUBT_SHIM_WAL_SOCKET  unix socket at which a reader's agent gives WAL to decoders (decoder.c); missing: they read the log files
- *   REDOUBT_SHIM_WAL_FROM    LSN, in decimal, from which on the log files of that reader are the volume's
+ *   REDOUBT_SHIM_WAL_SOCKET  unix socket at which the agent gives WAL that the log files lack (decoder.c); missing: such reads fail
+ *   REDOUBT_SHIM_WAL_FROM    LSN, in decimal, from which on the log files of a stream's reader are the volume's; else 0
  *   REDOUBT_SHIM_MEMORY      folder of the agent for POSIX shared memory, which goes with it; missing: where libc puts it
  *   REDOUBT_SHIM_NO_ROOM     what error messages say for ENOSPC while storage lets no relation grow; missing: what libc says
  *   REDOUBT_SHIM_DATA        the data directory, for programs that PostgreSQL starts; missing: they must work in it

@@ -147,6 +147,7 @@ internal sealed class Evictor : IDisposable
                 }
 
                 CountTicks(ref room);
+                room += Log.Discard();
                 bool isShort = _page.Room < _budget.Low;
                 fullSince = isShort ? fullSince : Environment.TickCount64;
                 if (isShort || (Environment.TickCount64 - _budgetedAt > MostLookMs && !TrySkipIdleLook(ref room)))

@@ -52,6 +52,8 @@ internal sealed class LocalCache : IDisposable
 
     public DeferredFiles Deferred { get; }
 
+    public LocalLog Log => _log;
+
     /// <summary>Pages that PostgreSQL has read from files, wherever they came from.</summary>
     public ulong Reads => Page.Reads;
 

@@ -18,6 +18,14 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
 {
     private readonly string _folder = Path.Combine(root, "pg_wal");
     private Lsn _gone;
+    private ulong _published;
+    private Lsn _discardedAt;
+
+    /// <summary>For any thread: the files may lack the log before it.</summary>
+    public Lsn Gone => new(Volatile.Read(ref _published));
+
+    /// <summary>How many bytes of the newest log <see cref="Discard"/> leaves. Without it or its answer, that leaves all.</summary>
+    public Func<long?>? WantedBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>True where slots hold no log here, because their decoders get it from storage again.</summary>
     public bool IgnoresSlots { get; init; }
@@ -41,11 +49,38 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
             return 0;
         }
 
-        if (!evenOfSlots && !IgnoresSlots && NeededBySlots() is var needed && needed < upTo)
+        if (!evenOfSlots && !IgnoresSlots && NeededBySlots(_gone) is var needed && needed < upTo)
         {
             upTo = WalAddress.PageStart(needed);
         }
 
+        return FreeUpTo(upTo, wanted);
+    }
+
+    /// <summary>Frees whole files although there is room, so that the kernel need not write them. One finished file stays.</summary>
+    /// <returns>Bytes freed.</returns>
+    public long Discard()
+    {
+        Lsn current = WalAddress.SegmentStart(handled());
+        if (current == _discardedAt)
+        {
+            return 0;
+        }
+
+        _discardedAt = current;
+        if (WantedBytes?.Invoke() is not { } wanted || current.Value <= (ulong)wanted + WalAddress.SegmentSize)
+        {
+            return 0;
+        }
+
+        // A slot that begins in discarded log counts too: it reads that from storage.
+        ulong needed = Math.Min(current.Value - Math.Max((ulong)wanted, WalAddress.SegmentSize), NeededBySlots(Lsn.Invalid).Value);
+        Lsn upTo = WalAddress.SegmentStart(new Lsn(needed));
+        return upTo > _gone ? FreeUpTo(upTo, long.MaxValue) : 0;
+    }
+
+    private long FreeUpTo(Lsn upTo, long wanted)
+    {
         long freed = 0;
         var files = Files();
         if (files.Count > 0)
@@ -101,13 +136,20 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
         using (file)
         {
             long before = LocalFiles.AllocatedOf(path);
-            ulong inode = NativeFile.Identity(path).Inode;
+            ulong inode = NativeFile.Identity(file).Inode;
             ulong at = Math.Max(_gone.Value, start.Value + WalAddress.PageSize);
             _gone = upTo < start + WalAddress.SegmentSize ? upTo : start + WalAddress.SegmentSize;
+            Volatile.Write(ref _published, _gone.Value);
             page.SetLogGone(_gone);
             locks.Enter(inode, 0, WalAddress.SegmentSize);
             try
             {
+                // A checkpoint renames a file under this lock, to write it again. No name comes twice.
+                if (!File.Exists(path))
+                {
+                    return 0;
+                }
+
                 foreach (var (from, to) in facts.Prepared(new Lsn(at), _gone))
                 {
                     Punch(file, start, at, WalAddress.PageStart(from).Value);
@@ -133,8 +175,8 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
         }
     }
 
-    /// <summary>From where on. A slot whose log has gone holds none, until PostgreSQL sees that.</summary>
-    private Lsn NeededBySlots()
+    /// <summary>From where on. A slot whose log has gone, before <paramref name="from"/>, holds none, until PostgreSQL sees that.</summary>
+    private Lsn NeededBySlots(Lsn from)
     {
         string slots = Path.Combine(root, KeptFile.Slots);
         var needed = new Lsn(ulong.MaxValue);
@@ -142,7 +184,7 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
         {
             try
             {
-                if (KeptFile.RestartOf(File.ReadAllBytes(Path.Combine(slot, "state"))) is { IsValid: true } restart && restart < needed && restart >= _gone)
+                if (KeptFile.RestartOf(File.ReadAllBytes(Path.Combine(slot, "state"))) is { IsValid: true } restart && restart < needed && restart >= from)
                 {
                     needed = restart;
                 }

@@ -52,6 +52,9 @@ public sealed class LogFacts
     /// <inheritdoc cref="Reports"/>
     public int Finished => Volatile.Read(ref _finished);
 
+    /// <summary>True after a record that is longer than a WAL file. Storage may not be able to rebuild the files around it.</summary>
+    internal bool HasSeenHugeRecord { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>Where pages that change are noted, when they are.</summary>
     public ChangedPages? Changed { get; set; }
 
@@ -59,6 +62,11 @@ public sealed class LogFacts
     public void Follow(PgVersion version, in WalRecord record)
     {
         Changed?.Follow(version, record);
+        if (record.Part == RecordPart.First && BinaryPrimitives.ReadUInt32LittleEndian(record.Bytes) > WalAddress.SegmentSize)
+        {
+            HasSeenHugeRecord = true;
+        }
+
         if (record.Part == RecordPart.First && record.IsOfPrepared)
         {
             lock (_gate)

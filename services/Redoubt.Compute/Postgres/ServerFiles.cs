@@ -91,7 +91,7 @@ public sealed class ServerFiles
     /// <summary>Where pgshim asks for the WAL that a logical decoder reads.</summary>
     public string WalSocket => Path.Combine(SocketFolder, "wal.sock");
 
-    /// <summary>Decoders ask at <see cref="WalSocket"/> for the WAL below it; invalid: nobody answers there.</summary>
+    /// <summary>Decoders ask at <see cref="WalSocket"/> for the WAL below it; invalid: this server is no decoder.</summary>
     public Lsn DecodedLocallyFrom { get; set; }
 
     /// <summary>True when the postmaster says in its lock file that it accepts connections (line 8, <c>PM_STATUS_READY</c>, utils/pidfile.h).</summary>
@@ -154,7 +154,7 @@ public sealed class ServerFiles
         ["REDOUBT_SHIM_CACHE"] = CachePage,
         ["REDOUBT_SHIM_USAGE"] = _options.WarmsCache ? UsageRing : "",
         ["REDOUBT_SHIM_MARKS"] = SkipMarks ?? "",
-        ["REDOUBT_SHIM_WAL_SOCKET"] = DecodedLocallyFrom.IsValid ? WalSocket : "",
+        ["REDOUBT_SHIM_WAL_SOCKET"] = WalSocket,
         ["REDOUBT_SHIM_WAL_FROM"] = DecodedLocallyFrom.Value.ToString(CultureInfo.InvariantCulture),
         ["REDOUBT_SHIM_NO_ROOM"] = _options.Branch is null ? "" : BranchIsFull,
         ["REDOUBT_SHIM_COPY"] = IsolatedCopy?.ToString("D") ?? "",

@@ -137,6 +137,7 @@ internal sealed class PrimaryLife(RunContext run, RunVolume volume) : IAsyncDisp
             return await new ScriptStart(run, server).RunAsync(stop).ConfigureAwait(false) ?? await WatchAsync().ConfigureAwait(false);
         }
 
+        DiscardedWal.Start(run, volume, server.Start);
         _clients = new ClientService(run, server);
         await _clients.StartAsync(stop).ConfigureAwait(false);
         var end = await WatchAsync().ConfigureAwait(false);

@@ -15,7 +15,7 @@ internal sealed class DecoderPurpose(
 {
     private VolumeWatch? _volume;
     private StoredSlot? _slot;
-    private DecoderWalServer? _wal;
+    private ShimWalServer? _wal;
 
     /// <exception cref="GoneException">The slot has gone since the start was found.</exception>
     public override void Complete(BootstrapData data, DataDirectory directory, ServerFiles files)
@@ -39,11 +39,15 @@ internal sealed class DecoderPurpose(
         }
 
         files.DecodedLocallyFrom = start.LeadIn is [.., var last] ? last.End : start.Control.LastOnlineCheckpointRedo;
-        _wal = new DecoderWalServer(
+        _wal = new ShimWalServer(
             files.WalSocket,
             account,
-            socket => new DecoderWalSession(
-                socket, start.Control, restart, from => new LogTail(volume, from, logger), options.PageTimeoutMs, logger),
+            (socket, stop) =>
+            {
+                using var session = new DecoderWalSession(
+                    socket, start.Control, restart, from => new LogTail(volume, from, logger), options.PageTimeoutMs, logger);
+                session.Run(stop);
+            },
             logger);
     }
 

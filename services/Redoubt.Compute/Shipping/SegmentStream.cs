@@ -74,6 +74,9 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     /// <summary>It said last that room is running out.</summary>
     public bool IsLow { get; private set; }
 
+    /// <summary>Its greeting said that a history window keeps the WAL for longer than PostgreSQL would.</summary>
+    internal bool KeepsWal { get; private set; }
+
     /// <summary>The partitions that the newest configuration assigns to it.</summary>
     internal Partitions Assigned { get; set; } = Partitions.All;
 
@@ -434,6 +437,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         lock (_sendLock)
         {
             (_seat, _vote, _cursor) = (seat, state.Vote, cursor);
+            KeepsWal = state.KeepsWal;
             _compresses = state.TakesCompressedFrames && writer.Streams[0].Count > 1;
         }
 

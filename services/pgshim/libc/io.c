@@ -27,7 +27,15 @@ static ssize_t shim_pread(int fd, void *buf, size_t count, off_t off)
     return has_pages(fd) ? pages_preadv(fd, &iov, 1, off) : sys_pread(fd, buf, count, off);
 }
 
-ssize_t shim_read(int fd, void *buf, size_t count) { return has_pages(fd) ? pages_read(fd, buf, count) : sys_read(fd, buf, count); }
+ssize_t shim_read(int fd, void *buf, size_t count)
+{
+    off_t off;
+    ssize_t got;
+    if (!is_log(fd)) return has_pages(fd) ? pages_read(fd, buf, count) : sys_read(fd, buf, count);
+    if ((off = sys_lseek(fd, 0, SEEK_CUR)) < 0) return -1;
+    got = log_read_file(fd, buf, count, off);
+    return got > 0 && sys_lseek(fd, off + got, SEEK_SET) < 0 ? -1 : got;
+}
 
 /* The check of _FORTIFY_SOURCE. */
 static size_t within(size_t count, size_t room)
@@ -49,7 +57,7 @@ EXPORT ssize_t preadv64(int fd, const struct iovec *iov, int n, off64_t off) { r
 off_t shim_lseek(int fd, off_t off, int whence)
 {
     struct stat st;
-    if (!has_pages(fd) || (whence != SEEK_DATA && whence != SEEK_HOLE)) return sys_lseek(fd, off, whence);
+    if (kind_of(fd) == UNTRACKED || (whence != SEEK_DATA && whence != SEEK_HOLE)) return sys_lseek(fd, off, whence);
     if (sys_fstat(fd, &st) != 0) return -1;
     if (off < 0 || off >= st.st_size) { errno = ENXIO; return -1; }
     return sys_lseek(fd, whence == SEEK_DATA ? off : st.st_size, SEEK_SET);
@@ -103,7 +111,7 @@ EXPORT ssize_t copy_file_range(int in, off64_t *in_off, int out, off64_t *out_of
 {
     char buffer[8 * PAGE] __attribute__((aligned(4096)));
     ssize_t total = 0;
-    if (!has_pages(in) && !has_pages(out)) return syscall(SYS_copy_file_range, in, in_off, out, out_off, length, flags);
+    if (kind_of(in) == UNTRACKED && !has_pages(out)) return syscall(SYS_copy_file_range, in, in_off, out, out_off, length, flags);
     while (length > 0)
     {
         size_t want = length < sizeof buffer ? length : sizeof buffer;

@@ -1,6 +1,8 @@
 /* rename and unlink, with which PostgreSQL saves and drops replication slots, and begins a timeline. */
 #include "../base/environment.h"
+#include "../files/cache.h"
 #include "../files/deferred.h"
+#include "../files/locks.h"
 #include "../files/log_page.h"
 #include "../files/paths.h"
 #include "../wal/kept_files.h"
@@ -18,12 +20,25 @@ static void stay_standby(const char *to)
     _exit(1);
 }
 
+/* The agent punches holes into old WAL files under their locks. A file that is recycled must not get one after its new WAL. */
+static uint32_t *lock_log_file(const char *path)
+{
+    struct stat st;
+    uint32_t *word;
+    if (!cache || !log_file_start(path) || syscall(SYS_newfstatat, AT_FDCWD, path, &st, 0) != 0) return NULL;
+    lock_file(word = lock_of_inode(st.st_ino));
+    return word;
+}
+
 EXPORT int rename(const char *from, const char *to)
 {
+    uint32_t *word;
     int result;
     if (is_active && to[0] == 'p') stay_standby(to);
     if (settle_file(AT_FDCWD, from) != 0 || settle_file(AT_FDCWD, to) != 0) return -1;
+    word = lock_log_file(from);
     result = (int) syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+    if (word) unlock_file(word);
     if (result == 0 && is_active && to[0] == 'p') keep_renamed(from, to);
     return result;
 }

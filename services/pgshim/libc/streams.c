@@ -1,4 +1,4 @@
-/* stdio bypasses the replaced read. So a file of pages, as in pg_read_binary_file, gets a custom stream whose cookie is its descriptor. */
+/* stdio bypasses the replaced read. So pages and WAL, as in pg_read_binary_file, get a custom stream whose cookie is the descriptor. */
 #include "streams.h"
 
 #include "../base/dlsym.h"
@@ -38,11 +38,11 @@ static FILE *shim_fopen(const char *name, const char *path, const char *mode)
     if (mode[0] == 'w' && outbound_refuses_overwrite(path)) return NULL;
     if (settle_file(AT_FDCWD, path) != 0) return NULL;
     if (is_active && ends_with(path, "/pg_stat_tmp/redoubt.conf")) path = "/dev/null"; /* keeps away servers that have no pgshim */
-    if ((reads && rel && (tracked_path(rel) || is_scratch_path(rel))) || (reads && !postmaster_pid && *data_folder))
+    if (reads && ((rel && (tracked_path(rel) || is_scratch_path(rel) || log_file_start(rel))) || (!postmaster_pid && *data_folder)))
     {
         int fd = track_file(sys_openat(AT_FDCWD, path, O_RDONLY | (strchr(mode, 'e') ? O_CLOEXEC : 0), 0), path);
         if (fd < 0) return NULL;
-        if (has_pages(fd))
+        if (kind_of(fd) != UNTRACKED)
         {
             FILE *stream = stream_of(fd);
             if (!stream) close(fd);
@@ -62,5 +62,5 @@ void track_inherited_files(void)
 {
     FILE *stream;
     for (int fd = 0; fd < INHERITED_FDS; fd++) track_file(fd, "");
-    if (has_pages(0) && (stream = stream_of(0))) stdin = stream;
+    if (kind_of(0) != UNTRACKED && (stream = stream_of(0))) stdin = stream;
 }

@@ -1,6 +1,7 @@
 /*
  * The WAL that a change stream's decoder reads (docs/decisions/0147). A replica's log files begin with a checkpoint that was made for it
  * alone, and lose their older pages when the disk is short. A backend that reads such a place gets the volume's bytes from the agent.
+ * So does a primary's, for WAL that was discarded (docs/decisions/0292).
  *
  * Protocol, little-endian: { u64 LSN } -> { u32 length, so many bytes of WAL from the start of that LSN's page }. The bytes reach beyond
  * the LSN; a length of 0 says that storage does not have them. Durable WAL never changes, so the last answer serves further reads.
@@ -15,7 +16,7 @@
 #include "../files/paths.h"
 #include "decoder.h"
 
-#define MOST (256 << 10)        /* DecoderWalSession.cs */
+#define MOST (256 << 10)        /* DecoderWalSession.cs, DiscardedWal.cs */
 
 uint64_t wal_local_from;
 

@@ -1,26 +1,25 @@
 using System.Net.Sockets;
-using Redoubt.Compute.Replica;
 using Redoubt.Processes;
 
-namespace Redoubt.Compute.Reader;
+namespace Redoubt.Compute.Replica;
 
-/// <summary>Listens where pgshim asks for a decoder's WAL, and serves each backend on a thread of its own.</summary>
-internal sealed class DecoderWalServer : IAsyncDisposable
+/// <summary>Listens where pgshim asks for WAL that is not in the files, and serves each backend on a thread of its own.</summary>
+internal sealed class ShimWalServer : IAsyncDisposable
 {
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly CancellationTokenSource _stop = new();
-    private readonly Func<Socket, DecoderWalSession> _makeSession;
+    private readonly Action<Socket, CancellationToken> _serve;
     private readonly ILogger _logger;
     private readonly Task _accepting;
 
     /// <summary>Listens at once.</summary>
     /// <param name="path">Of the socket, in a folder that only PostgreSQL's user can enter.</param>
     /// <param name="owner">That user.</param>
-    /// <param name="makeSession">Serves one connection.</param>
+    /// <param name="serve">Serves one connection.</param>
     /// <param name="logger">Told of what nobody expects.</param>
-    public DecoderWalServer(string path, OsAccount owner, Func<Socket, DecoderWalSession> makeSession, ILogger logger)
+    public ShimWalServer(string path, OsAccount owner, Action<Socket, CancellationToken> serve, ILogger logger)
     {
-        (_makeSession, _logger) = (makeSession, logger);
+        (_serve, _logger) = (serve, logger);
         _listener.Bind(new UnixDomainSocketEndPoint(path));
         NativeFile.ChangeOwner(path, owner);
         _listener.Listen();
@@ -41,8 +40,7 @@ internal sealed class DecoderWalServer : IAsyncDisposable
         using var ending = _stop.Token.Register(socket.Dispose);
         try
         {
-            using var session = _makeSession(socket);
-            session.Run(_stop.Token);
+            _serve(socket, _stop.Token);
         }
         catch (Exception e) when (e is IOException || _stop.IsCancellationRequested)
         {
