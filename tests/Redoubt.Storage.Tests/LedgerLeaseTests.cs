@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Local.Toolchain;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 
@@ -83,6 +84,17 @@ public sealed class LedgerLeaseTests
         Assert.Contains(later, (await Assert.ThrowsAsync<RpcException>(() => writer.GrantAsync(0))).Status.Detail);
         File.Delete(Path.Combine(volume.Server(0).Host.Folder, "successor-1"));
         await writer.GrantAsync(0);
+    }
+
+    [Fact]
+    public async Task A_stored_successor_of_format_1_is_obeyed()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var writer = new TestWriter(volume, 2);
+        string stored = Path.Combine(RepositoryLayout.Root, "tests", "releases", "successor-format-1", "successor-1");
+        File.Copy(stored, Path.Combine(volume.Server(0).Host.Folder, "successor-1"));
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => writer.GrantAsync(0));
+        Assert.Contains("6f1c2f0e-5a54-4d0b-9d56-0c1f6f3b7a21", refusal.Status.Detail, StringComparison.Ordinal);
     }
 
     private sealed class Stall
