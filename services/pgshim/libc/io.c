@@ -33,7 +33,7 @@ ssize_t shim_read(int fd, void *buf, size_t count)
     ssize_t got;
     if (!is_log(fd)) return has_pages(fd) ? pages_read(fd, buf, count) : sys_read(fd, buf, count);
     if ((off = sys_lseek(fd, 0, SEEK_CUR)) < 0) return -1;
-    got = log_read_file(fd, buf, count, off);
+    got = log_read(fd, buf, count, off);
     return got > 0 && sys_lseek(fd, off + got, SEEK_SET) < 0 ? -1 : got;
 }
 

@@ -55,15 +55,10 @@ static ssize_t read_kept(int fd, void *buf, size_t count, off_t off, uint64_t at
 }
 
 /* What a primary has evicted or discarded comes from storage. */
-ssize_t log_read_file(int fd, void *buf, size_t count, off_t off)
+static ssize_t read_kept_or_stored(int fd, void *buf, size_t count, off_t off, uint64_t at)
 {
-    uint64_t start;
-    ssize_t got;
-    if (off < 0 || off >= LOG_FILE_SIZE || count == 0) return sys_pread(fd, buf, count, off);
-    if (count > (size_t) (LOG_FILE_SIZE - off)) count = (size_t) (LOG_FILE_SIZE - off);
-    memcpy(&start, fd_paths[fd], sizeof start);
-    got = read_kept(fd, buf, count, off, start + (uint64_t) off);
-    return got < 0 && errno == ENODATA && log_page ? wal_read(buf, count, start + (uint64_t) off, timeout_ms) : got;
+    ssize_t got = read_kept(fd, buf, count, off, at);
+    return got < 0 && errno == ENODATA && log_page ? wal_read(buf, count, at, timeout_ms) : got;
 }
 
 /* PostgreSQL checks a file's first page header before it reads any other page. The file has that header, so the start does not wait. */
@@ -74,6 +69,9 @@ ssize_t log_read(int fd, void *buf, size_t count, off_t off)
     int64_t since = now_ms();
     ssize_t got = -1;
     int earlier, comes, is_header = off == 0 && count <= PAGE;
+    /* Past its end, a file would otherwise go on with the next one's WAL. */
+    if (off < 0 || off >= LOG_FILE_SIZE || count == 0) return sys_pread(fd, buf, count, off);
+    if (count > (size_t) (LOG_FILE_SIZE - off)) count = (size_t) (LOG_FILE_SIZE - off);
     memcpy(&start, fd_paths[fd], sizeof start);
     at = start + (uint64_t) off;
     if (wal_local_from && serves_client())
@@ -81,7 +79,7 @@ ssize_t log_read(int fd, void *buf, size_t count, off_t off)
         if (at >= wal_local_from && ((got = read_kept(fd, buf, count, off, at)) >= 0 || errno != ENODATA)) return got;
         return wal_read(buf, count, at, timeout_ms);
     }
-    if (at >= first) return log_read_file(fd, buf, count, off);
+    if (at >= first) return read_kept_or_stored(fd, buf, count, off, at);
     do
     {
         comes = __atomic_load_n(&log_page->earlier_comes, __ATOMIC_ACQUIRE);

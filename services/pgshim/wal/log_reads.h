@@ -8,9 +8,6 @@
 /* Like pread. It may return fewer bytes, which every reader of WAL handles. Missing WAL is ENODATA. */
 ssize_t log_read(int fd, void *buf, size_t count, off_t off);
 
-/* The same for those who copy a file as it is. The WAL before the bootstrap is not filled in. */
-ssize_t log_read_file(int fd, void *buf, size_t count, off_t off);
-
 /* After an open has failed with ENOENT: retries it while the agent may still fetch that WAL file. Returns the descriptor, or -1. */
 int open_earlier_log(const char *path, int flags, mode_t mode);
 

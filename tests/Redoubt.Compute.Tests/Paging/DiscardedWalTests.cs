@@ -60,6 +60,20 @@ public sealed class DiscardedWalTests
     }
 
     [Fact]
+    public async Task The_file_in_which_a_run_begins_has_the_WAL_of_the_run_before()
+    {
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), storageSettings: History);
+        var agent = await StartAsync(volume, "");
+        await FinishFilesAsync(agent, 1);
+        await agent.ExecuteAsync("CREATE TABLE t AS SELECT repeat('x', 1000) FROM generate_series(1, 200)");
+        string read = $"SELECT md5(pg_read_binary_file('pg_wal/{Path.GetFileName(await CurrentFileAsync(agent))}', 10 * 8192 + 24, 8000))";
+        string written = await agent.QueryAsync(read);
+        agent.KillAndWipe();
+        agent = await volume.StartAgentAsync("two");
+        Assert.Equal(written, await agent.QueryAsync(read));
+    }
+
+    [Fact]
     public async Task The_files_of_wal_keep_size_stay()
     {
         await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), storageSettings: History);
