@@ -228,7 +228,7 @@ spec:
                       minimum: 1
                       maximum: 32767
                     maxEventBytes:
-                      description: Size of the largest event. A larger one stops the stream. Defaults to 1 MiB. The stream sets the max.message.bytes of its topics to fit.
+                      description: Size of the largest event. A larger one holds its table, or with skipTruncates stops the stream. Defaults to 1 MiB. The stream sets the max.message.bytes of its topics to fit.
                       type: integer
                       format: int32
                       minimum: 1024

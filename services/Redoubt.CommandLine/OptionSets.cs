@@ -36,7 +36,7 @@ internal static class OptionSets
         var xid = Text("--before", "XID", "Take it as it was just before this transaction committed.");
         var at = Text("--at", Point, "Take it as it was at this point, such as '10 minutes ago'.");
         var newName = Text("--as", "NAME", "Create it under this name, beside the present one.");
-        var replace = Flag("--replace", "Replace the present table's rows, after taking a snapshot.");
+        var replace = Flag("--replace", "Replace the rows of the present tables, after taking a snapshot.");
         var database = Text("--database", "NAME", "The database of the table or schema (default: the one that had it).");
         var branch = Text("--branch", "BRANCH", "Recover in this branch, from its own history.");
         var output = Output();
