@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # run-benchmarks.sh FOLDER [all | NAME...]: runs the benchmarks that docs/reference/benchmarks.md quotes, one after the other, on the
 # release build. Each writes NAME.json and NAME.log. A result that is there is kept, so the same command continues an interrupted run.
-# That takes about 50 minutes on two cores, and needs root and 20 GB of disk. "all" adds the slow parts, which take four hours more.
+# That takes about 50 minutes on two cores, and needs root and 20 GB of disk. "all" adds the slow parts, which take five hours more.
 # tests/draw-benchmarks.sh draws the manual's chart from the folder.
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
@@ -53,10 +53,11 @@ slow="
 cost-three         1150 cost --copies 3
 cost-shards        1200 cost $shards
 everyday            280 everyday --copies 3
-disks-eighth        800 commit --copies 3 --disk-iops 375 --disk-mbps 16
-disks-whole         800 commit --copies 3 --disk-iops 3000 --disk-mbps 125
+disks-eighth       2900 commit --copies 3 --disk-iops 375 --disk-mbps 16 --seconds 900
+disks-whole        2900 commit --copies 3 --disk-iops 3000 --disk-mbps 125 --seconds 900
 disks-unlimited     800 commit --copies 3 --part sustained
 gateway-pool        345 gateway --part pool --seconds 2 --copies 1
+gateway-state        60 gateway --part state --seconds 3 --copies 1
 gateway-idle        200 gateway --part idle --seconds 1 $shards
 branch-idle         190 branch --part idle --rounds 4 --seconds 3 $shards
 stream-cost         100 stream --part cost --seconds 3 $shards
