@@ -67,7 +67,7 @@ public sealed class RollingUpgradeTests : IDisposable
     }
 
     [Fact, Soak]
-    public async Task A_cluster_of_the_last_release_is_upgraded_under_writes_and_divided_into_two_shards()
+    public async Task A_cluster_of_de5f6007_is_upgraded_under_writes_and_divided_into_two_shards()
     {
         await InstallReleaseAsync("de5f6007");
         string[] divide = ["up", "--dir", Cluster, "--detach", "--page-copies", "3", "--page-shards", "2"];
@@ -108,6 +108,55 @@ public sealed class RollingUpgradeTests : IDisposable
         {
             await stop.CancelAsync();
             await RunAsync("down", "--dir", Cluster);
+        }
+    }
+
+    [Fact, Soak]
+    public async Task A_cluster_of_the_last_release_is_upgraded_under_commits_and_loads_and_its_archive_restores_them()
+    {
+        await InstallReleaseAsync("60552251");
+        string archive = $"file://{_home}/archive", restored = Path.Combine(_home, "restored");
+        using var stop = new CancellationTokenSource();
+        try
+        {
+            await ReleaseAsync(
+                "up", "--port", FreePort(), "--page-copies", "3", "--page-shards", "2", "--history", "1h", "--archive", archive,
+                "--detach");
+            await Layouts.ReachedAsync(Cluster, 3, 2);
+            string uri = await UriAsync(Cluster);
+            var bank = new Bank(uri, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10), Accounts = 10_000 };
+            await bank.CreateAsync();
+            await ExecuteAsync(uri, Layouts.CreateTable);
+            var clients = bank.RunAsync(4, stop.Token);
+            Link(Storage, TodaysFolder(Storage));
+            for (int copy = 0; copy < 6; copy++)
+            {
+                await ReplaceAsync($"storage-{copy}", Storage, bank);
+
+                // The operator replaces the compute last. Here it also meets old and new copies together, as after a lost pod.
+                await (copy == 3 ? ReplaceComputeAsync(bank) : Task.CompletedTask);
+                await ExecuteAsync(uri, $"CREATE TABLE load_{copy} AS SELECT n, repeat('x', 100) FROM generate_series(1, 30000) n");
+            }
+
+            await stop.CancelAsync();
+            await clients;
+            await ReleaseAsync("down");
+            await SucceedAsync("up", "--dir", Cluster, "--detach");
+            await DrillAsync(Cluster, "wipe", "primary");
+            await Layouts.AssertRowsAsync(uri);
+            await bank.AssertNothingLostAsync();
+            await SucceedAsync("verify", "cluster", "--dir", Cluster);
+            await SucceedAsync("down", "--dir", Cluster);
+
+            await SucceedAsync("restore", "--from", archive, "--as", "restored", "--as-dir", restored, "--port", FreePort(), "--detach");
+            await bank.AssertAsync(await UriAsync(restored), DateTime.MaxValue, DateTime.MaxValue);
+            await Layouts.AssertRowsAsync(await UriAsync(restored));
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await RunAsync("down", "--dir", Cluster);
+            await RunAsync("down", "--dir", restored);
         }
     }
 
