@@ -17,12 +17,11 @@ namespace Redoubt.Compute.Cache;
 internal sealed class LocalLog(string root, CachePage page, FileLocks locks, LogFacts facts, Func<Lsn> handled)
 {
     private readonly string _folder = Path.Combine(root, "pg_wal");
-    private Lsn _gone;
-    private ulong _published;
+    private ulong _gone;
     private Lsn _discardedAt;
 
-    /// <summary>For any thread: the files may lack the log before it.</summary>
-    public Lsn Gone => new(Volatile.Read(ref _published));
+    /// <summary>Any thread may read it: the files may lack the log before it.</summary>
+    public Lsn Gone { get => new(Volatile.Read(ref _gone)); private set => Volatile.Write(ref _gone, value.Value); }
 
     /// <summary>How many bytes of the newest log <see cref="Discard"/> leaves. Without it or its answer, that leaves all.</summary>
     public Func<long?>? WantedBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -44,12 +43,12 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
         }
 
         Lsn upTo = WalAddress.PageStart(new Lsn(end - stays));
-        if (upTo <= _gone)
+        if (upTo <= Gone)
         {
             return 0;
         }
 
-        if (!evenOfSlots && !IgnoresSlots && NeededBySlots(_gone) is var needed && needed < upTo)
+        if (!evenOfSlots && !IgnoresSlots && NeededBySlots(Gone) is var needed && needed < upTo)
         {
             upTo = WalAddress.PageStart(needed);
         }
@@ -76,7 +75,7 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
         // A slot that begins in discarded log counts too: it reads that from storage.
         ulong needed = Math.Min(current.Value - Math.Max((ulong)wanted, WalAddress.SegmentSize), NeededBySlots(Lsn.Invalid).Value);
         Lsn upTo = WalAddress.SegmentStart(new Lsn(needed));
-        return upTo > _gone ? FreeUpTo(upTo, long.MaxValue) : 0;
+        return upTo > Gone ? FreeUpTo(upTo, long.MaxValue) : 0;
     }
 
     private long FreeUpTo(Lsn upTo, long wanted)
@@ -95,7 +94,7 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
                 break;
             }
 
-            if (start + WalAddress.SegmentSize > _gone)
+            if (start + WalAddress.SegmentSize > Gone)
             {
                 freed += Free(path, start, upTo);
             }
@@ -112,13 +111,13 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
     {
         foreach (var (path, start) in Files())
         {
-            if (start + WalAddress.SegmentSize <= _gone)
+            if (start + WalAddress.SegmentSize <= Gone)
             {
                 File.Delete(path);
             }
         }
 
-        return first > _gone ? first : _gone;
+        return first > Gone ? first : Gone;
     }
 
     private long Free(string path, Lsn start, Lsn upTo)
@@ -137,10 +136,9 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
         {
             long before = LocalFiles.AllocatedOf(path);
             ulong inode = NativeFile.Identity(file).Inode;
-            ulong at = Math.Max(_gone.Value, start.Value + WalAddress.PageSize);
-            _gone = upTo < start + WalAddress.SegmentSize ? upTo : start + WalAddress.SegmentSize;
-            Volatile.Write(ref _published, _gone.Value);
-            page.SetLogGone(_gone);
+            ulong at = Math.Max(Gone.Value, start.Value + WalAddress.PageSize);
+            Gone = upTo < start + WalAddress.SegmentSize ? upTo : start + WalAddress.SegmentSize;
+            page.SetLogGone(Gone);
             locks.Enter(inode, 0, WalAddress.SegmentSize);
             try
             {
@@ -150,13 +148,13 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
                     return 0;
                 }
 
-                foreach (var (from, to) in facts.Prepared(new Lsn(at), _gone))
+                foreach (var (from, to) in facts.Prepared(new Lsn(at), Gone))
                 {
                     Punch(file, start, at, WalAddress.PageStart(from).Value);
                     at = Math.Max(at, WalAddress.PageStart(to + (WalAddress.PageSize - 1)).Value);
                 }
 
-                Punch(file, start, at, _gone.Value);
+                Punch(file, start, at, Gone.Value);
             }
             finally
             {

@@ -7,7 +7,7 @@ namespace Redoubt.Compute.Life;
 
 /// <summary>
 /// Notices new content of the files that <see cref="ComputeOptions"/> names for PostgreSQL and its disk, as a Kubernetes volume brings it, where nobody can send <c>SIGHUP</c>.
-/// Looks every two seconds: such a volume swaps a symbolic link, which file notifications follow badly.
+/// Looks every two seconds: the files are in many folders, and watching each would take a thread and one of the node's few inotify instances.
 /// </summary>
 /// <param name="options">Names the files.</param>
 /// <param name="status">Says whether PostgreSQL runs.</param>

@@ -42,12 +42,7 @@ internal sealed class DecoderPurpose(
         _wal = new ShimWalServer(
             files.WalSocket,
             account,
-            (socket, stop) =>
-            {
-                using var session = new DecoderWalSession(
-                    socket, start.Control, restart, from => new LogTail(volume, from, logger), options.PageTimeoutMs, logger);
-                session.Run(stop);
-            },
+            () => new DecoderWalSession(start.Control, restart, from => new LogTail(volume, from, logger), options.PageTimeoutMs, logger),
             logger);
     }
 

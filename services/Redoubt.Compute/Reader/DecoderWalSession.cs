@@ -1,68 +1,48 @@
-using System.Buffers.Binary;
-using System.Net.Sockets;
 using Redoubt.Compute.Replica;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
 /// <summary>Answers a backend's requests for the volume's WAL (pgshim's decoder.c) from storage. Ascending ones are fast.</summary>
-/// <param name="socket">The backend's connection.</param>
 /// <param name="control">Version, timeline and system.</param>
 /// <param name="restart">The slot's restart LSN: storage need not have the WAL before it, and no decoder looks at that.</param>
 /// <param name="follow">Storage's durable WAL from a position on.</param>
 /// <param name="timeoutMs">How long a request waits for storage.</param>
 /// <param name="logger">Told when one fails.</param>
-internal sealed class DecoderWalSession(
-    Socket socket, ControlState control, Lsn restart, Func<Lsn, LogTail> follow, int timeoutMs, ILogger logger) : IDisposable
+internal sealed class DecoderWalSession(ControlState control, Lsn restart, Func<Lsn, LogTail> follow, int timeoutMs, ILogger logger)
+    : IShimWalSession
 {
-    private const int Most = 256 << 10; // decoder.c
-    private const int Header = sizeof(int);
+    private const int Most = ShimWalServer.MostAnswerBytes;
     private const int PauseMs = 100;
 
-    /// <summary>After so long without a request the decoder reads its own files, or waits for its client: storage is let go.</summary>
-    private static readonly TimeSpan KeepTail = TimeSpan.FromSeconds(1);
-
-    /// <summary>The answer's header, then the WAL from <see cref="_start"/> on.</summary>
-    private readonly byte[] _answer = new byte[Header + Most];
+    /// <summary>The WAL from <see cref="_start"/> on.</summary>
+    private readonly byte[] _answer = new byte[Most];
     private Lsn _start;
     private int _length;
     private LogTail? _tail;
     private LogImage? _image;
 
+    /// <summary>After so long without a request the decoder reads its own files, or waits for its client: storage is let go.</summary>
+    public TimeSpan KeepFor => TimeSpan.FromSeconds(1);
+
     private Lsn End => _start + (ulong)_length;
 
-    /// <summary>Serves until the backend has gone.</summary>
-    public void Run(CancellationToken stop)
+    public ReadOnlySpan<byte> Read(Lsn position, CancellationToken stop)
     {
-        using var stream = new NetworkStream(socket);
-        byte[] request = new byte[sizeof(ulong)];
-        while (true)
+        try
         {
-            if (_tail is not null && !socket.Poll(KeepTail, SelectMode.SelectRead))
-            {
-                Forget();
-            }
-
-            stream.ReadExactly(request);
-            var at = new Lsn(BinaryPrimitives.ReadUInt64LittleEndian(request));
-            try
-            {
-                Fill(at, stop);
-            }
-            catch (Exception e) when (e is OutdatedReplicaException or TimeoutException)
-            {
-                logger.DecoderLacksWal(at, e.Message);
-                Forget();
-            }
-
-            BinaryPrimitives.WriteInt32LittleEndian(_answer, _length);
-            stream.Write(_answer, 0, Header + _length);
+            Fill(position, stop);
         }
+        catch (Exception e) when (e is OutdatedReplicaException or TimeoutException)
+        {
+            logger.DecoderLacksWal(position, e.Message);
+            Forget();
+        }
+
+        return _answer.AsSpan(0, _length);
     }
 
-    public void Dispose() => Forget();
-
-    private void Forget()
+    public void Forget()
     {
         _tail?.Dispose();
         (_tail, _image, _length) = (null, null, 0);
@@ -75,7 +55,7 @@ internal sealed class DecoderWalSession(
         if (_tail is not null && page >= _start && page <= End)
         {
             int passed = (int)(page - _start);
-            _answer.AsSpan(Header + passed, _length - passed).CopyTo(_answer.AsSpan(Header));
+            _answer.AsSpan(passed, _length - passed).CopyTo(_answer);
             (_start, _length) = (page, _length - passed);
         }
         else
@@ -122,7 +102,7 @@ internal sealed class DecoderWalSession(
                 return true;
             }
 
-            bytes.Span.CopyTo(_answer.AsSpan(Header + _length));
+            bytes.Span.CopyTo(_answer.AsSpan(_length));
             _length += bytes.Length;
         }
 

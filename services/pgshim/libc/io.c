@@ -23,7 +23,7 @@ static ssize_t shim_preadv(int fd, const struct iovec *iov, int n, off_t off)
 static ssize_t shim_pread(int fd, void *buf, size_t count, off_t off)
 {
     struct iovec iov = { buf, count };
-    if (is_log(fd)) return log_read(fd, buf, count, off);
+    if (is_log(fd)) return log_read(fd, buf, count, off, 1);
     return has_pages(fd) ? pages_preadv(fd, &iov, 1, off) : sys_pread(fd, buf, count, off);
 }
 
@@ -33,7 +33,7 @@ ssize_t shim_read(int fd, void *buf, size_t count)
     ssize_t got;
     if (!is_log(fd)) return has_pages(fd) ? pages_read(fd, buf, count) : sys_read(fd, buf, count);
     if ((off = sys_lseek(fd, 0, SEEK_CUR)) < 0) return -1;
-    got = log_read(fd, buf, count, off);
+    got = log_read(fd, buf, count, off, 0);
     return got > 0 && sys_lseek(fd, off + got, SEEK_SET) < 0 ? -1 : got;
 }
 

@@ -16,7 +16,7 @@
 #include "../files/paths.h"
 #include "decoder.h"
 
-#define MOST (256 << 10)        /* DecoderWalSession.cs, DiscardedWal.cs */
+#define MOST (256 << 10)        /* ShimWalServer.cs */
 
 uint64_t wal_local_from;
 

@@ -62,13 +62,13 @@ static ssize_t read_kept_or_stored(int fd, void *buf, size_t count, off_t off, u
 }
 
 /* PostgreSQL checks a file's first page header before it reads any other page. The file has that header, so the start does not wait. */
-ssize_t log_read(int fd, void *buf, size_t count, off_t off)
+ssize_t log_read(int fd, void *buf, size_t count, off_t off, int is_decoded)
 {
     static int is_logged;
     uint64_t start, at, first = log_page ? __atomic_load_n(&log_page->first, __ATOMIC_RELAXED) : 0;
     int64_t since = now_ms();
     ssize_t got = -1;
-    int earlier, comes, is_header = off == 0 && count <= PAGE;
+    int earlier, comes, is_header = is_decoded && off == 0 && count <= PAGE;
     /* Past its end, a file would otherwise go on with the next one's WAL. */
     if (off < 0 || off >= LOG_FILE_SIZE || count == 0) return sys_pread(fd, buf, count, off);
     if (count > (size_t) (LOG_FILE_SIZE - off)) count = (size_t) (LOG_FILE_SIZE - off);

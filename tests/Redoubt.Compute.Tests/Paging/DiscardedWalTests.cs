@@ -60,17 +60,22 @@ public sealed class DiscardedWalTests
     }
 
     [Fact]
-    public async Task The_file_in_which_a_run_begins_has_the_WAL_of_the_run_before()
+    public async Task The_file_in_which_a_run_begins_has_the_WAL_of_the_run_before_or_its_read_fails()
     {
         await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), storageSettings: History);
         var agent = await StartAsync(volume, "");
         await FinishFilesAsync(agent, 1);
         await agent.ExecuteAsync("CREATE TABLE t AS SELECT repeat('x', 1000) FROM generate_series(1, 200)");
-        string read = $"SELECT md5(pg_read_binary_file('pg_wal/{Path.GetFileName(await CurrentFileAsync(agent))}', 10 * 8192 + 24, 8000))";
+        string file = $"pg_wal/{Path.GetFileName(await CurrentFileAsync(agent))}";
+        string read = $"SELECT md5(pg_read_binary_file('{file}', 10 * 8192 + 24, 8000))";
         string written = await agent.QueryAsync(read);
         agent.KillAndWipe();
         agent = await volume.StartAgentAsync("two");
         Assert.Equal(written, await agent.QueryAsync(read));
+
+        File.Delete(Path.Combine(await agent.QueryAsync("SHOW data_directory"), "pg_wal", ".earlier"));
+        var error = await Assert.ThrowsAnyAsync<Exception>(() => agent.QueryAsync($"SELECT pg_read_binary_file('{file}', 0, 100)"));
+        Assert.Contains("No data available", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
