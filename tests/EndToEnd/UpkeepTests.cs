@@ -18,10 +18,7 @@ public sealed class UpkeepTests(InstalledFixture installed)
         var released = Directory.GetFiles(Path.Combine(Repository.Root, "tests", "releases"), "*.tgz").Single();
         var version = (await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "charts", "redoubt", "Chart.yaml"))).Single(l => l.StartsWith("appVersion: ", StringComparison.Ordinal)).Split(' ')[1];
 
-        // The definitions of that release lack page copies, and the API would drop them.
         var standard = await installed.StandardAsync();
-        await standard.PatchAsync("""{"storage":{"pageCopies":null,"pageShards":null}}""");
-        await standard.UntilAsync("six page copies", async () => (await standard.ReadAsync())["status"]?["pageLayout"] is null);
         await UntouchedAsync(async database =>
         {
             foreach (var (chart, release, memory) in new[] { (released, "last", "21MB"), (null, "next", "22MB") })
@@ -36,7 +33,6 @@ public sealed class UpkeepTests(InstalledFixture installed)
                     $"work_mem to be {memory}", async () => await database.SqlAsync("show work_mem") is string now && now == memory);
             }
         });
-        await standard.PatchAsync("""{"storage":{"pageCopies":3,"pageShards":2}}""");
         await standard.HasTwoShardsAsync();
     }
 

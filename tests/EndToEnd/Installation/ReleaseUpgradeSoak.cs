@@ -7,7 +7,7 @@ namespace Redoubt.EndToEnd.Installation;
 [Collection(Collections.Alone)]
 public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
 {
-    private const string Commit = "de5f6007", Released = "0.2.0";
+    private const string Commit = "60552251", Released = "0.3.0";
 
     private const string Manifest = """
         apiVersion: redoubt.dev/v1alpha1
@@ -48,7 +48,7 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
             await kubernetes.RunAsync($"helm install redoubt '{release}/source/charts/redoubt' --set replicas=1");
             await kubernetes.RunAsync("kubectl apply -f - && kubectl wait dbc/shop --for=condition=Ready --timeout=7m", Manifest);
             await RunsAsync(kubernetes, database: Released, gateway: Released);
-            Assert.False(await KnowsShardsAsync(kubernetes));
+            Assert.False(await KnowsPoolsAsync(kubernetes));
             await UpgradeAsync(kubernetes);
         }
         catch (Exception e)
@@ -57,9 +57,9 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
         }
     }
 
-    private static async Task<bool> KnowsShardsAsync(EmptyKubernetes kubernetes) =>
+    private static async Task<bool> KnowsPoolsAsync(EmptyKubernetes kubernetes) =>
         (await kubernetes.RunAsync("kubectl get crd databaseclusters.redoubt.dev -o json"))
-            .Contains("\"pageShards\"", StringComparison.Ordinal);
+            .Contains("\"storagePool\"", StringComparison.Ordinal);
 
     /// <summary>Waits until the cluster is ready, and has only ready pods of these versions.</summary>
     private static Task RunsAsync(EmptyKubernetes kubernetes, string database, string gateway)
@@ -104,7 +104,7 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
         await RunsAsync(kubernetes, database: Today, gateway: Released);
         await Task.WhenAll(direct.AdvancesAsync(), session.AdvancesAsync());
         string errorsAfter = session.Errors;
-        Assert.True(await KnowsShardsAsync(kubernetes), "the operator has not updated the definitions");
+        Assert.True(await KnowsPoolsAsync(kubernetes), "the operator has not updated the definitions");
 
         await kubernetes.RunAsync($"dotnet '{Path.Combine(AppContext.BaseDirectory, "kubectl-redoubt.dll")}' restart-gateways shop");
         await RunsAsync(kubernetes, database: Today, gateway: Today);

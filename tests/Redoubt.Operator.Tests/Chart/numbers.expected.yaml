@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 spec:
   minAvailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -28,9 +28,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
   annotations:
     example.com/account: "123456789012"
 ---
@@ -44,9 +44,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 rules:
   - apiGroups: [""]
     resources: [nodes, persistentvolumes]
@@ -68,9 +68,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -87,9 +87,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -107,9 +107,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters, databasebranches]
@@ -135,9 +135,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -157,9 +157,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 rules:
   # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
@@ -226,9 +226,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -247,9 +247,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -268,9 +268,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -289,9 +289,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
 spec:
   replicas: 2
   selector:
@@ -303,9 +303,9 @@ spec:
       labels:
         app.kubernetes.io/name: redoubt-operator
         app.kubernetes.io/instance: redoubt
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: redoubt-0.3.0
+        helm.sh/chart: redoubt-0.4.0
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         example.com/share: "0.5"
@@ -329,7 +329,7 @@ spec:
               app.kubernetes.io/instance: redoubt
       containers:
         - name: operator
-          image: redoubt:0.3.0
+          image: redoubt:0.4.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator]
           env:
@@ -340,13 +340,13 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: REDOUBT_STORAGE_IMAGE
-              value: redoubt:0.3.0
+              value: redoubt:0.4.0
             - name: REDOUBT_COMPUTE_IMAGE_PG17
-              value: redoubt-compute:0.3.0-pg17
+              value: redoubt-compute:0.4.0-pg17
             - name: REDOUBT_COMPUTE_IMAGE_PG18
-              value: redoubt-compute:0.3.0-pg18
+              value: redoubt-compute:0.4.0-pg18
             - name: REDOUBT_COMPUTE_IMAGE_PG19
-              value: redoubt-compute:0.3.0-pg19
+              value: redoubt-compute:0.4.0-pg19
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):8080
             - name: REDOUBT_LOG_FORMAT
@@ -414,9 +414,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
     shard: "1"
 spec:
   selector:
@@ -440,9 +440,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-uninstall
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.3.0
+    helm.sh/chart: redoubt-0.4.0
   annotations:
     helm.sh/hook: pre-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -466,7 +466,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: uninstall
-          image: redoubt:0.3.0
+          image: redoubt:0.4.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator, uninstall]
           env:
