@@ -50,6 +50,7 @@
 #include "wal/decoder.h"
 #include "wal/kept_files.h"
 #include "wal/overlap.h"
+#include "wal/senders.h"
 
 #define QUOTE(x) #x
 #define TEXT_OF(macro) QUOTE(macro)
@@ -78,6 +79,7 @@ static void start_with_agent(void)
     {
         map_log_page(log);
         overlap_start();
+        senders_start();
     }
     if (shared && *shared) map_cache(shared);
     if (ring && *ring) map_usage(ring);

@@ -329,6 +329,8 @@ FIELD(abi_set_result, ReturnSetInfo, setDesc); SIZE(abi_heap_tuple, HeapTupleDat
 FIELD(abi_slot, TupleTableSlot, tts_values); FIELD(abi_slot, TupleTableSlot, tts_isnull); FIELD(abi_int_array, ArrayType, ndim);
 CHECK(offsetof(struct abi_int_array, length) == sizeof (ArrayType) && offsetof(struct abi_int_array, values) == ARR_OVERHEAD_NONULLS(1));
 SIZE(abi_comm_methods, PQcommMethods); FIELD(abi_comm_methods, PQcommMethods, putmessage);
+FIELD(abi_comm_methods, PQcommMethods, putmessage_noblock); IS(repalloc, void *(void *, size_t));
+IS(MemoryContextAlloc, void *(MemoryContext, size_t));
 VALUE(PROGRESS_WAITFOR_CURRENT_PID);
 IS(MyProcPid, int); IS(MyProcNumber, int); IS(MaxBackends, int); IS(shmem_startup_hook, void (*)(void));
 IS(DefineCustomIntVariable, void (const char *, const char *, const char *, int *, int, int, int, GucContext, int, GucIntCheckHook,

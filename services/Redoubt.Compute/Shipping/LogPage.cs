@@ -28,10 +28,8 @@ public sealed unsafe class LogPage : IDisposable
     private const int NotKeptAt = 212;
     private const int EarlierComes = 216;
     private const int CommitEndAt = 256;
-    private const int CommitMarksAt = 2304;
-
-    /// <summary>In the part that pgshim leaves alone.</summary>
     private const int VdlAt = 2048;
+    private const int CommitMarksAt = 2304;
 
     private readonly MappedFile _file;
     private readonly byte* _memory;
@@ -100,7 +98,7 @@ public sealed unsafe class LogPage : IDisposable
         File.Exists(path) && File.ReadAllBytes(path) is { Length: Length } page && BitConverter.ToUInt64(page, VdlAt) is var vdl
         && end >= vdl && end <= Math.Max(vdl, BitConverter.ToUInt64(page, WrittenEndAt));
 
-    /// <summary>For <see cref="AllowsEnd"/>. It must precede <see cref="SetDurable"/>, after which hint bits may say that a transaction committed.</summary>
+    /// <summary>For walsenders and <see cref="AllowsEnd"/>. It must precede <see cref="SetDurable"/>, after which hint bits may say that a transaction committed.</summary>
     internal void SetVdl(ulong vdl) => Volatile.Write(ref *(ulong*)(_memory + VdlAt), vdl);
 
     /// <summary>Sleeps while the count is <paramref name="seen"/>, at most so long; may return early.</summary>

@@ -293,7 +293,7 @@ struct abi_comm_methods
     int (*flush)(void);
     void *between[2];
     int (*putmessage)(char type, const char *body, size_t length);
-    void *after;
+    void (*putmessage_noblock)(char type, const char *body, size_t length);
 };
 
 /* nodes/memnodes.h, utils/palloc.h, utils/hsearch.h. HASHCTL and HASH_SEQ_STATUS are at most this large. */

@@ -33,6 +33,7 @@ void note_commit_end(uint64_t end)
 uint64_t *commit_marks(int *count)
 {
     _Static_assert(sizeof *log_page == 4096, "LogPage.Length");
+    _Static_assert(__builtin_offsetof(struct log_page, vdl) == 2048, "LogPage.VdlAt");
     *count = sizeof log_page->commit_marks / sizeof *log_page->commit_marks;
     return log_page ? log_page->commit_marks : NULL;
 }
