@@ -2256,6 +2256,10 @@ spec:
                           description: Rows compared.
                           type: integer
                           format: int64
+                        changingTables:
+                          description: Tables that took writes, which only the cutover compares exactly.
+                          type: integer
+                          format: int64
                         differences:
                           description: The first rows that differ.
                           type: array

@@ -96,7 +96,9 @@ public static class ImportText
     public static bool IsEqual(this ImportVerification verification) => verification is { Problem: null, Differences.Count: 0 };
 
     public static string Summary(this ImportVerification verification) => verification.Problem ?? Invariant(
-        $"{(verification.IsEqual() ? "No difference" : "Differences")} in {verification.Rows} rows of {verification.Tables} tables.");
+        $"{(verification.IsEqual() ? "No difference" : "Differences")} in {verification.Rows} rows of {verification.Tables} tables.")
+        + (verification.IsEqual() && verification.ChangingTables > 0
+            ? Invariant($" That is not proved for {verification.ChangingTables} of them, which took writes; the cutover proves it.") : "");
 
     /// <summary>The last line of a verification that has not passed, after its differences.</summary>
     public static string Failure(this ImportVerification verification) => verification.Problem

@@ -17,6 +17,9 @@ public sealed record ImportVerification
     /// <summary>Rows compared.</summary>
     [JsonPropertyName("rows")] public long Rows { get; init; }
 
+    /// <summary>Tables that were being written. A row whose key keeps changing can escape there; the cutover's comparison is exact.</summary>
+    [JsonPropertyName("changingTables")] public long ChangingTables { get; init; }
+
     /// <summary>A sentence for each of the first differences, with database, table and key.</summary>
     [JsonPropertyName("differences")] public IReadOnlyList<string> Differences { get; init; } = [];
 }

@@ -16,7 +16,7 @@ internal sealed class Comparison(ImportRun run)
     private static readonly TimeSpan ValidFor = TimeSpan.FromHours(1);
 
     private readonly SchemaMatch _match = new(run);
-    private (string Of, long At)? _costlyAndEqual;
+    private (string Of, long At, IReadOnlyList<(string, string)> Changing)? _costlyAndEqual;
 
     private string Subject => FormattableString.Invariant($"{string.Concat(run.Record.Databases.Select(d => d.Slot))} {_match.Generation}");
 
@@ -33,7 +33,7 @@ internal sealed class Comparison(ImportRun run)
         try
         {
             string? difference = run.Record.Stage == Stage.Following ? await SchemaDifferenceAsync(cancellation) : null;
-            result = difference is null ? await CompareAsync(cancellation)
+            result = difference is null ? Describe(await CompareAsync(aligns: false, only: null, cancellation))
                 : new ImportVerification { Differences = [$"The schema differs. {difference}"] };
         }
         catch (Exception e) when (e is MigrationException or NpgsqlException)
@@ -77,17 +77,27 @@ internal sealed class Comparison(ImportRun run)
     }
 
     /// <summary>A worker skips the update of a row that it does not find, and says nothing.</summary>
+    /// <remarks>The tables that cannot be proved equal now are left for <see cref="RequireSameRestAsync"/>.</remarks>
     /// <exception cref="MigrationException">They are not the same.</exception>
     public async Task RequireSameRowsAsync(CancellationToken cancellation)
     {
-        if (_costlyAndEqual is var (of, at) && of == Subject && Stopwatch.GetElapsedTime(at) < ValidFor)
-        {
-            return;
-        }
+        var only = _costlyAndEqual is var (of, at, changing) && of == Subject && Stopwatch.GetElapsedTime(at) < ValidFor ? changing : null;
+        var result = await CompareAsync(aligns: true, only, cancellation);
+        RequireEqual(result);
+        run.Record.Databases.ForEach(database =>
+            database.UnprovedTables = [.. result.Changing.Where(one => one.Database == database.Name).Select(one => one.Table)]);
+    }
 
-        if (await CompareAsync(cancellation) is { Differences: [var first, ..] })
+    /// <summary>The source is locked, and the target has all its commits.</summary>
+    /// <exception cref="MigrationException">They are not the same.</exception>
+    public async Task RequireSameRestAsync(CancellationToken cancellation)
+    {
+        var result = await CompareAsync(
+            aligns: false, [.. run.Record.Databases.SelectMany(d => (d.UnprovedTables ?? []).Select(name => (d.Name, name)))], cancellation);
+        RequireEqual(result);
+        if (result.Changing is [var (database, table), ..])
         {
-            throw new MigrationException($"The target differs from the source; run verify, then fix the rows or start again. {first}");
+            throw new MigrationException($"Table {table} of database \"{database}\" was written during the pause; repeat the cutover.");
         }
     }
 
@@ -105,6 +115,22 @@ internal sealed class Comparison(ImportRun run)
         await Subscriber.AwaitAsync(run, target, database, await Publisher.MarkAsync(source, cancellation), cancellation);
     }
 
+    private static void RequireEqual(VerifyResult result)
+    {
+        if (result.Differences is [var first, ..])
+        {
+            throw new MigrationException($"The target differs from the source; run verify, then fix the rows or start again. {first}");
+        }
+    }
+
+    private static ImportVerification Describe(VerifyResult result) => new()
+    {
+        Tables = result.Tables,
+        Rows = result.Rows,
+        ChangingTables = result.Changing.Count,
+        Differences = [.. result.Differences.Select(d => d.ToString()), .. result.More ? ["More rows differ."] : Array.Empty<string>()],
+    };
+
     private async Task<string?> SchemaDifferenceAsync(CancellationToken cancellation)
     {
         try
@@ -118,8 +144,10 @@ internal sealed class Comparison(ImportRun run)
         }
     }
 
-    private async Task<ImportVerification> CompareAsync(CancellationToken cancellation)
+    private async Task<VerifyResult> CompareAsync(
+        bool aligns, IReadOnlyCollection<(string Database, string Table)>? only, CancellationToken cancellation)
     {
+        var earlier = only is null ? null : _costlyAndEqual;
         _costlyAndEqual = null;
         long began = Stopwatch.GetTimestamp();
         var databases = run.Record.Databases;
@@ -129,16 +157,14 @@ internal sealed class Comparison(ImportRun run)
             run.Source.Server, run.Target.Server,
             (name, token) => follows ? CatchUpAsync(databases.Find(database => database.Name == name)!, token) : Task.CompletedTask)
         {
+            Aligns = aligns,
+            Only = only,
             Progress = (tables, rows) =>
                 run.Message = $"Comparing the rows: {Plural.Of(rows, "row")} of {Plural.Of(tables, "table")} so far.",
         };
         var result = await verifier.RunAsync([.. databases.Select(database => database.Name)], cancellation);
-        _costlyAndEqual = result.Equal && Stopwatch.GetElapsedTime(began) > Costly ? (Subject, Stopwatch.GetTimestamp()) : null;
-        return new ImportVerification
-        {
-            Tables = result.Tables,
-            Rows = result.Rows,
-            Differences = [.. result.Differences.Select(d => d.ToString()), .. result.More ? ["More rows differ."] : Array.Empty<string>()],
-        };
+        bool isCostly = only is null && Stopwatch.GetElapsedTime(began) > Costly;
+        _costlyAndEqual = !result.Equal ? null : isCostly ? (Subject, Stopwatch.GetTimestamp(), result.Changing) : earlier;
+        return result;
     }
 }

@@ -109,6 +109,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         long first = await server.ScalarAsync<long>(NextXid, cancellation);
         await RequireNoWriterAsync(server, cancellation);
         await EachAsync(run.Source, (database, source) => DrainAsync(database, source, cancellation), cancellation);
+        await CompareRestAsync(cancellation);
         await CarryRightsAsync(cancellation);
         if (run.Record.HasReverse)
         {
@@ -286,7 +287,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             "SELECT FROM pg_create_logical_replication_slot($1::name, 'pgoutput')", cancellation, ReverseName(database));
     }
 
-    private static async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> wait, CancellationToken cancellation)
+    private static async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> wait, CancellationToken cancellation, string? late = null)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(DrainTimeout);
@@ -297,7 +298,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new MigrationException(
-                "The last transactions did not reach the target in time; repeat the cutover when the source is quieter.");
+                late ?? "The last transactions did not reach the target in time; repeat the cutover when the source is quieter.");
         }
     }
 
@@ -374,6 +375,18 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
         await NoteRightsAsync(database, source, cancellation);
     }
+
+    private Task CompareRestAsync(CancellationToken cancellation) =>
+        Databases.SelectMany(database => database.UnprovedTables ?? []).FirstOrDefault() is not { } table ? Task.CompletedTask
+            : WithinAsync(
+                async token =>
+                {
+                    await comparison.RequireSameRestAsync(token);
+                    return true;
+                },
+                cancellation,
+                $"Table {table} could not be locked for its comparison, which takes too long for the pause; let the import's user update "
+                + "it, and repeat the cutover when no long transaction writes to it.");
 
     private async Task NoteRightsAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
     {

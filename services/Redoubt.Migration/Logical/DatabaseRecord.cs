@@ -32,6 +32,9 @@ internal sealed class DatabaseRecord
     /// <summary>What keeps writers out of the source, from the cutover on.</summary>
     public List<Hold> SourceLock { get; set; } = [];
 
+    /// <summary>The tables whose rows the cutover compares in its pause.</summary>
+    public List<string>? UnprovedTables { get; set; }
+
     /// <summary>The source's LSN up to which the target has every commit, from the cutover on.</summary>
     public string? Marker { get; set; }
 

@@ -20,12 +20,20 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
     /// <summary>How many rows' keys are in memory at once. More are read in further scans.</summary>
     public int BatchRows { get; init; } = 200_000;
 
+    /// <summary>A table that is being written is compared in <see cref="AlignedSnapshots"/>, or else only listed as changing.</summary>
+    internal bool Aligns { get; init; }
+
+    /// <summary>Null: all tables.</summary>
+    internal IReadOnlyCollection<(string Database, string Table)>? Only { get; init; }
+
     /// <exception cref="MigrationException">A server is lost, or refuses to show all rows.</exception>
     public async Task<VerifyResult> RunAsync(IReadOnlyList<string> databases, CancellationToken cancellation)
     {
         List<RowDifference> differences = [];
+        List<(string Database, string Table)> changing = [];
         (int tables, long rows) = (0, 0);
-        foreach (string database in databases.TakeWhile(_ => differences.Count <= Limit))
+        foreach (string database in databases.Where(name => Only?.Any(one => one.Database == name) ?? true)
+            .TakeWhile(_ => differences.Count <= Limit))
         {
             await using var from = await Side.OpenAsync(source, database, cancellation);
             await using var to = await Side.OpenAsync(target, database, cancellation);
@@ -44,9 +52,24 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
                     continue;
                 }
 
-                var comparison = new TableComparison(table, from, to, () => catchUp(database, cancellation), BatchRows, cancellation);
-                var found = await comparison.RunAsync(Limit - differences.Count);
-                differences.AddRange(found.Select(one => new RowDifference(database, table.Name, one.Row, one.Kind)));
+                if (Only?.Contains((database, table.Name)) == false)
+                {
+                    continue;
+                }
+
+                var comparison = new TableComparison(
+                    table, from, to, () => Aligns ? Task.CompletedTask : catchUp(database, cancellation), BatchRows, cancellation);
+                Task<List<(string Row, DifferenceKind Kind)>> FindAsync() => comparison.RunAsync(Limit - differences.Count);
+                var snapshots = new AlignedSnapshots(from, to, token => catchUp(database, token), cancellation);
+                var found = !Aligns ? await FindAsync()
+                    : Only is null && await comparison.IsEqualAsync() ? []
+                    : await snapshots.TryRunAsync(table, FindAsync);
+                differences.AddRange((found ?? []).Select(one => new RowDifference(database, table.Name, one.Row, one.Kind)));
+                if (found is null || (found.Count == 0 && comparison.WasUnequal))
+                {
+                    changing.Add((database, table.Name));
+                }
+
                 (tables, rows) = (tables + 1, rows + comparison.Rows);
                 Progress?.Invoke(tables, rows);
             }
@@ -54,6 +77,6 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
             differences.AddRange(copies.Keys.Select(name => new RowDifference(database, name, "", DifferenceKind.Table)));
         }
 
-        return new VerifyResult(tables, rows, [.. differences.Take(Limit)], differences.Count > Limit);
+        return new VerifyResult(tables, rows, [.. differences.Take(Limit)], differences.Count > Limit) { Changing = changing };
     }
 }

@@ -5,8 +5,8 @@ using Redoubt.Migration.Servers;
 namespace Redoubt.Migration.Verification;
 
 /// <summary>
-/// The session in which one side's rows are read. Each statement is a transaction of its own, so nothing is locked or kept from VACUUM
-/// while the comparison waits, and none sorts, so none writes a temporary file.
+/// The session in which one side's rows are read. Outside <see cref="AlignedSnapshots"/>, each statement is a transaction of its own, so
+/// nothing is locked or kept from VACUUM while the comparison waits. None sorts, so none writes a temporary file.
 /// </summary>
 internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncDisposable
 {
@@ -34,7 +34,7 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
         var side = new Side(server, await server.OpenAsync(database, cancellation));
         try
         {
-            await side.ReadAsync(Settings, [], _ => { }, cancellation);
+            await side.RunAsync(Settings, cancellation);
             return side;
         }
         catch
@@ -72,6 +72,23 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
 
     public Task<long> CountAsync(ComparedTable table, CancellationToken cancellation) =>
         GuardAsync(() => connection.ScalarAsync<long>(table.Count, cancellation));
+
+    public Task RunAsync(string sql, CancellationToken cancellation) => ReadAsync(sql, [], _ => { }, cancellation);
+
+    /// <summary>Waits for the table's writers, and keeps new ones out. False leaves the transaction aborted.</summary>
+    public Task<bool> TryLockAsync(ComparedTable table, CancellationToken cancellation) => GuardAsync(async () =>
+    {
+        try
+        {
+            await connection.ExecuteAsync($"LOCK TABLE ONLY {table.Name} IN SHARE MODE", cancellation);
+            return true;
+        }
+        catch (PostgresException e) when (e.SqlState
+            is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected)
+        {
+            return false;
+        }
+    });
 
     /// <summary>Hands over each row as it arrives.</summary>
     /// <returns>How many there were.</returns>

@@ -28,6 +28,12 @@ internal sealed class TableComparison(
     /// <summary>How many rows the source had.</summary>
     public long Rows { get; private set; }
 
+    /// <summary>The first scans differed. Without a common snapshot, a row whose key keeps changing may then have escaped.</summary>
+    public bool WasUnequal { get; private set; }
+
+    /// <summary>Scans both sides once.</summary>
+    public async Task<bool> IsEqualAsync() => (await ScanAsync()).Sum() == 0;
+
     /// <summary>Finds differences until it has more than the wanted number, or all.</summary>
     public async Task<List<(string Row, DifferenceKind Kind)>> RunAsync(int wanted)
     {
@@ -51,6 +57,7 @@ internal sealed class TableComparison(
     private async Task<long[]> UnequalBucketsAsync()
     {
         long[] unequal = await ScanAsync();
+        WasUnequal = unequal.Sum() > 0;
         for (long before = long.MaxValue, rows; (rows = unequal.Sum()) > 2L * batchRows && rows < before / 2; before = rows)
         {
             await catchUp();

@@ -8,4 +8,7 @@ namespace Redoubt.Migration.Verification;
 public sealed record VerifyResult(int Tables, long Rows, IReadOnlyList<RowDifference> Differences, bool More)
 {
     public bool Equal => Differences.Count == 0;
+
+    /// <summary>The tables that were being written, so that their equality is not proved.</summary>
+    internal IReadOnlyList<(string Database, string Table)> Changing { get; init; } = [];
 }

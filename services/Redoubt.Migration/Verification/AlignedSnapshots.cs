@@ -1,0 +1,55 @@
+using Redoubt.Migration.Servers;
+
+namespace Redoubt.Migration.Verification;
+
+/// <summary>
+/// Gives both sides a snapshot in which a table has had the same commits. The table's writers wait until the target has caught up, however
+/// large it is.
+/// </summary>
+internal sealed class AlignedSnapshots(Side source, Side target, Func<CancellationToken, Task> catchUp, CancellationToken cancellation)
+{
+    private const string Begin = "BEGIN ISOLATION LEVEL REPEATABLE READ";
+
+    /// <summary>For the lock, and again for the target. The server ends the session if this process stops meanwhile.</summary>
+    private const string Limits = "SET LOCAL lock_timeout = '2s'; SET LOCAL idle_in_transaction_session_timeout = '20s'";
+
+    private static readonly TimeSpan LongestCatchUp = TimeSpan.FromSeconds(2);
+
+    /// <returns>Null if the user may not lock the table, a writer keeps it too long, or the target is too slow.</returns>
+    public async Task<T?> TryRunAsync<T>(ComparedTable table, Func<Task<T>> work)
+        where T : class
+    {
+        await catchUp(cancellation);
+        await source.RunAsync($"{Begin}; SAVEPOINT unlocked; {Limits}", cancellation);
+        await target.RunAsync(Begin, cancellation);
+
+        // A transaction's first query takes its snapshot, which outlasts the savepoint.
+        bool isAligned = await source.TryLockAsync(table, cancellation) && await TryCatchUpAsync();
+        foreach (var side in isAligned ? [source, target] : Array.Empty<Side>())
+        {
+            await side.RunAsync("SELECT", cancellation);
+        }
+
+        await source.RunAsync("ROLLBACK TO unlocked", cancellation);
+        var result = isAligned ? await work() : null;
+        await source.RunAsync("ROLLBACK", cancellation);
+        await target.RunAsync("ROLLBACK", cancellation);
+        return result;
+    }
+
+    private async Task<bool> TryCatchUpAsync()
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(LongestCatchUp);
+        try
+        {
+            await catchUp(timeout.Token);
+            return true;
+        }
+        catch (Exception e) when (e is OperationCanceledException or MigrationException && timeout.IsCancellationRequested)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return false;
+        }
+    }
+}
