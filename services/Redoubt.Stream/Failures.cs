@@ -48,6 +48,10 @@ internal static class Failures
     public static StreamException DatabaseMissing(StreamDefinition stream) => new(
         StreamReasons.DatabaseMissing, $"The database {UserText.Quote(stream.Database)} does not exist; create it, or delete the stream.");
 
+    public static StreamException DatabaseRenamed(StreamDefinition stream) => new(
+        StreamReasons.DatabaseMissing,
+        $"The stream's database is no longer called {UserText.Quote(stream.Database)}; give it that name back, or delete the stream.");
+
     public static StreamException SlotLost(StreamDefinition stream, string why) => new(
         StreamReasons.SlotLost, $"The replication slot {stream.Slot} is lost ({why.TrimEnd('.')}); {BeginAgain}.");
 }

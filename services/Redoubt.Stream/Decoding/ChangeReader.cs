@@ -54,6 +54,11 @@ internal sealed class ChangeReader(
                         await routes.CheckLabelsAsync(data, cancellation);
                     }
 
+                    if (kind != PgOutputKind.Truncate && routes.IsOfDeparted(data.Span))
+                    {
+                        await routes.MarkRootAsync(data.Span, cancellation);
+                    }
+
                     var truncated = kind != PgOutputKind.Truncate ? null
                         : await routes.TruncatedAsync(PgOutput.TruncatedRelations(data.Span), cancellation);
                     while (!TryWrite(data.Span, record, truncated))

@@ -113,6 +113,7 @@ internal sealed class DecodingRun(
     /// </summary>
     private async Task RequireSlotAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
+        await Catalog.RequireDatabaseAsync(connection, _stream, cancellation);
         var confirmed = await connection.LsnAsync(
             $"SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = '{_stream.Slot}'", cancellation);
         if (!confirmed.IsValid)

@@ -45,12 +45,16 @@ internal sealed class LayoutWatch(StreamDefinition stream, Destination destinati
 
     public void Dispose() => _turn.Dispose();
 
+    private static TableState TakeOver(TableState table, TableLayout now) =>
+        table with { Layout = now, HasNewKeyIndex = table.HasNewKeyIndex || table.Layout?.HasOtherKeyIndex(now) == true };
+
     private async Task CompareAsync(Dictionary<uint, TableLayout> layouts, CancellationToken cancellation)
     {
         // A state of release 0.2.0 has no layouts, and takes the first ones as they are.
         var changed = destination.State.Live
             .Where(table => !table.IsLeaving && layouts.TryGetValue(table.Oid, out var now) && table.Layout?.IsSame(now) != true)
-            .ToLookup(table => table.Layout?.ChangeTo(layouts[table.Oid]));
+            .ToLookup(table => table.Root is { } root && table.Layout?.WasDetached(layouts[table.Oid], root) == true
+                ? "it was detached and attached again" : table.Layout?.ChangeTo(layouts[table.Oid]));
         if (changed.Count == 0)
         {
             return;
@@ -59,7 +63,7 @@ internal sealed class LayoutWatch(StreamDefinition stream, Destination destinati
         var stale = changed.Where(cause => cause.Key is not null).ToList();
         await destination.CommitAsync(
             null,
-            state => state.Change(changed[null], table => table with { Layout = layouts[table.Oid] }).Leave(stale.SelectMany(same => same)),
+            state => state.Change(changed[null], table => TakeOver(table, layouts[table.Oid])).Leave(stale.SelectMany(same => same)),
             cancellation);
         foreach (var (table, cause) in stale.SelectMany(same => same.Select(table => (table, same.Key!))))
         {

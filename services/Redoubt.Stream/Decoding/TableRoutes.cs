@@ -25,6 +25,9 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
 
     /// <summary>Those that have got their <see cref="TableState.Until"/>, from the change on that showed it.</summary>
     private readonly HashSet<uint> _muted = [];
+
+    /// <summary>Partitions that have left their root since, and whose next change may be from before or after that.</summary>
+    private readonly HashSet<uint> _departed = [];
     private ImmutableDictionary<string, TableState>? _tables;
     private Dictionary<uint, TableState> _live = [];
     private Lsn _commit;
@@ -49,7 +52,12 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
 
         string[]? key = table.Layout?.Columns.Where(column => column.IsKey).Select(column => column.Name).ToArray();
         var shape = await _catalog.DescribeAsync(decoder, relation, cancellation, key);
-        if (Counts(table) && await HasLeftAsync(relation, table, cancellation))
+
+        // The WAL does not tell when a partition was detached, so the catalog decides. A detach causes a new Relation message.
+        bool? isAttached = table.Root is { } root ? await Catalog.IsAttachedAsync(decoder, table.Oid, root, cancellation) : true;
+        _ = isAttached != true && stream.SkipTruncates ? _departed.Add(relation.Id) : _departed.Remove(relation.Id);
+        if (Counts(table)
+            && (new SqlTableName(relation.Schema, relation.Name) != table.Table || (isAttached == false && !stream.SkipTruncates)))
         {
             _muted.Add(relation.Id);
             await destination.CommitAsync(
@@ -66,6 +74,21 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
     /// <returns>Null for a table that is not the stream's, or whose snapshot has the transaction.</returns>
     public TableEncoder? EncoderOf(uint relation) =>
         _live.TryGetValue(relation, out var table) && Counts(table) ? _routes[relation].Encoder : null;
+
+    /// <summary>Whether a change of a row needs <see cref="MarkRootAsync"/>.</summary>
+    public bool IsOfDeparted(ReadOnlySpan<byte> change) =>
+        _departed.Count > 0 && PgOutput.RelationOf(change) is var relation && _departed.Contains(relation) && EncoderOf(relation) is not null;
+
+    /// <summary>
+    /// Consumers that get no truncate event keep a former partition's rows, and so get its last changes too. One from after the detach
+    /// can have the key of a row that the root has elsewhere, which a snapshot brings back.
+    /// </summary>
+    public Task MarkRootAsync(ReadOnlySpan<byte> change, CancellationToken cancellation)
+    {
+        var partition = _live[PgOutput.RelationOf(change)];
+        _departed.Remove(partition.Oid);
+        return layouts.MarkAsync(_tables![partition.Topic], "a partition may have changed after it had left", cancellation);
+    }
 
     /// <summary>Whether an insert or an update needs <see cref="CheckLabelsAsync"/>.</summary>
     public bool HasUnknownLabel(ReadOnlySpan<byte> change) =>
@@ -114,17 +137,10 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
 
     private TableState? Latest(TableState table) => destination.State.Tables.GetValueOrDefault(table.Id);
 
-    /// <summary>
-    /// Whether the changes that follow are of a table that the topic is not for. The WAL does not tell when a partition was detached, so
-    /// the catalog decides. Consumers that get no truncate event keep that partition's rows, and so get its changes too.
-    /// </summary>
-    private async Task<bool> HasLeftAsync(RelationMessage relation, TableState table, CancellationToken cancellation) =>
-        new SqlTableName(relation.Schema, relation.Name) != table.Table
-        || (table.Root is { } root && !stream.SkipTruncates && await Catalog.IsDetachedAsync(decoder, table.Oid, root, cancellation));
-
     private async Task CompareAsync(RelationMessage relation, TableShape shape, TableState table, CancellationToken cancellation)
     {
-        if (Latest(table) is { IsLeaving: false, Layout: { } known } && !Fits(relation, known))
+        bool isFull = relation.ReplicaIdentity == 'f';
+        if (Latest(table) is { IsLeaving: false, Layout: { } known } && (!Fits(relation, known) || (isFull && !known.IsIdentityFull)))
         {
             await layouts.FollowAsync(decoder, cancellation);
         }
@@ -136,6 +152,10 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
         else if (!shape.KeyForms(stream.IncludeSchema).SequenceEqual(table.Key))
         {
             await layouts.MarkAsync(table, "some of its changes have another key", cancellation);
+        }
+        else if (isFull && Latest(table) is { HasNewKeyIndex: true })
+        {
+            await layouts.MarkAsync(table, "some of its changes may have had no key", cancellation);
         }
     }
 }

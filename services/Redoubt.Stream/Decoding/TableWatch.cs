@@ -99,6 +99,7 @@ internal sealed class TableWatch(
         if (_selection is null || replayed != _replayed)
         {
             long began = Stopwatch.GetTimestamp();
+            await Catalog.RequireDatabaseAsync(decoder, _stream, cancellation);
             _catalog = await Catalog.TablesAsync(decoder, _stream, cancellation);
             if (await Catalog.PublicationAsync(decoder, _stream, cancellation) != destination.Position.Publication)
             {

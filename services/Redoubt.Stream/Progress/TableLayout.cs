@@ -18,7 +18,15 @@ internal sealed record TableLayout
     /// <summary>OID of the primary key's constraint; 0: none.</summary>
     public required uint PrimaryKey { get; init; }
 
+    /// <summary>OID of the index of <c>REPLICA IDENTITY USING INDEX</c>; 0: none.</summary>
+    public uint IdentityIndex { get; init; }
+
     public required bool IsIdentityFull { get; init; }
+
+    /// <summary>
+    /// <c>/parent.xmin</c> of each row of <c>pg_inherits</c> from the partition upwards, and a last slash. Null up to release 0.3.0.
+    /// </summary>
+    public string? Attachments { get; init; }
 
     public required IReadOnlyList<LayoutColumn> Columns { get; init; }
 
@@ -30,6 +38,12 @@ internal sealed record TableLayout
     public bool IsSame(TableLayout other) =>
         this with { Columns = other.Columns, Types = other.Types } == other && Columns.SequenceEqual(other.Columns)
         && Types.Count == other.Types.Count && Types.Keys.All(other.Types.ContainsKey);
+
+    /// <summary>Whether the table is a partition of <paramref name="root"/> in <paramref name="now"/>, but was not all the time.</summary>
+    public bool WasDetached(TableLayout now, uint root) => Attachments is not null && now.PathTo(root) is { } path && path != PathTo(root);
+
+    /// <summary>Whether another index guards the key in <paramref name="now"/>, so that it may not have been unique in between.</summary>
+    public bool HasOtherKeyIndex(TableLayout now) => (PrimaryKey, IdentityIndex) != (now.PrimaryKey, now.IdentityIndex);
 
     /// <summary>Why the events so far may not add up to the rows of <paramref name="now"/>; null: they do.</summary>
     /// <remarks>A column that is added without a value changes no row: a member that an event lacks is null.</remarks>
@@ -52,4 +66,7 @@ internal sealed record TableLayout
 
         bool Differ<T>(Func<LayoutColumn, T> part) => !Columns.Select(part).SequenceEqual(now.Columns.Take(Columns.Count).Select(part));
     }
+
+    private string? PathTo(uint root) => Attachments?.IndexOf(FormattableString.Invariant($"/{root}."), StringComparison.Ordinal)
+        is >= 0 and var at ? Attachments[..Attachments.IndexOf('/', at + 1)] : null;
 }

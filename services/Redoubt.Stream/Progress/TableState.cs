@@ -60,6 +60,10 @@ internal sealed record TableState
     /// <summary>What its events so far are right for. Null in a state of release 0.2.0.</summary>
     public TableLayout? Layout { get; init; }
 
+    /// <summary>Its key has got another index since its snapshot. Changes made under <c>FULL</c> may then have had no key.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasNewKeyIndex { get; init; }
+
     /// <summary>The commit in which it had another name or had left its root; null: none. No later change of it is sent.</summary>
     public Lsn? Until { get; init; }
 

@@ -69,6 +69,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         destination.Position.RequireVolume(server.Volume);
         await using (var connection = await server.OpenAsync(cancellation, Settings))
         {
+            await Catalog.RequireDatabaseAsync(connection, _stream, cancellation);
             var catalog = await Catalog.TablesAsync(connection, _stream, cancellation);
             var selection = new TableSelection(_stream, catalog, destination.State);
             if (admission is not null)

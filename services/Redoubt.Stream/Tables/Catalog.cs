@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Npgsql;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Events;
@@ -61,11 +62,11 @@ internal static class Catalog
         })];
     }
 
-    /// <summary>Whether a table exists, and is no longer a partition of <paramref name="root"/>.</summary>
-    public static async Task<bool> IsDetachedAsync(NpgsqlConnection connection, uint table, uint root, CancellationToken cancellation) =>
+    /// <summary>Whether a table is a partition of <paramref name="root"/>; null if it was dropped.</summary>
+    public static async Task<bool?> IsAttachedAsync(NpgsqlConnection connection, uint table, uint root, CancellationToken cancellation) =>
         await connection.ValueAsync(
-            $"SELECT NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) WHERE relid = {root}::oid) FROM pg_class WHERE oid = {table}::oid",
-            cancellation) == "t";
+            $"SELECT EXISTS (SELECT FROM pg_partition_ancestors(oid) WHERE relid = {root}::oid) FROM pg_class WHERE oid = {table}::oid",
+            cancellation) is { } answer ? answer == "t" : null;
 
     /// <summary>OID and <c>xmin</c> of the publication's row; null if there is none that publishes every kind of change.</summary>
     public static Task<string?> PublicationAsync(NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation) =>
@@ -75,6 +76,20 @@ internal static class Catalog
              WHERE pubname = '{stream.Slot}' AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot
             """,
             cancellation);
+
+    /// <summary>A replica's sessions outlast a rename of their database, and another database may have taken the name.</summary>
+    /// <exception cref="StreamException">The session's database is not both the slot's and the one that the stream names.</exception>
+    public static async Task RequireDatabaseAsync(NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation)
+    {
+        string name = Convert.ToHexString(Encoding.UTF8.GetBytes(stream.Database)), sql = $"""
+            SELECT convert_to(current_database(), 'SQL_ASCII') = decode('{name}', 'hex')
+               AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '{stream.Slot}' AND database <> current_database())
+            """;
+        if (await connection.ValueAsync(sql, cancellation) != "t")
+        {
+            throw Failures.DatabaseRenamed(stream);
+        }
+    }
 
     public static StreamException PublicationChanged(StreamDefinition stream) => new(
         StreamReasons.SlotLost,

@@ -37,6 +37,8 @@ internal static class Layouts
             Attributes = Number(table.First()[2]),
             PrimaryKey = Catalog.Oid(table.First()[3]),
             IsIdentityFull = table.First()[4] == "t",
+            IdentityIndex = Catalog.Oid(table.First()[15]),
+            Attachments = table.First()[16],
             Dropped = table.Count(row => row[5] == "t"),
             Columns = [.. table.Where(row => row[5] == "f" && row[6] == "t").Select(ColumnOf)],
             Types = types[table.Key].ToDictionary(row => row[1]!, row => row[2], StringComparer.Ordinal),
@@ -57,8 +59,15 @@ internal static class Layouts
         SELECT c.oid::int8, c.relfilenode::int8, c.relnatts,
                coalesce((SELECT k.oid::int8 FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'p'), 0), c.relreplident = 'f',
                a.attisdropped, {TableCatalog.IsPublishedSql}, a.attnum, {Transcoder.Name("a.attname")}, a.atttypid::int8, a.atttypmod,
-               coalesce('d' || d.oid::text, a.xmin::text), {TableCatalog.IsKeySql}, a.atthasmissing, t.typcategory = 'E'
+               coalesce('d' || d.oid::text, a.xmin::text), {TableCatalog.IsKeySql}, a.atthasmissing, t.typcategory = 'E',
+               coalesce((SELECT indexrelid::int8 FROM pg_index WHERE indrelid = c.oid AND indisreplident), 0), up.path
           FROM pg_class c
+          CROSS JOIN LATERAL (
+              WITH RECURSIVE up(oid, path) AS (
+                  SELECT c.oid, '/'
+                  UNION ALL SELECT inhparent, concat(path, inhparent, '.', h.xmin, '/')
+                    FROM up JOIN pg_inherits h ON inhrelid = up.oid AND c.relispartition AND NOT inhdetachpending)
+              SELECT max(path COLLATE "C") AS path FROM up) up
           LEFT JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0
           LEFT JOIN pg_attrdef d ON d.adrelid = c.oid AND d.adnum = a.attnum
           LEFT JOIN pg_type t ON t.oid = a.atttypid

@@ -23,6 +23,10 @@ public sealed class MigrationTests(EngineCluster cluster)
                 + "| ALTER TYPE @_mood RENAME VALUE 'x' TO 'y'", "rruutrr"),
             ("key_back", "ALTER TABLE @ REPLICA IDENTITY USING INDEX @_u_key | UPDATE @ SET id = 9 WHERE id = 1 "
                 + "| ALTER TABLE @ REPLICA IDENTITY DEFAULT", "rrutrr"),
+            ("key_swapped", "ALTER TABLE @ DROP CONSTRAINT @_pkey, ADD PRIMARY KEY (id) | UPDATE @ SET u = 9 WHERE id = 1", "rru"),
+            ("full_back", "ALTER TABLE @ REPLICA IDENTITY FULL; DELETE FROM @ WHERE id = 1; ALTER TABLE @ REPLICA IDENTITY DEFAULT", "rrd"),
+            ("keyless", "ALTER TABLE @ REPLICA IDENTITY FULL, DROP CONSTRAINT @_pkey; UPDATE @ SET id = id + 1; "
+                + "ALTER TABLE @ ADD PRIMARY KEY (id), REPLICA IDENTITY DEFAULT", "rrdcdctrr"),
             ("hidden", "INSERT INTO @ VALUES (3); ALTER TABLE @ SET SCHEMA private; INSERT INTO private.@ VALUES (4) "
                 + "| DELETE FROM private.@ WHERE id = 4 | ALTER TABLE private.@ SET SCHEMA public | DELETE FROM @ WHERE id = 1", "rrctrr"),
             ("green", "INSERT INTO @ VALUES (3)", "rrctrrr"),
@@ -152,6 +156,81 @@ public sealed class MigrationTests(EngineCluster cluster)
             Assert.Equal(operations, stream.Operations("sales"));
             await stream.CompareAsync("sales");
         }
+    }
+
+    [Theory]
+    [InlineData("reattached", false, "ALTER TABLE @ ATTACH PARTITION @_a FOR VALUES FROM (0) TO (5)", "rrrcdtrrr")]
+    [InlineData("reattached_kept", true, "ALTER TABLE @ ATTACH PARTITION @_a FOR VALUES FROM (0) TO (5)", "rrrcdrrr")]
+    [InlineData("detached_kept", true, "SELECT", "rrrcdrr")]
+    [InlineData("dropped_kept", true, "DROP TABLE @_a", "rrrcdrr")]
+    public async Task A_row_that_moves_between_detached_partitions_stays_in_the_topic_of_their_root(
+        string root, bool skipsTruncates, string last, string operations)
+    {
+        await using var stream = await cluster.StreamAsync("postgres", root);
+        stream.Definition = stream.Definition with { PublishViaPartitionRoot = true, SkipTruncates = skipsTruncates };
+        await RunAsync("""
+            CREATE TABLE @ (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE @_a PARTITION OF @ FOR VALUES FROM (0) TO (10);
+            CREATE TABLE @_b PARTITION OF @ FOR VALUES FROM (10) TO (100);
+            INSERT INTO @ VALUES (1), (6), (11)
+            """);
+        await using var engine = stream.Start();
+        await stream.CatchUpAsync(engine, root);
+        await RunAsync($"""
+            ALTER TABLE @ DETACH PARTITION @_a; ALTER TABLE @ DETACH PARTITION @_b;
+            INSERT INTO @_b VALUES (6); DELETE FROM @_a WHERE id = 6;
+            ALTER TABLE @ ATTACH PARTITION @_b FOR VALUES FROM (5) TO (100); {last}
+            """);
+        await engine.UntilAsync(operations, _ => stream.Operations(root).Length >= operations.Length);
+        await stream.CatchUpAsync(engine, root);
+        Assert.Equal(operations, stream.Operations(root));
+        Assert.Contains("\"op\":\"r\"", stream.Kafka.Committed($"t.public.{root}").Last(record => record.Key == """{"id":6}""").Value);
+
+        Task RunAsync(string sql) => stream.ExecuteAsync(sql.Replace("@", root, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_stream_stops_while_another_database_has_the_name_of_its_own()
+    {
+        await using var stream = await cluster.StreamAsync("swapped", "swap");
+        await stream.Cluster.ExecuteAsync("CREATE DATABASE swapped");
+        await stream.ExecuteAsync(TestStream.Table("swap", 1));
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "swap");
+            await stream.Cluster.ExecuteAsync("ALTER DATABASE swapped RENAME TO swapped_old");
+            await stream.Cluster.ExecuteAsync("CREATE DATABASE swapped TEMPLATE swapped_old");
+            await engine.StoppedAsync(StreamReasons.DatabaseMissing);
+        }
+
+        await using (var again = stream.Start())
+        {
+            Assert.Contains("no longer called", await again.StoppedAsync(StreamReasons.DatabaseMissing), StringComparison.Ordinal);
+        }
+
+        await stream.Cluster.ExecuteAsync("DROP DATABASE swapped");
+        await stream.Cluster.ExecuteAsync("ALTER DATABASE swapped_old RENAME TO swapped");
+        await stream.ExecuteAsync("INSERT INTO swap VALUES (2)");
+        await using var later = stream.Start();
+        await stream.VerifyAsync(later, "swap");
+    }
+
+    [Fact]
+    public async Task Without_truncates_a_change_of_a_detached_partition_causes_a_snapshot_and_its_truncation_does_not()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "kept_days");
+        stream.Definition = stream.Definition with { PublishViaPartitionRoot = true, SkipTruncates = true };
+        await stream.ExecuteAsync("CREATE TABLE kept_days (id int PRIMARY KEY) PARTITION BY LIST (id);" + string.Concat(
+            Enumerable.Range(1, 3).Select(n =>
+                $"CREATE TABLE kept_{n} PARTITION OF kept_days FOR VALUES IN ({n}); INSERT INTO kept_{n} VALUES ({n});")));
+        await using var engine = stream.Start();
+        await stream.CatchUpAsync(engine, "kept_days");
+        await stream.ExecuteAsync("ALTER TABLE kept_days DETACH PARTITION kept_1; TRUNCATE kept_1; DROP TABLE kept_1");
+        await stream.CatchUpAsync(engine, "kept_days");
+        Assert.Equal("rrr", stream.Operations("kept_days"));
+
+        await stream.ExecuteAsync(
+            "ALTER TABLE kept_days DETACH PARTITION kept_2; INSERT INTO kept_2 VALUES (3); DELETE FROM kept_2 WHERE id = 3");
+        await engine.UntilAsync("the snapshot", _ => stream.Operations("kept_days") == "rrrcdr");
     }
 
     [Theory]
