@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Redoubt.Control.Streams;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 using Redoubt.Postgres;
@@ -20,7 +21,7 @@ internal static class DumpArchive
     /// <summary>Some builds of PostgreSQL lack <c>pg_dump</c>.</summary>
     public static bool IsAvailable(Database database) => File.Exists(Path.Combine(database.Bin, "pg_dump"));
 
-    /// <summary>The entries in the order of a restore.</summary>
+    /// <summary>The entries in the order of a restore, without the publications that change streams keep for themselves.</summary>
     /// <param name="database">A state.</param>
     /// <param name="only">A table, which is read with its partitions, children, indexes and the like; null: all.</param>
     /// <param name="cancellation">Ends the program.</param>
@@ -33,6 +34,8 @@ internal static class DumpArchive
         }
 
         var entries = await DumpAsync(database, arguments, "", asBytes: false, cancellation);
+        entries.RemoveAll(entry => entry.Kind is "PUBLICATION" or "PUBLICATION TABLE" or "COMMENT" && entry.Tag.StartsWith(
+            (entry.Kind == "COMMENT" ? "PUBLICATION " : "") + StreamDefinition.SlotPrefix, StringComparison.Ordinal));
         return entries.Exists(entry => entry.Kind == "EXTENSION") ? await WithVersionsAsync(entries, database, cancellation) : entries;
     }
 

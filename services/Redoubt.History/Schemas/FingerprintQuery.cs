@@ -1,3 +1,5 @@
+using Redoubt.Control.Streams;
+
 namespace Redoubt.History.Schemas;
 
 /// <summary>The query of <see cref="Fingerprints"/>. Each fact is a row of a catalog's OID, an OID, a column number and a text.</summary>
@@ -15,7 +17,8 @@ internal static class FingerprintQuery
         objects AS MATERIALIZED (
           SELECT (type || ' ' || identity) COLLATE "C" AS name, sum, class, id, part
           FROM (SELECT class, id, part, {Sum} AS sum FROM facts GROUP BY 1, 2, 3) o, pg_identify_object(class, id, part)
-          WHERE coalesce(schema, identity) !~ '\mpg_(toast|temp)'),
+          WHERE coalesce(schema, identity) !~ '\mpg_(toast|temp)'
+            AND type || ' ' || identity !~ '^publication (relation .* in publication )?{StreamDefinition.SlotPrefix}'),
         parts (class, id, part, fact) AS (
           SELECT refclassid, refobjid, unnest(ARRAY[0, nullif(refobjsubid, 0)]), name || sum
             FROM objects JOIN pg_depend ON (classid, objid, objsubid) = (class, id, part) AND deptype <> 'n'

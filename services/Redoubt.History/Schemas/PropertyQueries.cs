@@ -1,6 +1,8 @@
+using Redoubt.Control.Streams;
+
 namespace Redoubt.History.Schemas;
 
-/// <summary>Each statement selects the four members of <see cref="Property"/>, for all that does not belong to an extension.</summary>
+/// <summary>Each statement selects the four members of <see cref="Property"/>, for all that belongs to no extension or stream.</summary>
 internal static class PropertyQueries
 {
     /// <summary>Partitions and inheritance.</summary>
@@ -159,8 +161,9 @@ internal static class PropertyQueries
         {Items}
         """;
 
-    private const string Scope = """
-        WITH members AS (SELECT classid, objid FROM pg_depend WHERE deptype = 'e'),
+    private const string Scope = $"""
+        WITH members AS (SELECT classid, objid FROM pg_depend WHERE deptype = 'e'
+          UNION ALL SELECT tableoid, oid FROM pg_publication WHERE starts_with(pubname, '{StreamDefinition.SlotPrefix}')),
         places AS (SELECT * FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'),
         schemas AS (SELECT * FROM places WHERE ('pg_namespace'::regclass, oid) NOT IN (TABLE members)),
         relations AS (

@@ -84,6 +84,26 @@ public sealed class DiffReportTests(StockServers servers)
 
     [Fact]
     [Full]
+    public async Task A_script_leaves_the_publications_of_change_streams_alone()
+    {
+        await using var states = await TwoStates.OfAsync(
+            await servers.CreateAsync("""
+                CREATE TABLE a (id int PRIMARY KEY); CREATE PUBLICATION redoubt_stream_1 FOR TABLE a;
+                COMMENT ON PUBLICATION redoubt_stream_1 IS 'begun';
+                """),
+            """
+            DROP PUBLICATION redoubt_stream_1; CREATE PUBLICATION redoubt_stream_2 FOR TABLE a;
+            COMMENT ON PUBLICATION redoubt_stream_2 IS 'begun'; CREATE PUBLICATION own FOR TABLE a;
+            """);
+
+        Assert.DoesNotContain("redoubt_stream_", await states.DiffAsync(HistoryOutput.Table), StringComparison.Ordinal);
+        await TwoStates.PsqlAsync(states.Before, await states.DiffAsync(HistoryOutput.Sql));
+        Assert.Contains("own redoubt_stream_1", await TwoStates.PsqlAsync(
+            states.Before, "SELECT string_agg(pubname, ' ' ORDER BY pubname) FROM pg_publication_tables"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Full]
     public async Task A_table_option_covers_partitions_and_every_table_of_that_name()
     {
         await using var states = await TwoStates.OfAsync(
