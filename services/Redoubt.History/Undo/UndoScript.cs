@@ -96,7 +96,7 @@ internal static class UndoScript
 
     /// <summary>
     /// A script cannot read the log. After its first run or a recovery, it fails on a missing version or on a key. In a table without
-    /// a key into which it only inserts, it looks for one of its rows among those written since it was printed.
+    /// a key into which it only inserts, any row that was written since it was printed may be one of its own.
     /// </summary>
     private static async Task<string[]> RepeatGuardAsync(
         Reversal reversal, IReadOnlyList<TableCounts> counts, CancellationToken cancellation)
@@ -108,9 +108,9 @@ internal static class UndoScript
         return
         [
             .. unguarded.Select(table =>
-                $"IF (SELECT count(*) FROM {table.Target.Rows} t WHERE age(t.xmin) BETWEEN -1000000 AND age('{since}'::xid)\n"
-                + $"    AND {table.Target.Texts("t")} IN (SELECT wanted FROM {table.Stage})) > 0 THEN\n"
-                + "    RAISE 'Nothing was changed, because these rows seem to be back already; undo --apply knows for certain.';\n"
+                $"IF (SELECT count(*) FROM {table.Target.Rows} t\n"
+                + $"    WHERE age(t.xmin) BETWEEN -1000000 AND age('{since}'::xid)) > 0 THEN\n"
+                + "    RAISE 'Nothing was changed, because these rows may be back already; undo --apply knows for certain.';\n"
                 + "  END IF"),
         ];
     }

@@ -134,6 +134,9 @@ public sealed class ExactUndoTests(StockServers servers)
         Assert.Equal("t(é) t(é) t(é)", await mistake.RowsAsync());
         Assert.Equal(0, (await mistake.UndoAsync()).Status);
         Assert.Equal("t(é) t(é)", await mistake.RowsAsync());
+
+        await mistake.CommitAsync("UPDATE t SET v = 'edited'");
+        Assert.Contains("back already", await mistake.PsqlAsync(script), StringComparison.Ordinal);
     }
 
     [Fact]
