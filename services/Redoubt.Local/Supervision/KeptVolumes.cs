@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
@@ -51,8 +52,9 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
     }
 
     /// <summary>Takes over the running processes of a volume that is about to be replaced. Its issuer must have ended.</summary>
-    public void Adopt(ClusterSpec old, IReadOnlyList<ManagedProcess> processes)
+    public void Adopt(ClusterSpec old, IReadOnlyList<ManagedProcess> processes, Guid successor)
     {
+        RecordSuccessor(processes, successor, DateTimeOffset.UtcNow);
         _held.Clear();
         _storage[old.Volume] = new KeptStorage(old, host.Paths, processes, membership);
         foreach (var process in processes)
@@ -184,6 +186,8 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
             }
         }
 
+        // A crash may have come before the record.
+        RecordSuccessor(storage.Processes.Where(copy => !kept.IsSettled && SuccessorFile.Read(copy.Is.DataDir) is null), host.Spec.Volume);
         await storage.StartAsync(host.Status, _held);
         return storage;
     }
@@ -206,6 +210,22 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
     /// <summary>Changes a volume's record.</summary>
     public void Change(Guid volume, Func<KeptVolume, KeptVolume> change) =>
         host.ChangeVolumes(spec => spec with { Kept = [.. spec.Kept!.Select(kept => kept.Volume == volume ? change(kept) : kept)] });
+
+    private static void RecordSuccessor(IEnumerable<ManagedProcess> copies, Guid successor, DateTimeOffset? since = null)
+    {
+        foreach (var copy in copies.Where(KeptStorage.HasFolder))
+        {
+            try
+            {
+                new SuccessorFile(successor.ToString("D"), since).Write(copy.Is.DataDir);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // The other copies tell it.
+                copy.Note($"cannot record the volume's successor: {e.Message}");
+            }
+        }
+    }
 
     private IEnumerable<ClusterSpec> ReadersOf(Guid volume) => All.Select(kept => kept.In(host.Spec)).Append(host.Spec)
         .Where(spec => spec.RestoredFrom is { IsOwn: true } from && from.ClusterVolume == volume);

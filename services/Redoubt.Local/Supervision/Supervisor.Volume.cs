@@ -74,7 +74,7 @@ internal sealed partial class Supervisor : IUpgradeHost
         // Only now: its storage writes to the archive that it has replaced the old volume.
         VolumeSwitch.Point(_paths, next, storage);
         await volume.StopIssuingAsync();
-        _kept.Adopt(old, storage);
+        _kept.Adopt(old, storage, next.Volume);
         started.Copies.ForEach(copy => copy.MoveLog(_paths.LogOf(copy.Is.Name)));
         primary.Become(started.Primary);
         lock (_places)

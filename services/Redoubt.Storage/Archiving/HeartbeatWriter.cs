@@ -1,5 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Targets;
+using Redoubt.Control.Restores;
 using Redoubt.Protocol;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
@@ -9,6 +10,7 @@ namespace Redoubt.Storage.Archiving;
 /// <summary>
 /// Writes the <see cref="Heartbeat"/> of an archive while no transaction ends, less and less often. An acknowledged commit is on a write
 /// quorum, so the longest log of a read quorum has it. That does not hold for a standby cluster, which writes none.
+/// A replaced volume vouches only for the time until the switch, because later commits are its successor's.
 /// </summary>
 internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, StoredTerm term)
 {
@@ -39,37 +41,46 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
         // Log may be coming that ends no transaction; what was seen a turn ago is archived by now, unless recovery has cut it off.
         if ((_waiting is null || now > _waiting.Time + Heartbeat.LongestInterval) && now >= _due)
         {
-            var ends = await LogEndsAsync(cancellation).ConfigureAwait(false);
             var interval = TimeSpan.FromTicks(Math.Min((now - _quietSince).Ticks / IntervalDivisor, Heartbeat.LongestInterval.Ticks));
-            _waiting = ends.Count < context.Options.Shape.ReadQuorum ? null : new Heartbeat(now, ends.Max(), now + interval);
+            _waiting = await ProveAsync(now, now + interval, cancellation).ConfigureAwait(false);
         }
 
         if (_waiting is { } heartbeat && ledger.Archive.Archived >= heartbeat.LogEnd && term.TakesWritesAt(heartbeat.LogEnd)
             && await MayWrite(cancellation).ConfigureAwait(false))
         {
             await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
-            (_waiting, _due) = (null, heartbeat.Next);
+            (_waiting, _due) = (null, heartbeat.Next > heartbeat.Time ? heartbeat.Next : now + Heartbeat.LongestInterval);
         }
     }
 
-    /// <summary>The process stops, and has archived the rest. It needs no quorum: the other copies may have stopped.</summary>
+    /// <summary>The process stops, and has archived the rest. If too many others have stopped, the last heartbeat stays.</summary>
     public async Task FinishAsync(CancellationToken cancellation)
     {
         var now = context.Time.GetUtcNow();
-        if (await LogEndsAsync(cancellation).ConfigureAwait(false) is [_, ..] ends && ledger.Archive.Archived >= ends.Max()
+        if (await ProveAsync(now, now, cancellation).ConfigureAwait(false) is { } heartbeat && ledger.Archive.Archived >= heartbeat.LogEnd
             && await MayWrite(cancellation).ConfigureAwait(false))
         {
-            await new Heartbeat(now, ends.Max(), now).WriteAsync(archive, cancellation).ConfigureAwait(false);
+            await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
         }
     }
 
-    private async Task<List<ulong>> LogEndsAsync(CancellationToken cancellation)
+    /// <returns>Null: this copy cannot vouch for any time.</returns>
+    private async Task<Heartbeat?> ProveAsync(DateTimeOffset now, DateTimeOffset next, CancellationToken cancellation)
     {
         var others = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
         var newest = others.Select(other => other.State).Append(ledger.State()).GroupBy(state => state.Epoch).MaxBy(epoch => epoch.Key)!;
         bool mayBeStandby = newest.Key == 0 || newest.Any(state => WriterId.Parse(state.Writer).IsFollower) || !term.TakesWritesAt(0);
-        return !ledger.Members.Counts || mayBeStandby
-            ? []
-            : [ledger.State().Scl, .. others.Where(other => other.State.Joined).Select(other => other.State.Scl)];
+        List<ulong> ends = [ledger.State().Scl, .. others.Where(other => other.State.Joined).Select(other => other.State.Scl)];
+        if (!ledger.Members.Counts || mayBeStandby || ends.Count < context.Options.Shape.ReadQuorum)
+        {
+            return null;
+        }
+
+        return SuccessorFile.Read(context.Options.DataDir) switch
+        {
+            null when !others.Exists(other => other.State.Replaced) => new Heartbeat(now, ends.Max(), next),
+            { Since: { } since } when since <= now => new Heartbeat(since, ends.Max(), since),
+            _ => null,
+        };
     }
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Redoubt.Control.Restores;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
@@ -27,13 +28,13 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
 
     public override Task<SegmentState> OpenEpoch(OpenEpochRequest request, ServerCallContext context) =>
         request.Segment?.Volume == context.Tenant().Root.Id && SuccessorFile.Read(context.Tenant().Folder) is { } later
-            ? throw Refusal.Shape.ToException($"volume {later} has replaced this one, which lacks the commits since")
+            ? throw Refusal.Shape.ToException($"volume {later.Volume} has replaced this one, which lacks the commits since")
             : context.Segment(request.Segment).OpenEpochAsync(request, context.CancellationToken);
 
     public override Task<SupersedeReply> Supersede(SupersedeRequest request, ServerCallContext context)
     {
         _ = context.Volume(request.Volume);
-        SuccessorFile.Write(context.Tenant().Folder, request.Successor);
+        new SuccessorFile(request.Successor, DateTimeOffset.UtcNow).Write(context.Tenant().Folder);
         return Task.FromResult(new SupersedeReply());
     }
 
@@ -171,6 +172,7 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
     {
         var state = segment.State();
         state.Run = host.Run;
+        state.Replaced = SuccessorFile.Read(host.Folder) is not null;
         return state;
     }
 }

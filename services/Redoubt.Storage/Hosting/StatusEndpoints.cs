@@ -1,5 +1,6 @@
 using System.Globalization;
 using Prometheus;
+using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
@@ -161,7 +162,7 @@ internal static class StatusEndpoints
             Holdings = host.Branches.Holdings,
             History = HistoryOf(host),
             Reach = host.Segments[0].Window is null ? ReachOf(host) : null,
-            Successor = SuccessorFile.Read(host.Folder),
+            Successor = SuccessorFile.Read(host.Folder)?.Volume,
         };
     }
 

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Grpc.Core;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Restores;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
@@ -82,8 +83,10 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
         await (_run?.Id == order.Run ? Task.CompletedTask : RunAsync(0)).ConfigureAwait(false);
         try
         {
+            var earlier = _order;
             orders.Write(order);
             _order = order;
+            RecordSuccessor(order, earlier);
             if (_run is not null)
             {
                 _ = WriteFiles();
@@ -120,6 +123,20 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
         _isClosed = true;
         return RunAsync(0);
     });
+
+    /// <summary>The time of the switch is not known here.</summary>
+    private void RecordSuccessor(TenantOrder order, TenantOrder? earlier)
+    {
+        string folder = orders.Folders.DataOf(order.Id);
+        if (order.ReplacedBy.Length > 0)
+        {
+            new SuccessorFile(order.ReplacedBy, Since: null).Write(folder);
+        }
+        else if (earlier is { ReplacedBy.Length: > 0 })
+        {
+            SuccessorFile.Delete(folder);
+        }
+    }
 
     private long ClosedBytes(TenantId id) => (_closedBytes ??= new(() => orders.BytesOf(id))).Value;
 

@@ -1,0 +1,69 @@
+using Redoubt.Archive;
+using Redoubt.Archive.Stores;
+using Redoubt.Archive.Targets;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Archiving;
+using Redoubt.Storage.Tests.Branches;
+
+namespace Redoubt.Storage.Tests;
+
+/// <summary>A heartbeat never covers a time at which commits may have gone elsewhere.</summary>
+[Full]
+public sealed class HeartbeatTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redoubt-heartbeat-");
+
+    private string Url => $"file://{_folder.FullName}";
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(1, false)]
+    public async Task The_last_one_needs_a_read_quorum(int running, bool isWritten)
+    {
+        await using var volume = await StartAsync();
+        for (int copy = running; copy < 3; copy++)
+        {
+            await volume.StopAsync(copy);
+        }
+
+        var stopping = DateTimeOffset.UtcNow;
+        await volume.StopAsync(0);
+        Assert.Equal(isWritten, (await ReadAsync(volume))!.Time >= stopping);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task None_goes_beyond_the_switch_to_a_successor(int uninformed)
+    {
+        await using var volume = await StartAsync();
+        var before = DateTimeOffset.UtcNow;
+        foreach (int copy in Enumerable.Range(0, 3).Where(copy => copy != uninformed))
+        {
+            await volume.Client(copy).SupersedeAsync(new SupersedeRequest { Volume = volume.Volume, Successor = volume.Root });
+        }
+
+        var after = DateTimeOffset.UtcNow;
+        await volume.StopAsync(0);
+        Assert.InRange((await ReadAsync(volume))!.Time, uninformed == 0 ? DateTimeOffset.MinValue : before, after);
+    }
+
+    private async Task<TestVolume> StartAsync()
+    {
+        var options = new ArchiveOptions(Url) { Every = TimeSpan.FromMilliseconds(100), Identity = new("shop", null) };
+        var volume = await TestVolume.StartAsync(3, change: o => o with { Archive = options });
+        await using var root = await TestBranch.RootAsync(volume);
+        await TestVolume.Until(
+            async () => (await ReadAsync(volume))?.LogEnd >= root.End && volume.Server(0).Host.Segments[0].Archive!.State.IsWriter,
+            "the first copy has written a heartbeat");
+        return volume;
+    }
+
+    private async Task<Heartbeat?> ReadAsync(TestVolume volume)
+    {
+        using var store = ObjectStores.Open(Url);
+        return await Heartbeat.ReadAsync(new VolumeArchive(store, ObjectSeal.FromFileWhenThere(null), volume.Volume), default);
+    }
+}
