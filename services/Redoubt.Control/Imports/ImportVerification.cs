@@ -17,7 +17,7 @@ public sealed record ImportVerification
     /// <summary>Rows compared.</summary>
     [JsonPropertyName("rows")] public long Rows { get; init; }
 
-    /// <summary>Tables that were being written. A row whose key keeps changing can escape there; the cutover's comparison is exact.</summary>
+    /// <summary>Tables that were being written. A row whose key keeps changing can escape there, until the cutover.</summary>
     [JsonPropertyName("changingTables")] public long ChangingTables { get; init; }
 
     /// <summary>A sentence for each of the first differences, with database, table and key.</summary>

@@ -92,8 +92,8 @@ internal sealed class Comparison(ImportRun run)
     /// <exception cref="MigrationException">They are not the same.</exception>
     public async Task RequireSameRestAsync(CancellationToken cancellation)
     {
-        var result = await CompareAsync(
-            aligns: false, [.. run.Record.Databases.SelectMany(d => (d.UnprovedTables ?? []).Select(name => (d.Name, name)))], cancellation);
+        var tables = run.Record.Databases.SelectMany(database => (database.UnprovedTables ?? []).Select(table => (database.Name, table)));
+        var result = await CompareAsync(aligns: false, [.. tables], cancellation);
         RequireEqual(result);
         if (result.Changing is [var (database, table), ..])
         {

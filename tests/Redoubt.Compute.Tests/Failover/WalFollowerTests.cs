@@ -43,7 +43,7 @@ public sealed class WalFollowerTests
 
         Task WhenSentInPartAsync(string end) => Wait.UntilAsync(
             "the walsender to reach the record's last page",
-            async () => await agent.QueryAsync($"SELECT count(*) FROM pg_stat_replication WHERE sent_lsn >= '{end}'::pg_lsn - 8192") == "1");
+            async () => await agent.QueryAsync($"SELECT count(*) FROM pg_stat_replication WHERE '{end}' - sent_lsn <= 8192") == "1");
 
         async Task<Task<ToolResult>> ReceiveAsync(params string[] more) => Tool.RunAsync(
             $"{bin}/pg_receivewal",
