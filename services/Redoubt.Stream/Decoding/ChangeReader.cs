@@ -49,9 +49,9 @@ internal sealed class ChangeReader(
             {
                 case PgOutputKind.Insert or PgOutputKind.Update or PgOutputKind.Delete or PgOutputKind.Truncate:
                     var record = new Lsn((ulong)message.WalStart);
-                    if (kind is PgOutputKind.Insert or PgOutputKind.Update && routes.HasUnknownLabel(data.Span))
+                    if (kind is PgOutputKind.Insert or PgOutputKind.Update && routes.HasUnknownLabel(data.Span, record))
                     {
-                        await routes.CheckLabelsAsync(data, cancellation);
+                        await routes.CheckLabelsAsync(data, record, cancellation);
                     }
 
                     if (kind != PgOutputKind.Truncate && routes.IsOfDeparted(data.Span))

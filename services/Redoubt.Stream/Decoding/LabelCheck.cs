@@ -2,12 +2,13 @@ using System.Text;
 using Redoubt.Streaming.Events;
 using Redoubt.Streaming.Events.Values;
 using Redoubt.Streaming.Progress;
+using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>
-/// Finds enum labels in a table's changes that its layout lacks. No catalog tells of a label that was added, used and renamed between
-/// two looks at it.
+/// Finds enum labels in a table's changes that its layout does not vouch for. No catalog tells of a label that was added, used and
+/// renamed between two looks at it.
 /// </summary>
 internal sealed class LabelCheck
 {
@@ -15,15 +16,13 @@ internal sealed class LabelCheck
     private const int LongestLabel = 128;
 
     private readonly uint _relation;
-    private readonly int[] _places;
     private readonly Field[] _fields;
-    private readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> _labels;
 
-    private LabelCheck(TableShape shape, TableLayout layout, int[] places)
-    {
-        (_relation, _places, _fields) = (shape.Id, places, new Field[2 * shape.Columns.Count]);
-        _labels = layout.Types.Values.OfType<string>().ToHashSet(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
-    }
+    /// <summary>For each enum column, its labels and the LSN up to which another label may have had that name.</summary>
+    private readonly (int Place, Dictionary<string, Lsn> Labels)[] _columns;
+
+    private LabelCheck(TableShape shape, (int, Dictionary<string, Lsn>)[] columns) =>
+        (_relation, _columns, _fields) = (shape.Id, columns, new Field[2 * shape.Columns.Count]);
 
     /// <returns>Null if there is nothing to find.</returns>
     public static LabelCheck? Of(TableShape shape, TableState? table)
@@ -33,27 +32,47 @@ internal sealed class LabelCheck
             return null;
         }
 
-        int[] places = [.. layout.Columns.Take(shape.Columns.Count).Index().Where(entry => entry.Item.IsEnum).Select(entry => entry.Index)];
-        return places.Length == 0 ? null : new LabelCheck(shape, layout, places);
+        var columns = layout.Columns.Take(shape.Columns.Count).Index().Where(entry => entry.Item.IsEnum)
+            .Select(entry => (entry.Index, LabelsOf(entry.Item, layout, table.NewLabels))).ToArray();
+        return columns.Length == 0 ? null : new LabelCheck(shape, columns);
     }
 
     /// <param name="change">An insert or an update.</param>
-    public bool HasUnknown(ReadOnlySpan<byte> change)
+    /// <param name="record">Its LSN.</param>
+    public bool HasUnknown(ReadOnlySpan<byte> change, Lsn record)
     {
         var after = _fields.AsSpan(_fields.Length / 2);
         _ = PgOutput.ReadChange(change, _relation, _fields.AsSpan(0, after.Length), after);
-        Span<char> label = stackalloc char[LongestLabel];
-        foreach (int place in _places)
+        Span<char> buffer = stackalloc char[LongestLabel];
+        foreach (var (place, labels) in _columns)
         {
-            if (after[place] is { IsNull: false, IsUnchanged: false } field
-                && !(Encoding.UTF8.TryGetChars(change.Slice(field.Offset, field.Length), label, out int length)
-                    && _labels.Contains(label[..length]))
-                && !_labels.Contains(LenientUtf8.Decode(change.Slice(field.Offset, field.Length))))
+            if (after[place] is not { IsNull: false, IsUnchanged: false } field)
+            {
+                continue;
+            }
+
+            var bytes = change.Slice(field.Offset, field.Length);
+            bool isKnown = (Encoding.UTF8.TryGetChars(bytes, buffer, out int length)
+                    && labels.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(buffer[..length], out var until))
+                || labels.TryGetValue(LenientUtf8.Decode(bytes), out until);
+            if (!isKnown || record < until)
             {
                 return true;
             }
         }
 
         return false;
+    }
+
+    /// <summary>A label can have taken the name only of one that was no later in the layout, and before the layout had that one.</summary>
+    private static Dictionary<string, Lsn> LabelsOf(LayoutColumn column, TableLayout layout, IReadOnlyDictionary<string, Lsn>? added)
+    {
+        string[] keys = column.Labels?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var times = keys.Select(key => (Key: key, At: added?.GetValueOrDefault(key) ?? default)).ToList();
+        var late = times.FindAll(label => label.At.IsValid);
+        return times.ToDictionary(
+            label => layout.Types[label.Key]!,
+            label => late.Where(other => other.Key != label.Key && other.At <= label.At).Select(other => other.At).DefaultIfEmpty().Max(),
+            StringComparer.Ordinal);
     }
 }

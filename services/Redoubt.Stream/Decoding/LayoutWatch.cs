@@ -1,8 +1,10 @@
 using Npgsql;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
+using Redoubt.Streaming.Postgres;
 using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Tables;
+using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Decoding;
 
@@ -23,7 +25,8 @@ internal sealed class LayoutWatch(StreamDefinition stream, Destination destinati
         {
             if (await Layouts.StampAsync(decoder, cancellation) is var stamp && stamp != _stamp)
             {
-                await CompareAsync(await Layouts.ReadAsync(decoder, stream, cancellation), cancellation);
+                var layouts = await Layouts.ReadAsync(decoder, stream, cancellation);
+                await CompareAsync(layouts, await decoder.LsnAsync("pg_last_wal_replay_lsn()", cancellation), cancellation);
                 _stamp = stamp;
             }
         }
@@ -45,10 +48,20 @@ internal sealed class LayoutWatch(StreamDefinition stream, Destination destinati
 
     public void Dispose() => _turn.Dispose();
 
-    private static TableState TakeOver(TableState table, TableLayout now) =>
-        table with { Layout = now, HasNewKeyIndex = table.HasNewKeyIndex || table.Layout?.HasOtherKeyIndex(now) == true };
+    private static TableState TakeOver(TableState table, TableLayout now, Lsn replayed)
+    {
+        var before = table.Layout ?? now;
+        var labels = now.Types.Keys.Except(before.Types.Keys).Select(key => KeyValuePair.Create(key, replayed))
+            .Concat(table.NewLabels?.AsEnumerable() ?? []).ToDictionary(StringComparer.Ordinal);
+        return table with
+        {
+            Layout = now,
+            KeyMayHaveLapsed = table.KeyMayHaveLapsed || !before.KeepsPrimaryKey(now),
+            NewLabels = labels.Count == 0 ? null : labels,
+        };
+    }
 
-    private async Task CompareAsync(Dictionary<uint, TableLayout> layouts, CancellationToken cancellation)
+    private async Task CompareAsync(Dictionary<uint, TableLayout> layouts, Lsn replayed, CancellationToken cancellation)
     {
         // A state of release 0.2.0 has no layouts, and takes the first ones as they are.
         var changed = destination.State.Live
@@ -63,7 +76,8 @@ internal sealed class LayoutWatch(StreamDefinition stream, Destination destinati
         var stale = changed.Where(cause => cause.Key is not null).ToList();
         await destination.CommitAsync(
             null,
-            state => state.Change(changed[null], table => TakeOver(table, layouts[table.Oid])).Leave(stale.SelectMany(same => same)),
+            state => state.Change(changed[null], table => TakeOver(table, layouts[table.Oid], replayed))
+                .Leave(stale.SelectMany(same => same)),
             cancellation);
         foreach (var (table, cause) in stale.SelectMany(same => same.Select(table => (table, same.Key!))))
         {

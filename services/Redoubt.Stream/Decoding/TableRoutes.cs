@@ -91,21 +91,21 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
     }
 
     /// <summary>Whether an insert or an update needs <see cref="CheckLabelsAsync"/>.</summary>
-    public bool HasUnknownLabel(ReadOnlySpan<byte> change) =>
+    public bool HasUnknownLabel(ReadOnlySpan<byte> change, Lsn record) =>
         PgOutput.RelationOf(change) is var relation && _routes.GetValueOrDefault(relation).Labels is { } labels
-        && EncoderOf(relation) is not null && labels.HasUnknown(change);
+        && EncoderOf(relation) is not null && labels.HasUnknown(change, record);
 
-    public async Task CheckLabelsAsync(ReadOnlyMemory<byte> change, CancellationToken cancellation)
+    public async Task CheckLabelsAsync(ReadOnlyMemory<byte> change, Lsn record, CancellationToken cancellation)
     {
         var table = _live[PgOutput.RelationOf(change.Span)];
         await layouts.FollowAsync(decoder, cancellation);
 
         // That also puts the new label into the events' schema.
         await DescribeAsync(_routes[table.Oid].Relation, cancellation);
-        if (HasUnknownLabel(change.Span))
+        if (HasUnknownLabel(change.Span, record))
         {
             _routes[table.Oid] = _routes[table.Oid] with { Labels = null };
-            await layouts.MarkAsync(table, "a change has a label that its enum no longer has", cancellation);
+            await layouts.MarkAsync(table, "a change has a label that may have been renamed since", cancellation);
         }
     }
 
@@ -153,7 +153,7 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
         {
             await layouts.MarkAsync(table, "some of its changes have another key", cancellation);
         }
-        else if (isFull && Latest(table) is { HasNewKeyIndex: true })
+        else if (isFull && Latest(table) is { KeyMayHaveLapsed: true } or { Layout.IsIdentityIndex: true })
         {
             await layouts.MarkAsync(table, "some of its changes may have had no key", cancellation);
         }

@@ -29,6 +29,9 @@ internal sealed record LayoutColumn(int Number, string Name, string Type, string
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsEnum { get; init; }
 
+    /// <summary>With <see cref="IsEnum"/>, the keys of its labels in <see cref="TableLayout.Types"/>, between spaces.</summary>
+    public string? Labels { get; init; }
+
     /// <summary>Equal for two types only if a stored value has the same JSON in both. A limit of length is no part of it.</summary>
     public static string TypeOf(uint type, int modifier) => type switch
     {

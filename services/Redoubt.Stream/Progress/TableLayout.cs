@@ -18,8 +18,7 @@ internal sealed record TableLayout
     /// <summary>OID of the primary key's constraint; 0: none.</summary>
     public required uint PrimaryKey { get; init; }
 
-    /// <summary>OID of the index of <c>REPLICA IDENTITY USING INDEX</c>; 0: none.</summary>
-    public uint IdentityIndex { get; init; }
+    public bool IsIdentityIndex { get; init; }
 
     public required bool IsIdentityFull { get; init; }
 
@@ -42,8 +41,8 @@ internal sealed record TableLayout
     /// <summary>Whether the table is a partition of <paramref name="root"/> in <paramref name="now"/>, but was not all the time.</summary>
     public bool WasDetached(TableLayout now, uint root) => Attachments is not null && now.PathTo(root) is { } path && path != PathTo(root);
 
-    /// <summary>Whether another index guards the key in <paramref name="now"/>, so that it may not have been unique in between.</summary>
-    public bool HasOtherKeyIndex(TableLayout now) => (PrimaryKey, IdentityIndex) != (now.PrimaryKey, now.IdentityIndex);
+    /// <summary>Whether one primary key has guarded the key until <paramref name="now"/>. An index alone can lapse.</summary>
+    public bool KeepsPrimaryKey(TableLayout now) => PrimaryKey == now.PrimaryKey && !IsIdentityIndex && !now.IsIdentityIndex;
 
     /// <summary>Why the events so far may not add up to the rows of <paramref name="now"/>; null: they do.</summary>
     /// <remarks>A column that is added without a value changes no row: a member that an event lacks is null.</remarks>
@@ -62,6 +61,9 @@ internal sealed record TableLayout
             : added.Exists(column => column.HasMissing) ? "a column was added with a default"
             : now.File != File && (added.Count > 0 || Differ(column => column.Revision)) ? "its rows were rewritten"
             : !Types.Keys.All(now.Types.ContainsKey) ? "an enum or a composite type of its columns was altered"
+
+            // Its type may have been altered after its first values, which only the changes of a plain enum show.
+            : now.Types.Any(type => type.Value is null && !Types.ContainsKey(type.Key)) ? "a composite or a nested enum was added"
             : null;
 
         bool Differ<T>(Func<LayoutColumn, T> part) => !Columns.Select(part).SequenceEqual(now.Columns.Take(Columns.Count).Select(part));

@@ -60,9 +60,12 @@ internal sealed record TableState
     /// <summary>What its events so far are right for. Null in a state of release 0.2.0.</summary>
     public TableLayout? Layout { get; init; }
 
-    /// <summary>Its key has got another index since its snapshot. Changes made under <c>FULL</c> may then have had no key.</summary>
+    /// <summary>Some layout since its snapshot has not kept the primary key. Changes made under <c>FULL</c> may have had no key.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool HasNewKeyIndex { get; init; }
+    public bool KeyMayHaveLapsed { get; init; }
+
+    /// <summary>The enum labels that its layout has got since its snapshot, by key, and where the WAL ended then. Null: none.</summary>
+    public IReadOnlyDictionary<string, Lsn>? NewLabels { get; init; }
 
     /// <summary>The commit in which it had another name or had left its root; null: none. No later change of it is sent.</summary>
     public Lsn? Until { get; init; }

@@ -160,7 +160,8 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
             {
                 await using var connection = await primary.OpenAsync(cancellation, database);
                 home = await connection.ValueAsync(
-                    $"SELECT database::text FROM pg_replication_slots WHERE slot_name = '{_name}'", cancellation);
+                    $"SELECT database::text FROM pg_replication_slots WHERE slot_name = '{_name}' AND database <> current_database()",
+                    cancellation);
             }
             catch (StreamException e) when (e.Reason == StreamReasons.DatabaseMissing)
             {

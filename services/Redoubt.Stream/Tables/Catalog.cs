@@ -81,8 +81,9 @@ internal static class Catalog
     /// <exception cref="StreamException">The session's database is not both the slot's and the one that the stream names.</exception>
     public static async Task RequireDatabaseAsync(NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation)
     {
+        // The name's bytes need not be valid in the database's encoding.
         string name = Convert.ToHexString(Encoding.UTF8.GetBytes(stream.Database)), sql = $"""
-            SELECT convert_to(current_database(), 'SQL_ASCII') = decode('{name}', 'hex')
+            SELECT replace(current_database(), chr(92), chr(92) || chr(92))::bytea = decode('{name}', 'hex')
                AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '{stream.Slot}' AND database <> current_database())
             """;
         if (await connection.ValueAsync(sql, cancellation) != "t")

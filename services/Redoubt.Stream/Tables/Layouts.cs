@@ -37,20 +37,22 @@ internal static class Layouts
             Attributes = Number(table.First()[2]),
             PrimaryKey = Catalog.Oid(table.First()[3]),
             IsIdentityFull = table.First()[4] == "t",
-            IdentityIndex = Catalog.Oid(table.First()[15]),
+            IsIdentityIndex = table.First()[15] == "t",
             Attachments = table.First()[16],
             Dropped = table.Count(row => row[5] == "t"),
-            Columns = [.. table.Where(row => row[5] == "f" && row[6] == "t").Select(ColumnOf)],
-            Types = types[table.Key].ToDictionary(row => row[1]!, row => row[2], StringComparer.Ordinal),
+            Columns = [.. table.Where(row => row[5] == "f" && row[6] == "t").Select(row => ColumnOf(row, types[table.Key]))],
+            Types = types[table.Key].DistinctBy(row => row[1]).ToDictionary(row => row[1]!, row => row[2], StringComparer.Ordinal),
         });
     }
 
-    private static LayoutColumn ColumnOf(string?[] row) =>
+    private static LayoutColumn ColumnOf(string?[] row, IEnumerable<string?[]> types) =>
         new(Number(row[7]), row[8]!, LayoutColumn.TypeOf(Catalog.Oid(row[9]), Number(row[10])), row[11]!)
         {
             IsKey = row[12] == "t",
             HasMissing = row[13] == "t",
             IsEnum = row[14] == "t",
+            Labels = row[14] != "t" ? null
+                : string.Join(' ', types.Where(type => type[3] == row[7]).Select(type => type[1]).Order(StringComparer.Ordinal)),
         };
 
     private static int Number(string? text) => int.Parse(text!, CultureInfo.InvariantCulture);
@@ -60,7 +62,7 @@ internal static class Layouts
                coalesce((SELECT k.oid::int8 FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'p'), 0), c.relreplident = 'f',
                a.attisdropped, {TableCatalog.IsPublishedSql}, a.attnum, {Transcoder.Name("a.attname")}, a.atttypid::int8, a.atttypmod,
                coalesce('d' || d.oid::text, a.xmin::text), {TableCatalog.IsKeySql}, a.atthasmissing, t.typcategory = 'E',
-               coalesce((SELECT indexrelid::int8 FROM pg_index WHERE indrelid = c.oid AND indisreplident), 0), up.path
+               c.relreplident = 'i', up.path
           FROM pg_class c
           CROSS JOIN LATERAL (
               WITH RECURSIVE up(oid, path) AS (
@@ -80,23 +82,25 @@ internal static class Layouts
     /// changes show that for a column of the enum, but not within an array, a range or a composite, so there the number of labels counts.
     /// </summary>
     private static string TypesSql(string tables) => $"""
-        WITH RECURSIVE used(relation, type, nested) AS (
-            SELECT attrelid, atttypid, false FROM pg_attribute WHERE attrelid IN ({tables}) AND attnum > 0 AND atttypid >= 16384
+        WITH RECURSIVE used(relation, attribute, type, nested) AS (
+            SELECT attrelid, attnum, atttypid, false FROM pg_attribute
+             WHERE attrelid IN ({tables}) AND attnum > 0 AND atttypid >= 16384
             UNION
-            SELECT relation, part.type, nested OR t.typtype <> 'd' FROM used JOIN pg_type t ON t.oid = used.type, LATERAL (
+            SELECT relation, attribute, part.type, nested OR t.typtype <> 'd' FROM used JOIN pg_type t ON t.oid = used.type, LATERAL (
                 SELECT t.typbasetype UNION ALL SELECT t.typelem
                 UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0
                 UNION ALL SELECT rngsubtype FROM pg_range WHERE t.oid IN (rngtypid, rngmultitypid)) part(type)
              WHERE part.type >= 16384)
-        SELECT relation::int8, concat(e.oid, '.', e.xmin), {Transcoder.Name("e.enumlabel")}
+        SELECT relation::int8, concat(e.oid, '.', e.xmin), {Transcoder.Name("e.enumlabel")}, attribute
           FROM used JOIN pg_enum e ON e.enumtypid = used.type
         UNION
-        SELECT relation::int8, concat(type, '#', count(*)), NULL FROM used JOIN pg_enum ON enumtypid = type AND nested
+        SELECT relation::int8, concat(type, '#', count(*)), NULL, NULL
+          FROM (SELECT DISTINCT relation, type FROM used WHERE nested) inner_types JOIN pg_enum ON enumtypid = type
          GROUP BY relation, type
         UNION
         SELECT relation::int8, (
                    SELECT concat(t.typrelid, ':', count(*), '-', count(*) FILTER (WHERE attisdropped))
-                     FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0), NULL
+                     FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0), NULL, NULL
           FROM used JOIN pg_type t ON t.oid = used.type AND t.typrelid <> 0
         """;
 }

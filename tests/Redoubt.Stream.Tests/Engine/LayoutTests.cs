@@ -22,7 +22,6 @@ public sealed class LayoutTests(EventServers servers)
     private static readonly string[] Harmless =
     [
         "alter table t add z int", "alter table t add z int, alter z set default 1", "alter table t add z mood default null",
-        "alter table t add z mood[]",
         "alter table t alter name type varchar(20)", "alter table t alter name type text", "alter table t alter n type numeric(9,2)",
         "alter table t alter v set not null, alter d set default 2, alter name set statistics 5", "grant select (v) on t to public",
         "vacuum full t", "cluster t using t_pkey", "reindex table concurrently t", "create index on t (v)", "analyze t",
@@ -52,7 +51,7 @@ public sealed class LayoutTests(EventServers servers)
     /// <summary>The rows are as before, but changes in between may have had other values or keys.</summary>
     private static readonly string[] Undone =
     [
-        "alter table t add z int | alter table t drop z",
+        "alter table t add z int | alter table t drop z", "alter table t add z mood[]",
         "alter type inner_mood add value 'x' | alter type inner_mood rename value 'x' to 'y'",
         "alter type mood rename value 'sad' to 'blue' | alter type mood rename value 'blue' to 'sad'",
         "alter type pair add attribute c int | alter type pair drop attribute c",

@@ -21,6 +21,13 @@ public sealed class MigrationTests(EngineCluster cluster)
             ("column_new", "ALTER TABLE @ ADD x int | UPDATE @ SET x = 1 | ALTER TABLE @ RENAME x TO y", "rruutrr"),
             ("label_new", "ALTER TYPE @_mood ADD VALUE 'x' | UPDATE @ SET mood = 'x' "
                 + "| ALTER TYPE @_mood RENAME VALUE 'x' TO 'y'", "rruutrr"),
+            ("label_taken", "ALTER TYPE @_mood ADD VALUE 'x' | UPDATE @ SET mood = 'x' "
+                + "| ALTER TYPE @_mood RENAME VALUE 'x' TO 'y' | ALTER TYPE @_mood ADD VALUE 'x'", "rruutrr"),
+            ("label_twin", "CREATE TYPE @_other AS ENUM ('x'); ALTER TABLE @ ADD o @_other; ALTER TYPE @_mood ADD VALUE 'x' "
+                + "| UPDATE @ SET mood = 'x' | ALTER TYPE @_mood RENAME VALUE 'x' TO 'y'", "rruutrr"),
+            ("labels_unused", "ALTER TYPE @_mood ADD VALUE 'x'; ALTER TYPE @_mood ADD VALUE 'y' | UPDATE @ SET u = -u", "rruu"),
+            ("nested", "CREATE TYPE @_tag AS ENUM ('x'); ALTER TABLE @ ADD tags @_tag[]; UPDATE @ SET tags = '{x}'; "
+                + "ALTER TYPE @_tag RENAME VALUE 'x' TO 'y'", "rruutrr"),
             ("key_back", "ALTER TABLE @ REPLICA IDENTITY USING INDEX @_u_key | UPDATE @ SET id = 9 WHERE id = 1 "
                 + "| ALTER TABLE @ REPLICA IDENTITY DEFAULT", "rrutrr"),
             ("key_swapped", "ALTER TABLE @ DROP CONSTRAINT @_pkey, ADD PRIMARY KEY (id) | UPDATE @ SET u = 9 WHERE id = 1", "rru"),
@@ -58,7 +65,10 @@ public sealed class MigrationTests(EngineCluster cluster)
         await stream.CompareAsync(tables);
         Assert.Equal(1, engine.Position!.Format);
         Assert.Equal("""{"id":1}""", stream.Kafka.Committed("t.public.whole")[^1].Key);
-        Assert.Contains("'public.backup' has no replica identity", engine.Report.Message, StringComparison.Ordinal);
+
+        // A conflict with recovery may have ended a run just now, and its message stays until the next one begins.
+        await engine.UntilAsync(
+            "the notice", report => report.Message?.Contains("'public.backup' has no replica identity", StringComparison.Ordinal) == true);
         await stream.ExecuteAsync("UPDATE backup SET id = 0");
     }
 
