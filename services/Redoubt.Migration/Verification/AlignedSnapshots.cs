@@ -15,7 +15,7 @@ internal sealed class AlignedSnapshots(Side source, Side target, Func<Cancellati
 
     private static readonly TimeSpan LongestCatchUp = TimeSpan.FromSeconds(2);
 
-    /// <returns>Null if the user may not lock the table, a writer keeps it too long, or the target is too slow.</returns>
+    /// <returns>Null if the table cannot be locked in time or at all, if the target is too slow, or after a truncation.</returns>
     public async Task<T?> TryRunAsync<T>(ComparedTable table, Func<Task<T>> work)
         where T : class
     {
@@ -32,6 +32,11 @@ internal sealed class AlignedSnapshots(Side source, Side target, Func<Cancellati
 
         await source.RunAsync("ROLLBACK TO unlocked", cancellation);
         var result = isAligned ? await work() : null;
+        if (isAligned && (await source.WasTruncatedAsync(table, cancellation) || await target.WasTruncatedAsync(table, cancellation)))
+        {
+            result = null;
+        }
+
         await source.RunAsync("ROLLBACK", cancellation);
         await target.RunAsync("ROLLBACK", cancellation);
         return result;

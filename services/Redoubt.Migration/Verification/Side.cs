@@ -90,6 +90,12 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
         }
     });
 
+    /// <summary>Whether the table has another file than in the transaction's snapshot, which may then see none of its rows.</summary>
+    public Task<bool> WasTruncatedAsync(ComparedTable table, CancellationToken cancellation) =>
+        GuardAsync(() => connection.ScalarAsync<bool>(
+            "SELECT relfilenode <> pg_catalog.pg_relation_filenode(oid) FROM pg_catalog.pg_class WHERE oid = $1::text::regclass",
+            cancellation, table.Name));
+
     /// <summary>Hands over each row as it arrives.</summary>
     /// <returns>How many there were.</returns>
     public Task<long> ReadAsync(string sql, object[] arguments, Action<NpgsqlDataReader> take, CancellationToken cancellation) =>

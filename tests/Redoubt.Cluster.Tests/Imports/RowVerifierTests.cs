@@ -104,6 +104,29 @@ public sealed class RowVerifierTests
     }
 
     [Fact]
+    public async Task A_truncation_that_waits_for_the_aligning_lock_makes_no_difference()
+    {
+        await using var pair = await FollowingAsync(17, 17);
+        var (from, to) = pair.Request();
+        var truncation = Task.CompletedTask;
+        const string Locked = "SELECT EXISTS (SELECT FROM pg_locks WHERE relation = 'tally'::regclass AND mode = ";
+        var verifier = new RowVerifier(from, to!, async (_, _) =>
+        {
+            if (await pair.Source.QueryAsync<bool>(Locked + "'ShareLock')"))
+            {
+                truncation = pair.Source.ExecuteAsync("TRUNCATE tally; INSERT INTO tally VALUES (1)");
+                await Wait.UntilAsync("the truncation to wait", () => pair.Source.QueryAsync<bool>(Locked + "'AccessExclusiveLock')"));
+            }
+        })
+        { Aligns = true, Only = [("postgres", "public.tally")] };
+
+        var result = await verifier.RunAsync(["postgres"], TestContext.Current.CancellationToken);
+        await truncation;
+        Assert.Empty(result.Differences);
+        Assert.Equal([("postgres", "public.tally")], result.Changing);
+    }
+
+    [Fact]
     public async Task Small_batches_find_every_difference_and_too_many_end_the_comparison()
     {
         await using var pair = await StockPair.StartAsync(17, 17);
