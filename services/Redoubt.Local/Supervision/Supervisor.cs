@@ -360,9 +360,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
         var branches = Branches.DisposeAsync().AsTask();
         await Task.WhenAll(ProcessesAndReplicas().Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)).Append(_gateway.DisposeAsync().AsTask()).Append(branches));
 
-        // The first copy writes the archive's last heartbeat, for which a read quorum must answer.
+        // The first copy that runs writes the archive's last heartbeat, for which a read quorum must answer.
         var copies = _processes.FindAll(p => p.Is.Role == ProcessRoles.Storage);
-        var last = copies.TakeLast(_spec.Archive is null ? 0 : _spec.Copies - _spec.WriteQuorum).ToList();
+        var last = copies.Where(p => _spec.Archive is not null && p.State == ManagedProcess.Running).Skip(1).ToList();
         await Task.WhenAll(copies.Except(last).Append(_successor).OfType<ManagedProcess>().Select(p => p.StopAsync(StoragePatience)));
         await Task.WhenAll(last.Select(p => p.StopAsync(StoragePatience)));
         await _kept.DisposeAsync();
