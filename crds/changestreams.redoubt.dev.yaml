@@ -4,7 +4,7 @@ metadata:
   name: changestreams.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "2"
+    redoubt.dev/revision: "3"
 spec:
   group: redoubt.dev
   scope: Namespaced

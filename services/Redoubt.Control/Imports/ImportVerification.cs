@@ -18,6 +18,7 @@ public sealed record ImportVerification
     [JsonPropertyName("rows")] public long Rows { get; init; }
 
     /// <summary>Tables that were being written. A row whose key keeps changing can escape there, until the cutover.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     [JsonPropertyName("changingTables")] public long ChangingTables { get; init; }
 
     /// <summary>A sentence for each of the first differences, with database, table and key.</summary>

@@ -6,7 +6,7 @@ namespace Redoubt.Control.Status;
 public sealed record StorageReport
 {
     /// <summary>The file in the data directory that holds <see cref="Successor"/>. Its name ends with its format.</summary>
-    public const string SuccessorFile = "successor-1";
+    public const string SuccessorFile = Processes.SuccessorFile.Name;
 
     /// <summary>Name of the process.</summary>
     public string? Name { get; init; }

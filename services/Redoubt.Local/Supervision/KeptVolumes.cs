@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;

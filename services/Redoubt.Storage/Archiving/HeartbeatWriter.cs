@@ -1,6 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Targets;
-using Redoubt.Control.Restores;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;

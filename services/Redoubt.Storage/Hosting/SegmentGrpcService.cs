@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Redoubt.Control.Restores;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Prometheus;
-using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Disks;

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Grpc.Core;
 using Redoubt.Control.Environments;
-using Redoubt.Control.Restores;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;

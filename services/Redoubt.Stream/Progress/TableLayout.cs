@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Streaming.Progress;
 
 /// <summary>
@@ -18,6 +20,7 @@ internal sealed record TableLayout
     /// <summary>OID of the primary key's constraint; 0: none.</summary>
     public required uint PrimaryKey { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsIdentityIndex { get; init; }
 
     public required bool IsIdentityFull { get; init; }

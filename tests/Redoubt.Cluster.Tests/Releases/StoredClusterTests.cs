@@ -37,6 +37,9 @@ public sealed class StoredClusterTests : IAsyncLifetime
     public Task Two_shards_of_0_3_0_and_their_branch_open_after_a_kill() => OpensAsync("0.3.0", "6-killed");
 
     [Fact]
+    public Task Two_shards_of_0_4_0_and_their_branch_open_after_a_kill() => OpensAsync("0.4.0", "6-killed");
+
+    [Fact]
     public async Task A_cluster_of_0_3_0_enters_and_leaves_a_pool_under_load_with_its_snapshot_and_branch()
     {
         await UnpackAsync("0.3.0", "6-killed");
@@ -73,6 +76,7 @@ public sealed class StoredClusterTests : IAsyncLifetime
     [InlineData("33c64ee", "3-down")]
     [InlineData("de5f6007", "3-down")]
     [InlineData("0.3.0", "6-down")]
+    [InlineData("0.4.0", "6-down")]
     public Task The_other_fixtures_open_and_pass_verify_cluster(string release, string name) => OpensAsync(release, name, verify: true);
 
     [Fact]
@@ -102,6 +106,7 @@ public sealed class StoredClusterTests : IAsyncLifetime
     [Theory, Soak]
     [InlineData("de5f6007", "3-down")]
     [InlineData("0.3.0", "6-down")]
+    [InlineData("0.4.0", "6-down")]
     public Task The_other_archives_restore_without_their_clusters(string release, string name) =>
         RestoresAsync(release, name, "", "digest");
 

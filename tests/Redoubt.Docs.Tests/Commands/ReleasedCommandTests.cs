@@ -25,7 +25,8 @@ public sealed class ReleasedCommandTests
     public void Every_command_of_the_plugin_takes_its_options() => Assert.All(Released("kubectl redoubt "), line =>
     {
         string command = line.Split(':')[0];
-        var known = PluginCommands[command].Verb.OwnOptions.Union(Options.Common).Union(Options.Tolerated).ToList();
+        var known = PluginCommands[command].Verb.OwnOptions.Union(Options.Common).Union(Options.Tolerated)
+            .DistinctBy(option => option.Name).ToList();
         foreach (string name in Words(line.Split(':')[1]))
         {
             var option = Assert.Single(known, option => option.IsCalled(name));

@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Redoubt.Control.Status;
-using Redoubt.Processes;
 
-namespace Redoubt.Control.Restores;
+namespace Redoubt.Processes;
 
 /// <summary>
 /// In a storage copy's folder, it names the volume that has replaced this one (docs/decisions/0288). It is read at each use, because a user
@@ -13,6 +11,8 @@ namespace Redoubt.Control.Restores;
 /// <param name="Since">The second line: until then the successor had no commit of its own. Null: not known.</param>
 internal sealed record SuccessorFile(string Volume, DateTimeOffset? Since)
 {
+    public const string Name = "successor-1";
+
     private static readonly Lock Gate = new();
 
     /// <returns>Null if the volume has no successor.</returns>
@@ -41,5 +41,5 @@ internal sealed record SuccessorFile(string Volume, DateTimeOffset? Since)
         }
     }
 
-    private static string PathIn(string folder) => Path.Combine(folder, StorageReport.SuccessorFile);
+    private static string PathIn(string folder) => Path.Combine(folder, Name);
 }
