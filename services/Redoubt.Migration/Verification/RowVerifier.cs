@@ -59,11 +59,8 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
 
                 var comparison = new TableComparison(
                     table, from, to, () => Aligns ? Task.CompletedTask : catchUp(database, cancellation), BatchRows, cancellation);
-                Task<List<(string Row, DifferenceKind Kind)>> FindAsync() => comparison.RunAsync(Limit - differences.Count);
                 var snapshots = new AlignedSnapshots(from, to, token => catchUp(database, token), cancellation);
-                var found = !Aligns ? await FindAsync()
-                    : Only is null && await comparison.IsEqualAsync() ? []
-                    : await snapshots.TryRunAsync(table, FindAsync);
+                var found = await FindAsync(table, comparison, snapshots, Limit - differences.Count);
                 differences.AddRange((found ?? []).Select(one => new RowDifference(database, table.Name, one.Row, one.Kind)));
                 if (found is null || (found.Count == 0 && comparison.WasUnequal))
                 {
@@ -78,5 +75,18 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
         }
 
         return new VerifyResult(tables, rows, [.. differences.Take(Limit)], differences.Count > Limit) { Changing = changing };
+    }
+
+    /// <returns>Null: the snapshots could not be aligned.</returns>
+    private async Task<List<(string Row, DifferenceKind Kind)>?> FindAsync(
+        ComparedTable table, TableComparison comparison, AlignedSnapshots snapshots, int limit)
+    {
+        if (!Aligns)
+        {
+            return await comparison.RunAsync(limit);
+        }
+
+        // Writers wait for an alignment, so a table that is equal without one gets none. Those of Only are known to need it.
+        return Only is null && await comparison.IsEqualAsync() ? [] : await snapshots.TryRunAsync(table, () => comparison.RunAsync(limit));
     }
 }

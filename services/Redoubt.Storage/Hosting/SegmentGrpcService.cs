@@ -124,7 +124,7 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
     }
 
     public override Task<SegmentState> GetState(SegmentId request, ServerCallContext context) =>
-        Task.FromResult(StateOf(context.Tenant(), context.Segment(request)));
+        Task.FromResult(StatesOf(context.Tenant(), [context.Segment(request)]).Single());
 
     public override Task<ProcessState> Configure(ConfigureRequest request, ServerCallContext context)
     {
@@ -162,17 +162,19 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
     private static ProcessState StateOf(OpenTenant host, VolumeHost volume)
     {
         var state = new ProcessState { Name = host.Name, Zone = host.Zone, Index = (uint)host.Index };
-        state.Segments.AddRange(volume.Segments.Select(s => StateOf(host, s)));
+        state.Segments.AddRange(StatesOf(host, volume.Segments));
         state.CanDividePages = !host.Volumes.Exists(v => v.Segments.Exists(s => s is { HadOlderWriter: true, HasWriter: true }));
         state.IncompleteBranches = (uint)host.Branches.Members.Incomplete;
         return state;
     }
 
-    private static SegmentState StateOf(OpenTenant host, Segment segment)
+    private static IEnumerable<SegmentState> StatesOf(OpenTenant host, IEnumerable<Segment> segments)
     {
-        var state = segment.State();
-        state.Run = host.Run;
-        state.Replaced = SuccessorFile.Read(host.Folder) is not null;
-        return state;
+        bool isReplaced = SuccessorFile.Read(host.Folder) is not null;
+        foreach (var state in segments.Select(segment => segment.State()))
+        {
+            (state.Run, state.Replaced) = (host.Run, isReplaced);
+            yield return state;
+        }
     }
 }

@@ -77,7 +77,8 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
 
     /// <summary>Whether a change of a row needs <see cref="MarkRootAsync"/>.</summary>
     public bool IsOfDeparted(ReadOnlySpan<byte> change) =>
-        PgOutput.RelationOf(change) is var relation && _departed.Contains(relation) && EncoderOf(relation) is not null;
+        _departed.Count > 0 && PgOutput.RelationOf(change) is var relation && _departed.Contains(relation)
+        && EncoderOf(relation) is not null;
 
     /// <summary>
     /// Consumers that get no truncate event keep a former partition's rows, and so get its last changes too. One from after the detach

@@ -34,6 +34,8 @@ public sealed class MigrationTests(EngineCluster cluster)
             ("full_back", "ALTER TABLE @ REPLICA IDENTITY FULL; DELETE FROM @ WHERE id = 1; ALTER TABLE @ REPLICA IDENTITY DEFAULT", "rrd"),
             ("keyless", "ALTER TABLE @ REPLICA IDENTITY FULL, DROP CONSTRAINT @_pkey; UPDATE @ SET id = id + 1; "
                 + "ALTER TABLE @ ADD PRIMARY KEY (id), REPLICA IDENTITY DEFAULT", "rrdcdctrr"),
+            ("indexed", "ALTER TABLE @ REPLICA IDENTITY FULL, DROP CONSTRAINT @_u_key; UPDATE @ SET u = u + 1; "
+                + "ALTER TABLE @ ADD UNIQUE (u); ALTER TABLE @ REPLICA IDENTITY USING INDEX @_u_key", "rrdcdctrr"),
             ("hidden", "INSERT INTO @ VALUES (3); ALTER TABLE @ SET SCHEMA private; INSERT INTO private.@ VALUES (4) "
                 + "| DELETE FROM private.@ WHERE id = 4 | ALTER TABLE private.@ SET SCHEMA public | DELETE FROM @ WHERE id = 1", "rrctrr"),
             ("green", "INSERT INTO @ VALUES (3)", "rrctrrr"),
@@ -47,7 +49,7 @@ public sealed class MigrationTests(EngineCluster cluster)
             CREATE TYPE {table}_mood AS ENUM ('old');
             CREATE TABLE {table} (id int PRIMARY KEY, u serial UNIQUE, note varchar(9) DEFAULT 'n', mood {table}_mood DEFAULT 'old');
             INSERT INTO {table} VALUES (1), (2);
-            """)) + "ALTER TABLE whole REPLICA IDENTITY FULL");
+            """)) + "ALTER TABLE whole REPLICA IDENTITY FULL; ALTER TABLE indexed REPLICA IDENTITY USING INDEX indexed_u_key");
         await using (var first = stream.Start())
         {
             await stream.CatchUpAsync(first, [.. tables, "whole"]);
