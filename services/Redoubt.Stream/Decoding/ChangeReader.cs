@@ -49,7 +49,7 @@ internal sealed class ChangeReader(
             {
                 case PgOutputKind.Insert or PgOutputKind.Update or PgOutputKind.Delete or PgOutputKind.Truncate:
                     var record = new Lsn((ulong)message.WalStart);
-                    if (kind is PgOutputKind.Insert or PgOutputKind.Update && routes.HasUnknownLabel(data.Span, record))
+                    if (kind != PgOutputKind.Truncate && routes.HasUnknownLabel(data.Span, record))
                     {
                         await routes.CheckLabelsAsync(data, record, cancellation);
                     }

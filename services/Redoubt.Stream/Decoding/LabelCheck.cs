@@ -37,16 +37,22 @@ internal sealed class LabelCheck
         return columns.Length == 0 ? null : new LabelCheck(shape, columns);
     }
 
-    /// <param name="change">An insert or an update.</param>
+    /// <param name="change">An insert, an update or a delete.</param>
     /// <param name="record">Its LSN.</param>
     public bool HasUnknown(ReadOnlySpan<byte> change, Lsn record)
     {
-        var after = _fields.AsSpan(_fields.Length / 2);
-        _ = PgOutput.ReadChange(change, _relation, _fields.AsSpan(0, after.Length), after);
+        Span<Field> before = _fields.AsSpan(0, _fields.Length / 2), after = _fields.AsSpan(before.Length);
+        var old = PgOutput.ReadChange(change, _relation, before, after);
+        return (old != OldTuple.None && HasUnknown(change, before, record))
+            || (PgOutput.KindOf(change) != PgOutputKind.Delete && HasUnknown(change, after, record));
+    }
+
+    private bool HasUnknown(ReadOnlySpan<byte> change, ReadOnlySpan<Field> row, Lsn record)
+    {
         Span<char> buffer = stackalloc char[LongestLabel];
         foreach (var (place, labels) in _columns)
         {
-            if (after[place] is not { IsNull: false, IsUnchanged: false } field)
+            if (row[place] is not { IsNull: false, IsUnchanged: false } field)
             {
                 continue;
             }

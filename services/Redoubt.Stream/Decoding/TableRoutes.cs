@@ -91,7 +91,7 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
         return layouts.MarkAsync(_tables![partition.Topic], "a partition may have changed after it had left", cancellation);
     }
 
-    /// <summary>Whether an insert or an update needs <see cref="CheckLabelsAsync"/>.</summary>
+    /// <summary>Whether a change of a row needs <see cref="CheckLabelsAsync"/>.</summary>
     public bool HasUnknownLabel(ReadOnlySpan<byte> change, Lsn record) =>
         PgOutput.RelationOf(change) is var relation && _routes.GetValueOrDefault(relation).Labels is { } labels
         && EncoderOf(relation) is not null && labels.HasUnknown(change, record);

@@ -25,6 +25,9 @@ public sealed class MigrationTests(EngineCluster cluster)
                 + "| ALTER TYPE @_mood RENAME VALUE 'x' TO 'y' | ALTER TYPE @_mood ADD VALUE 'x'", "rruutrr"),
             ("label_twin", "CREATE TYPE @_other AS ENUM ('x'); ALTER TABLE @ ADD o @_other; ALTER TYPE @_mood ADD VALUE 'x' "
                 + "| UPDATE @ SET mood = 'x' | ALTER TYPE @_mood RENAME VALUE 'x' TO 'y'", "rruutrr"),
+            ("label_deleted", "ALTER TABLE @ REPLICA IDENTITY FULL; ALTER TYPE @_mood ADD VALUE 'x' | UPDATE @ SET mood = 'x' WHERE id = 1 "
+                + "| ALTER TYPE @_mood RENAME VALUE 'x' TO 'y' | DELETE FROM @ WHERE id = 1 "
+                + "| ALTER TYPE @_mood RENAME VALUE 'y' TO 'x'", "rrudtr"),
             ("labels_unused", "ALTER TYPE @_mood ADD VALUE 'x'; ALTER TYPE @_mood ADD VALUE 'y' | UPDATE @ SET u = -u", "rruu"),
             ("nested", "CREATE TYPE @_tag AS ENUM ('x'); ALTER TABLE @ ADD tags @_tag[]; UPDATE @ SET tags = '{x}'; "
                 + "ALTER TYPE @_tag RENAME VALUE 'x' TO 'y'", "rruutrr"),
