@@ -16,6 +16,7 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
 {
     /// <summary>The interval is this part of the time since the last transaction.</summary>
     private const int IntervalDivisor = 3;
+    private static readonly TimeSpan ApplyPoll = TimeSpan.FromMilliseconds(10);
     private long _newestTransaction = -1;
     private DateTimeOffset _quietSince;
     private DateTimeOffset _due;
@@ -45,10 +46,8 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
             _waiting = await ProveAsync(now, now + interval, cancellation).ConfigureAwait(false);
         }
 
-        if (_waiting is { } heartbeat && ledger.Archive.Archived >= heartbeat.LogEnd && term.TakesWritesAt(heartbeat.LogEnd)
-            && await MayWrite(cancellation).ConfigureAwait(false))
+        if (_waiting is { } heartbeat && await TryWriteAsync(heartbeat, cancellation).ConfigureAwait(false))
         {
-            await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
             (_waiting, _due) = (null, heartbeat.Next > heartbeat.Time ? heartbeat.Next : now + Heartbeat.LongestInterval);
         }
     }
@@ -57,11 +56,29 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     public async Task FinishAsync(CancellationToken cancellation)
     {
         var now = context.Time.GetUtcNow();
-        if (await ProveAsync(now, now, cancellation).ConfigureAwait(false) is { } heartbeat && ledger.Archive.Archived >= heartbeat.LogEnd
-            && await MayWrite(cancellation).ConfigureAwait(false))
+        if (await ProveAsync(now, now, cancellation).ConfigureAwait(false) is { } heartbeat)
         {
-            await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
+            // The end of the writer's stream has hurried the apply.
+            while (ledger.Archive.Archived >= heartbeat.LogEnd && ledger.Store.Applied < heartbeat.LogEnd)
+            {
+                await Task.Delay(ApplyPoll, context.Time, cancellation).ConfigureAwait(false);
+            }
+
+            await TryWriteAsync(heartbeat, cancellation).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Only applied WAL shows a handover, after which the peer has commits that this archive lacks.</summary>
+    private async Task<bool> TryWriteAsync(Heartbeat heartbeat, CancellationToken cancellation)
+    {
+        if (ledger.Archive.Archived < heartbeat.LogEnd || !term.TakesWritesAt(heartbeat.LogEnd)
+            || !await MayWrite(cancellation).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
+        return true;
     }
 
     /// <returns>Null: this copy cannot vouch for any time.</returns>
