@@ -12,9 +12,11 @@ using Redoubt.Compute.Life;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Peers;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Load;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
 using Redoubt.Hosting;
+using Redoubt.Load.Reports;
 using Redoubt.Processes;
 
 EarlyTermination.Install();
@@ -22,6 +24,11 @@ LastResort.Install("redoubt-compute");
 if (args is [HistoryEnvironment.Mode, ..])
 {
     return await HistoryMode.RunAsync(args[1..]);
+}
+
+if (args is [LoadCall.Mode, .. var query])
+{
+    return await LoadCommand.RunAsync(query);
 }
 
 // First of all: until then the signal would end a process that may be asked to become the primary as soon as it is there.

@@ -1,8 +1,8 @@
 using Redoubt.Control.Environments;
 using Redoubt.Control.Load;
+using Redoubt.Load.Reports;
 using Redoubt.Processes;
 using Redoubt.Storage;
-using Redoubt.Storage.Load;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Pools;

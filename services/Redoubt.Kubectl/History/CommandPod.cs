@@ -13,7 +13,7 @@ namespace Redoubt.Kubectl.History;
 internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsyncDisposable
 {
     /// <summary>Where the command runs.</summary>
-    private const string Container = "compute";
+    public const string Container = "compute";
 
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
 

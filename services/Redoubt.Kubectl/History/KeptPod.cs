@@ -1,12 +1,14 @@
 using k8s.Models;
 using Redoubt.Control.History;
+using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.History;
 
 /// <summary>
-/// A <see cref="CommandPod"/> for many commands that only read, one at a time. The first one starts it, and one that finds it gone starts
+/// A <see cref="CommandPod"/> for many commands that only read. The first one starts it, and one that finds it gone starts
 /// another. An open session keeps it, so it ends by itself when the plugin is killed. Disposing deletes it.
 /// </summary>
 internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name, IReadOnlyDictionary<string, ResourceQuantity> sizes)
@@ -14,11 +16,14 @@ internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name
 {
     private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(invocation.Signals.Token);
 
+    private readonly SemaphoreSlim _gate = new(1);
+
     /// <summary>It outlives the command that has begun it: the user may come back to the page.</summary>
     private Task _start = Task.CompletedTask;
     private CommandPod? _pod;
     private CommandSession? _keeper;
 
+    /// <summary>Runs a history command. Only one may run at a time.</summary>
     /// <returns>The command's exit status.</returns>
     /// <exception cref="PluginException">The command has not run, or not to its end.</exception>
     public async Task<int> RunAsync(HistoryRequest request, Stream output, Stream errors, CancellationToken cancellation)
@@ -31,17 +36,35 @@ internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name
         using var deadline = invocation.Deadline.Anew(cancellation);
         var cluster = await api.Until(deadline).ClusterAsync(name);
         HistoryRun.CheckCluster(cluster, request);
-        if (_start.IsCompleted && !(_keeper is { HasEnded: false } && await _pod!.IsRunningAsync(deadline)))
-        {
-            _start = StartAsync();
-        }
-
-        await _start.WaitAsync(cancellation);
-        using var session = await _pod!.OpenAsync(invocation.Kubectl, CommandSession.Run, deadline);
+        var pod = await RunningAsync(cluster, deadline, cancellation);
+        using var session = await pod.OpenAsync(invocation.Kubectl, CommandSession.Run, deadline);
         int? status = await session.RunAsync(
             HistoryRun.WithAdvice(request, name, api), output, errors, keepPresent: null, cancellation);
         return status is 0 or PluginException.Failed or PluginException.WrongUsage ? status.Value
-            : throw new PluginException($"{await _pod.CauseAsync(status)}.");
+            : throw new PluginException($"{await pod.CauseAsync(status)}.");
+    }
+
+    /// <summary>The pod, once it runs.</summary>
+    /// <param name="cluster">As it is now.</param>
+    /// <param name="deadline">For the look at a pod that has been started. A start has its own.</param>
+    /// <param name="cancellation">Gives up waiting; the start goes on.</param>
+    public async Task<CommandPod> RunningAsync(DatabaseCluster cluster, Deadline deadline, CancellationToken cancellation)
+    {
+        await _gate.WaitAsync(cancellation);
+        try
+        {
+            if (_start.IsCompleted && !(_keeper is { HasEnded: false } && await _pod!.IsRunningAsync(deadline)))
+            {
+                _start = StartAsync();
+            }
+
+            await _start.WaitAsync(cancellation);
+            return _pod!;
+        }
+        finally
+        {
+            _gate.Release();
+        }
 
         async Task StartAsync()
         {
@@ -67,6 +90,7 @@ internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name
         await _start.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await RemoveAsync();
         _end.Dispose();
+        _gate.Dispose();
     }
 
     private async Task RemoveAsync()

@@ -3,14 +3,18 @@ using Redoubt.Control.Load;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.History;
 using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Operations;
 
-/// <summary>Reads the load history through <c>kubectl exec</c> in a storage pod. It wakes no database.</summary>
-internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl)
+/// <summary>
+/// Reads the load history through <c>kubectl exec</c> in a storage pod. A cluster in a pool has none, and its users may have no rights in
+/// the pool's namespace, so the pod of the history commands reads for it. It wakes no database.
+/// </summary>
+internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl, KeptPod history)
 {
-    private const string Program = "/redoubt/Redoubt.Storage";
+    private const string StorageProgram = "/redoubt/Redoubt.Storage", ComputeProgram = "/redoubt/agent.sh";
 
     /// <param name="cluster">The cluster.</param>
     /// <param name="branch">One of its branches; null: the cluster itself.</param>
@@ -23,9 +27,16 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl)
         string name = cluster.Name(), advice = $"see {Advice.Of($"status {name}", api.Namespace)}";
         string volume = branch is not null ? await api.BranchVolumeAsync(name, branch)
             : cluster.Status?.VolumeId ?? throw new PluginException($"{name} has no database yet; {advice}");
-        var pods = Candidates(cluster, await api.PodsAsync(name));
+        var pods = Candidates(cluster, await api.PodsAsync(name)).Select(pod => new Place(pod, PodState.Storage, StorageProgram)).ToList();
+        bool usesOwnPod = pods is [] && cluster.Status?.StoragePool is not null;
         try
         {
+            if (usesOwnPod)
+            {
+                var pod = await history.RunningAsync(cluster, deadline, deadline.Token);
+                pods.Add(new Place(pod.Name, CommandPod.Container, ComputeProgram));
+            }
+
             var report = await LoadReader.ReadAsync(query with { Volume = volume }, pods, RunAsync, deadline.Token);
             return cluster.Spec.Monitoring.LoadHistory != LoadRetention.Off ? report : report with
             {
@@ -35,14 +46,15 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl)
         catch (LoadUnavailableException e)
         {
             throw new PluginException(
-                e.IsOutdated ? $"The storage of {name} runs a release without load history; upgrade Redoubt, or update spec.images.storage."
+                e.IsOutdated && usesOwnPod ? $"The compute image of {name} is too old for this; update spec.images.compute."
+                : e.IsOutdated ? $"The storage of {name} runs a release without load history; upgrade Redoubt, or update spec.images.storage."
                 : e.Message.Contains("pods/exec", StringComparison.Ordinal)
-                    ? $"The load history is read inside a storage pod; ask for the rights get and create on pods/exec in {api.Namespace}."
+                    ? $"The load history is read inside a pod; ask for the rights get and create on pods/exec in {api.Namespace}."
                 : $"The load history of {name} cannot be read ({e.Message}); {advice}");
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            throw new PluginException($"{deadline.Missed($"the storage pods of {name}")}; {advice}");
+            throw new PluginException($"{deadline.Missed($"the {(usesOwnPod ? "history pod" : "storage pods")} of {name}")}; {advice}");
         }
     }
 
@@ -57,11 +69,13 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl)
             .Select(pod => pod.Name());
     }
 
-    private async Task<(int, string, string)> RunAsync(string pod, string[] arguments, CancellationToken cancellation)
+    private async Task<(int, string, string)> RunAsync(Place place, string[] arguments, CancellationToken cancellation)
     {
         using var untilCancelled = new Deadline(Timeout.InfiniteTimeSpan, cancellation);
-        string[] command = ["exec", pod, "--container", PodState.Storage, "--", Program, .. arguments];
+        string[] command = ["exec", place.Pod, "--container", place.Container, "--", place.Program, .. arguments];
         var result = await kubectl.CaptureAsync(command, untilCancelled);
         return (result.ExitCode, result.Output, result.Errors);
     }
+
+    private sealed record Place(string Pod, string Container, string Program);
 }

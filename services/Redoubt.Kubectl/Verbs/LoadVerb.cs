@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.CommandLine;
 using Redoubt.Control.Load;
 using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.History;
 using Redoubt.Kubectl.Operations;
 
 namespace Redoubt.Kubectl.Verbs;
@@ -14,7 +15,8 @@ internal sealed class LoadVerb : Verb
 
     public override string Name => "load";
 
-    public override string Details => "It reads the load history in a storage pod, through kubectl exec, and wakes no database.";
+    public override string Details =>
+        "It reads the load history through kubectl exec in a storage pod, or for a pool in a pod of its own. It wakes no database.";
 
     public override IReadOnlyList<string> Examples => ["load shop --since 15m --by query"];
 
@@ -39,7 +41,8 @@ internal sealed class LoadVerb : Verb
         var api = await invocation.ApiAsync();
         name ??= arguments.Branch is { } branch ? (await api.BranchAsync(branch)).Spec.Cluster : null;
         var cluster = await invocation.ClusterAsync(name, "Which cluster?");
-        var load = new PodLoad(api, invocation.Kubectl);
+        await using var pod = new KeptPod(invocation, api, cluster.Name(), sizes: new Dictionary<string, ResourceQuantity>());
+        var load = new PodLoad(api, invocation.Kubectl, pod);
         await LoadOutput.PrintAsync(
             arguments, query, cluster.Name(), asked => load.ReadAsync(cluster, arguments.Branch, asked, invocation.Deadline));
         return 0;

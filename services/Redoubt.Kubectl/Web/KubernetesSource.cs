@@ -16,7 +16,7 @@ namespace Redoubt.Kubectl.Web;
 internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, string name, KeptPod history) : IConsoleSource
 {
     private readonly NodeZones _zones = new(api, invocation.Signals.Token);
-    private readonly PodLoad _load = new(api, invocation.Kubectl);
+    private readonly PodLoad _load = new(api, invocation.Kubectl, history);
 
     public CommandStyle Style { get; } =
         new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl), IsKubernetes: true);

@@ -36,14 +36,14 @@ internal sealed partial class LoadKeeper(
         {
             try
             {
-                using var call = peer.Load.ListLoadVolumesAsync(new ListLoadVolumesRequest(), null, PeerLoad.Deadline, cancellation);
+                using var call = peer.Load.ListLoadVolumesAsync(new ListLoadVolumesRequest(), null, StoredLoad.Deadline, cancellation);
                 foreach (var (volume, digest) in (await call.ConfigureAwait(false)).Digests)
                 {
                     var folder = store.Find(volume);
                     isComplete &= folder is not null;
                     if (folder is not null && LoadStore.DigestOf(folder) != digest)
                     {
-                        await FetchAsync(new PeerLoad(peer, volume), folder, cancellation).ConfigureAwait(false);
+                        await FetchAsync(new StoredLoad(peer.Load, volume), folder, cancellation).ConfigureAwait(false);
                     }
                 }
             }
@@ -56,7 +56,7 @@ internal sealed partial class LoadKeeper(
         return isComplete;
     }
 
-    private static async Task FetchAsync(PeerLoad peer, LoadFolder folder, CancellationToken cancellation)
+    private static async Task FetchAsync(StoredLoad peer, LoadFolder folder, CancellationToken cancellation)
     {
         // Samples first: a folder without any does not take the note that sampling is off.
         var headers = (await peer.ListAsync(cancellation).ConfigureAwait(false)).OrderBy(h => h.First);

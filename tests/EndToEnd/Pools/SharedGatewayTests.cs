@@ -126,6 +126,11 @@ public sealed class SharedGatewayTests(InstalledFixture installed, ITestOutputHe
             Assert.Equal("28P01", (await Assert.ThrowsAsync<PostgresException>(() => ConnectAsync(pool, one, "Password=x"))).SqlState));
         Assert.Empty(await PodsAsync());
 
+        // Reading the load history wakes nothing, and leaves no pod.
+        var load = JsonNode.Parse(await all[0].PluginAsync("load", all[0].Name, "--since", "1h", "-o", "json"))!;
+        Assert.NotEmpty(load["instances"]!.AsArray());
+        await pool.UntilAsync("the reading pod to go", async () => await PodsAsync() is []);
+
         foreach (var (before, one) in all.Take(5).Index())
         {
             var took = Stopwatch.StartNew();

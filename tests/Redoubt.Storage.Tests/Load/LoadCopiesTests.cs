@@ -156,7 +156,7 @@ public sealed class LoadCopiesTests
         var peers = volume.Options(0).Segments.Select((address, index) => new Peer(index, address, null, new DrillState())).ToList();
         try
         {
-            var reader = new ReportReader([.. peers.Select(peer => new PeerLoad(peer, query.Volume))], new NoTimeouts());
+            var reader = new ReportReader([.. peers.Select(peer => new StoredLoad(peer.Load, query.Volume))], new NoTimeouts());
             return await reader.ReadAsync(query, default);
         }
         finally

@@ -1,19 +1,20 @@
 using System.Text.Json;
+using Grpc.Net.Client;
 using Redoubt.Control.Load;
-using Redoubt.Load.Reports;
 using Redoubt.Processes;
 using Redoubt.Protocol;
-using Redoubt.Storage.Peers;
+using Redoubt.Protocol.Tls;
+using Redoubt.Protocol.V1;
 
-namespace Redoubt.Storage.Load;
+namespace Redoubt.Load.Reports;
 
-/// <summary><c>Redoubt.Storage load</c>, as <see cref="LoadCall"/> describes it. It asks only storage, so it wakes no database.</summary>
+/// <summary>The mode that <see cref="LoadCall"/> describes. It asks only storage, so it wakes no database.</summary>
 internal static class LoadCommand
 {
     /// <returns>The exit status.</returns>
     public static async Task<int> RunAsync(string[] arguments)
     {
-        List<Peer> peers = [];
+        List<GrpcChannel> copies = [];
         try
         {
             string json = arguments switch
@@ -28,8 +29,9 @@ internal static class LoadCommand
             var settings = new Settings([], Environment.GetEnvironmentVariable);
             SystemAuthorities.LeaveUnread(settings);
             var volume = VolumeSettings.Read(settings);
-            peers.AddRange(volume.Segments.Select((copy, index) => new Peer(index, copy.Address, volume.Tls, new DrillState())));
-            var reader = new ReportReader([.. peers.Select(peer => new PeerLoad(peer, id))], TimeProvider.System);
+            copies.AddRange(volume.Segments.Select(copy => Connect(copy.Address, volume.Tls)));
+            var reader = new ReportReader(
+                [.. copies.Select(copy => new StoredLoad(new LoadService.LoadServiceClient(copy), id))], TimeProvider.System);
             var report = await reader.ReadAsync(query!, CancellationToken.None).ConfigureAwait(false);
             Console.WriteLine(JsonSerializer.Serialize(report, LoadJson.Default.LoadReport));
             return 0;
@@ -42,7 +44,14 @@ internal static class LoadCommand
         }
         finally
         {
-            peers.ForEach(peer => peer.Dispose());
+            copies.ForEach(copy => copy.Dispose());
         }
     }
+
+    private static GrpcChannel Connect(Uri address, TlsIdentity? tls) => GrpcChannel.ForAddress(address, new GrpcChannelOptions
+    {
+        DisposeHttpClient = true,
+        MaxReceiveMessageSize = null,
+        HttpHandler = TlsIdentity.Use(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(2), UseProxy = false }, tls),
+    });
 }

@@ -1,13 +1,11 @@
 using Grpc.Core;
 using Redoubt.Load.Files;
-using Redoubt.Load.Reports;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Peers;
 
-namespace Redoubt.Storage.Load;
+namespace Redoubt.Load.Reports;
 
-/// <summary>Another process's load history of a volume.</summary>
-internal sealed class PeerLoad(Peer peer, string volume) : ILoadCopy
+/// <summary>A storage process's load history of a volume.</summary>
+internal sealed class StoredLoad(LoadService.LoadServiceClient storage, string volume) : ILoadCopy
 {
     public static DateTime Deadline => DateTime.UtcNow.AddSeconds(5);
 
@@ -15,7 +13,7 @@ internal sealed class PeerLoad(Peer peer, string volume) : ILoadCopy
     {
         try
         {
-            using var call = peer.Load.ListLoadAsync(new ListLoadRequest { Volume = volume }, null, Deadline, cancellation);
+            using var call = storage.ListLoadAsync(new ListLoadRequest { Volume = volume }, null, Deadline, cancellation);
             return [.. (await call.ConfigureAwait(false)).Headers.Select(header => LoadHeader.Read(header.Span))];
         }
         catch (Exception e) when (e is RpcException or InvalidDataException)
@@ -29,7 +27,7 @@ internal sealed class PeerLoad(Peer peer, string volume) : ILoadCopy
         try
         {
             var request = new GetLoadRequest { Volume = volume, Names = { names } };
-            using var call = peer.Load.GetLoadAsync(request, null, Deadline, cancellation);
+            using var call = storage.GetLoadAsync(request, null, Deadline, cancellation);
             return [.. (await call.ConfigureAwait(false)).Files.Select(file => file.Memory)];
         }
         catch (RpcException e)
