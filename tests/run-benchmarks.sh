@@ -36,7 +36,7 @@ archive-commits      20 archive --part commits --objects 10000 --copies 3
 archive-load         30 archive --part load --mb 256 --after-load 10 --copies 1
 gateway-throughput   40 gateway --part throughput --seconds 2 --copies 1
 gateway-connections  60 gateway --part connections --connections 2000 --copies 1
-gateway-reads        35 gateway --part reads --seconds 2 $shards
+gateway-reads        35 gateway --part reads --seconds 3 --copies 1
 gateway-switchover   15 gateway --part switchover --wakes 12 $shards
 branch-space         15 branch --part space --mb 100 $shards
 stream-latency       20 stream --part latency $shards
@@ -61,7 +61,7 @@ gateway-state        60 gateway --part state --seconds 3 --copies 1
 gateway-idle        200 gateway --part idle --seconds 1 $shards
 branch-idle         190 branch --part idle --rounds 4 --seconds 3 $shards
 stream-cost         100 stream --part cost --seconds 3 $shards
-history-window      110 history --part window
+history-window      260 history --part window --window-mib 1024 --turns 15 --seconds 5
 archive-requests    150 archive --part requests --seconds 30 --copies 3
 failover            450 failover --rounds 1
 size-pages          900 size --part pages

@@ -19,6 +19,20 @@ internal static class Catalog
     private const string AllNames =
         "SELECT concat(n.nspname, ' ', c.relname, ' ', string_agg(attname, ' ')) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0";
 
+    /// <summary>Looks through domains, arrays, composites and ranges. Without a key, the whole row identifies itself.</summary>
+    private const string HasNamingKey = """
+        EXISTS (
+            WITH RECURSIVE used(type) AS (
+                SELECT atttypid FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0
+                   AND coalesce(attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]), c.relreplident = 'f')
+                UNION
+                SELECT part.type FROM used JOIN pg_type t ON t.oid = used.type, LATERAL (
+                    SELECT t.typbasetype UNION ALL SELECT t.typelem
+                    UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0
+                    UNION ALL SELECT rngsubtype FROM pg_range WHERE t.oid IN (rngtypid, rngmultitypid)) part(type))
+            SELECT FROM used JOIN pg_type t ON t.oid = used.type WHERE t.oid < 16384 AND (typname LIKE 'reg%' OR typname = 'aclitem'))
+        """;
+
     /// <summary>All users' relations that a name could mean, or only the one with <paramref name="oid"/>.</summary>
     public static async Task<List<CatalogTable>> TablesAsync(
         NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation, uint? oid = null)
@@ -35,7 +49,8 @@ internal static class Catalog
                        : "attgenerated <> '' AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])")}),
                    coalesce(r.oid::int8, 0), r.prqual IS NOT NULL OR r.prattrs IS NOT NULL,
                    {Transcoder.Name(stream.PublishViaPartitionRoot ? KeyNames : "NULL")},
-                   {Transcoder.Name(Transcoder.EncodingOf(connection) == "UTF8" ? "NULL" : AllNames)}
+                   {Transcoder.Name(Transcoder.EncodingOf(connection) == "UTF8" ? "NULL" : AllNames)},
+                   {HasNamingKey}
               FROM pg_class c
               JOIN pg_namespace n ON n.oid = c.relnamespace
               LEFT JOIN pg_inherits h ON h.inhrelid = c.oid AND c.relispartition AND NOT h.inhdetachpending
@@ -59,6 +74,7 @@ internal static class Catalog
             IsFiltered = row[10] == "t",
             Key = row[11],
             HasInvalidName = LenientUtf8.HasSubstitute(row[12]),
+            HasNamingKey = row[13] == "t",
         })];
     }
 

@@ -25,6 +25,9 @@ internal sealed record CatalogTable(uint Oid, SqlTableName Name)
     /// <summary>Its replica identity has a generated column that this PostgreSQL cannot publish.</summary>
     public bool HasGeneratedIdentity { get; init; }
 
+    /// <summary>Its key has a type such as <c>regclass</c>, whose text changes when another object is renamed or dropped.</summary>
+    public bool HasNamingKey { get; init; }
+
     /// <summary>The names of its key columns, sorted; null without a key. Only a stream with topics of partition roots reads it.</summary>
     public string? Key { get; init; }
 

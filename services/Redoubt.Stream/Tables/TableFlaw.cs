@@ -22,6 +22,9 @@ internal sealed record TableFlaw(SqlTableName Table, string Cause, string? Remed
             table.Name, "has no replica identity", "give it a primary key or REPLICA IDENTITY FULL", StreamReasons.NoReplicaIdentity),
         { HasGeneratedIdentity: true } => new(
             table.Name, "has a generated column in its replica identity that PostgreSQL cannot publish", "change the identity"),
+        { HasNamingKey: true } => new(
+            table.Name, "is identified by a value of regclass or a similar type, which a rename changes without an event",
+            "give it a key of other types"),
         { IsFiltered: true } => new(table.Name, "has a row filter or a column list in the stream's publication", "remove that"),
         { HasInvalidName: true } => new(table.Name, "has a name, a schema or a column that cannot be written in UTF-8", "rename that"),
 

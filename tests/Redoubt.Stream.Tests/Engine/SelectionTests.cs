@@ -52,6 +52,31 @@ public sealed class SelectionTests(EventServers servers)
     }
 
     [Theory]
+    [InlineData("(id regclass PRIMARY KEY)", true)]
+    [InlineData("(n int, id regrole[], PRIMARY KEY (n, id))", true)]
+    [InlineData("(id pair PRIMARY KEY)", true)]
+    [InlineData("(id span PRIMARY KEY)", true)]
+    [InlineData("(id int PRIMARY KEY, u regtype NOT NULL UNIQUE); ALTER TABLE t REPLICA IDENTITY USING INDEX t_u_key", true)]
+    [InlineData("(id int, rights aclitem[]); ALTER TABLE t REPLICA IDENTITY FULL", true)]
+    [InlineData("(id int PRIMARY KEY, of regclass); ALTER TABLE t REPLICA IDENTITY FULL", false)]
+    [InlineData("(id oid, of regclass, PRIMARY KEY (id) INCLUDE (of))", false)]
+    [InlineData("(id region PRIMARY KEY)", false)]
+    public async Task A_table_is_refused_if_renaming_another_object_changes_its_key(string definition, bool isRefused)
+    {
+        await using var connection = new NpgsqlConnection((await servers.GetAsync(17)).ConnectionString("postgres"));
+        await connection.OpenAsync();
+        await using var transaction = await connection.BeginTransactionAsync();
+        string sql = $"""
+            CREATE SCHEMA named; SET LOCAL search_path = named; CREATE TYPE region AS ENUM ('east'); CREATE DOMAIN relation AS regclass;
+            CREATE TYPE pair AS (n int, of relation); CREATE TYPE span AS RANGE (subtype = regclass); CREATE TABLE t {definition}
+            """;
+        await using var create = new NpgsqlCommand(sql, connection);
+        await create.ExecuteNonQueryAsync();
+        var table = (await Catalog.TablesAsync(connection, All, default)).Single(table => table.Name.Schema == "named");
+        Assert.Equal(isRefused, new TableSelection(All, [table]).Refusal?.Message.Contains("regclass", StringComparison.Ordinal) ?? false);
+    }
+
+    [Theory]
     [InlineData("a b", "a_b", @"s.public.a_b-\w{8} s.public.a_b")]
     [InlineData("a.b", "a_b", @"s.public.a\.b s.public.a_b-\w{8}")]
     [InlineData("订单", "客户", @"s.public.__-\w{8} s.public.__-\w{8}")]
