@@ -38,8 +38,9 @@ internal sealed record TableLayout
     public required IReadOnlyDictionary<string, string?> Types { get; init; }
 
     public bool IsSame(TableLayout other) =>
-        this with { Columns = other.Columns, Types = other.Types } == other && Columns.SequenceEqual(other.Columns)
-        && Types.Count == other.Types.Count && Types.Keys.All(other.Types.ContainsKey);
+        this with { Columns = other.Columns, Types = other.Types } == other && Columns.SequenceEqual(other.Columns) && HasTypesOf(other);
+
+    public bool HasTypesOf(TableLayout other) => Types.Count == other.Types.Count && Types.Keys.All(other.Types.ContainsKey);
 
     /// <summary>Whether the table is a partition of <paramref name="root"/> in <paramref name="now"/>, but was not all the time.</summary>
     public bool WasDetached(TableLayout now, uint root) => Attachments is not null && now.PathTo(root) is { } path && path != PathTo(root);

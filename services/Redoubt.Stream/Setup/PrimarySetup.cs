@@ -107,6 +107,12 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
             return new Admission(admitted, default);
         }
 
+        Dictionary<uint, TableLayout> layouts;
+        await using (var connection = await primary.OpenAsync(cancellation))
+        {
+            layouts = await Layouts.ReadAsync(connection, _stream, cancellation);
+        }
+
         await _transactions.WaitAsync(inAllDatabases: false, cancellation);
 
         // Those transactions may have committed asynchronously. The comment's commit flushes them.
@@ -114,7 +120,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         var from = await session.LsnAsync("pg_current_wal_insert_lsn()", cancellation);
         await RequirePublicationAsync(session, cancellation);
         await session.QueryAsync($"COMMENT ON PUBLICATION {_name} IS '{Begun}'", cancellation);
-        return new Admission(admitted, from);
+        return new Admission(admitted, from) { Layouts = layouts };
     }
 
     /// <summary>A locked table is left for the next call.</summary>

@@ -153,11 +153,12 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         }
 
         var before = destination.State.Tables;
+        var unproved = planned.FindAll(table => !admission.Proves(table));
 
         // Without another table, nothing before the pin is of interest.
         await destination.CommitAsync(
             truncates,
-            state => state.Plan(planned) with
+            state => state.Plan(planned).Leave(unproved) with
             {
                 Position = state.Live.Any() || position.Lsn >= pin ? position : position with { Lsn = pin, Split = null },
             },
@@ -170,5 +171,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
                 logger.GapReplaced(UserText.Quote(table.Table.ToString()), pin);
             }
         }
+
+        unproved.ForEach(table => logger.TableStale(UserText.Quote(table.Table.ToString()), "a type was altered just before its snapshot"));
     }
 }

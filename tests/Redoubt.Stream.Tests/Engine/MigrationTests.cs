@@ -1,3 +1,4 @@
+using Npgsql;
 using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Tests.Engine;
@@ -75,6 +76,45 @@ public sealed class MigrationTests(EngineCluster cluster)
         await engine.UntilAsync(
             "the notice", report => report.Message?.Contains("'public.backup' has no replica identity", StringComparison.Ordinal) == true);
         await stream.ExecuteAsync("UPDATE backup SET id = 0");
+    }
+
+    [Fact]
+    public async Task A_type_that_is_altered_under_a_transaction_across_the_snapshot_causes_another_snapshot()
+    {
+        string[] tables = ["swapped", "listed", "paired", "steady"];
+        await using var stream = await cluster.StreamAsync("postgres", tables);
+        await stream.ExecuteAsync("""
+            CREATE TYPE side AS ENUM ('a', 'b'); CREATE TYPE tag AS ENUM ('a'); CREATE TYPE firm AS ENUM ('a');
+            CREATE TYPE single AS (x int);
+            CREATE TABLE swapped (id int PRIMARY KEY, v side); CREATE TABLE listed (id int PRIMARY KEY, v tag[]);
+            CREATE TABLE paired (id int PRIMARY KEY, v single); CREATE TABLE steady (id int PRIMARY KEY, v firm)
+            """);
+        await using (var first = stream.Start())
+        {
+            await stream.CatchUpAsync(first, tables);
+        }
+
+        await using NpgsqlConnection awaited = await stream.ConnectAsync(), across = await stream.ConnectAsync();
+        await stream.ExecuteAsync("BEGIN; SELECT txid_current()", awaited);
+        stream.Definition = stream.Definition with { SnapshotRequests = tables.ToDictionary(table => table, _ => "1") };
+        await using var engine = stream.Start();
+        await engine.UntilAsync("the wait", report =>
+            report.Tables?.Any(table => table.Message?.Contains("wait for the end", StringComparison.Ordinal) == true) == true);
+        await stream.ExecuteAsync(
+            "BEGIN; INSERT INTO swapped VALUES (1, 'a'); INSERT INTO listed VALUES (1, '{a}'); INSERT INTO paired VALUES (1, '(1)');"
+                + "INSERT INTO steady VALUES (1, 'a')",
+            across);
+        await stream.ExecuteAsync("""
+            ALTER TYPE side RENAME VALUE 'a' TO 'x'; ALTER TYPE side RENAME VALUE 'b' TO 'a'; ALTER TYPE side RENAME VALUE 'x' TO 'b';
+            ALTER TYPE tag RENAME VALUE 'a' TO 'z'; ALTER TYPE single ADD ATTRIBUTE y int
+            """);
+        await stream.ExecuteAsync("COMMIT", awaited);
+        await engine.UntilAsync("the snapshots", _ => tables.All(table => stream.Operations(table) == "t"));
+        await stream.ExecuteAsync("COMMIT", across);
+
+        await stream.CatchUpAsync(engine, tables);
+        Assert.Equal(["tctr", "tctr", "tctr", "tc"], tables.Select(stream.Operations));
+        await stream.CompareAsync("swapped", "listed", "steady");
     }
 
     [Fact]
