@@ -160,6 +160,7 @@ internal sealed class ChangeReader(
         }
         else if (routes.EncoderOf(PgOutput.RelationOf(message)) is { } table)
         {
+            transcoder.RequireDistinctKeys(table);
             try
             {
                 _encoder.WriteChange(table, message, record.Value, _cursor.Changes, batch);

@@ -4,6 +4,8 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using System.Text;
 using Npgsql;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
 using Redoubt.Streaming.Events.Values;
 
 namespace Redoubt.Streaming.Events;
@@ -22,13 +24,17 @@ internal sealed class Transcoder(NpgsqlConnection connection)
     /// <summary><c>SS2</c> and <c>SS3</c> of mb/pg_wchar.h.</summary>
     private const byte SingleShift2 = 0x8E, SingleShift3 = 0x8F;
     private const int MostKeptBytes = 16 << 20;
+    private const int NoColumn = -1;
 
     /// <summary>By encoding, and by a character's bytes as a big-endian number.</summary>
-    private static readonly ConcurrentDictionary<string, ConcurrentDictionary<uint, byte[]>> Characters = new();
+    private static readonly ConcurrentDictionary<string, ConcurrentDictionary<uint, Equivalent>> Characters = new();
 
     private readonly string _encoding = EncodingOf(connection);
-    private readonly ConcurrentDictionary<uint, byte[]> _known = Characters.GetOrAdd(EncodingOf(connection), _ => new());
+    private readonly ConcurrentDictionary<uint, Equivalent> _known = Characters.GetOrAdd(EncodingOf(connection), _ => new());
     private readonly Dictionary<uint, byte[]> _unknown = [];
+
+    /// <summary>By the place of its column: a character of the last result whose UTF-8 also stands for other bytes.</summary>
+    private readonly Dictionary<int, uint> _ambiguous = [];
     private ArrayBufferWriter<byte> _output = new();
 
     public static string EncodingOf(NpgsqlConnection session) => session.PostgresParameters["server_encoding"];
@@ -65,13 +71,29 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         return rows;
     }
 
-    /// <summary>Converts whole characters, such as lines of COPY.</summary>
+    /// <summary>Converts a name, or whole lines of <see cref="TableShape.CopyCommand"/>.</summary>
     public ValueTask<ReadOnlyMemory<byte>> TextAsync(ReadOnlyMemory<byte> text, CancellationToken cancellation) =>
-        IsNeeded(_encoding) ? ConvertAsync(text, isMessage: false, cancellation) : new(text);
+        ConvertAsync(text, isMessage: false, cancellation);
 
     /// <summary>Converts the names and the values within a message of pgoutput.</summary>
     public ValueTask<ReadOnlyMemory<byte>> MessageAsync(ReadOnlyMemory<byte> message, CancellationToken cancellation) =>
-        IsNeeded(_encoding) ? ConvertAsync(message, isMessage: true, cancellation) : new(message);
+        ConvertAsync(message, isMessage: true, cancellation);
+
+    /// <summary>Consumers would take two rows for one if their keys had the same UTF-8.</summary>
+    /// <param name="table">The table of the last result's rows.</param>
+    /// <exception cref="StreamException">A key among them has such a character.</exception>
+    public void RequireDistinctKeys(TableEncoder table)
+    {
+        foreach (var (place, code) in _ambiguous)
+        {
+            if (table.Table.Columns[place] is { IsKey: true } column)
+            {
+                string message = $"A key has the character with the bytes {code:x} in its column {UserText.Quote(column.Name)}, "
+                    + "which other bytes equal in UTF-8; change that key.";
+                throw new StreamException(StreamReasons.TableUnsupported, message).In(table.Topic);
+            }
+        }
+    }
 
     private static bool IsNeeded(string encoding) => encoding is not ("UTF8" or Raw);
 
@@ -86,7 +108,14 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         return texts;
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> ConvertAsync(ReadOnlyMemory<byte> input, bool isMessage, CancellationToken cancellation)
+    private ValueTask<ReadOnlyMemory<byte>> ConvertAsync(ReadOnlyMemory<byte> input, bool isMessage, CancellationToken cancellation)
+    {
+        _ambiguous.Clear();
+        bool mustRead = IsNeeded(_encoding) || (_encoding == Raw && LenientUtf8.FindSubstitute(input.Span) is not null);
+        return mustRead ? WriteAsync(input, isMessage, cancellation) : new(input);
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> WriteAsync(ReadOnlyMemory<byte> input, bool isMessage, CancellationToken cancellation)
     {
         _output = _output.Capacity > MostKeptBytes ? new() : _output;
         do
@@ -99,7 +128,7 @@ internal sealed class Transcoder(NpgsqlConnection connection)
             }
             else
             {
-                WriteText(input.Span);
+                WriteLines(input.Span);
             }
 
             foreach (var (code, character) in _unknown)
@@ -112,10 +141,25 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         return _output.WrittenMemory;
     }
 
-    private async Task<byte[]> LookUpAsync(byte[] character, CancellationToken cancellation)
+    private async Task<Equivalent> LookUpAsync(byte[] character, CancellationToken cancellation)
     {
-        await using var command = new NpgsqlCommand("SELECT pg_catalog.convert($1, pg_catalog.getdatabaseencoding(), 'UTF8')", connection);
-        command.Parameters.Add(new NpgsqlParameter<byte[]> { TypedValue = character });
+        if (await AskAsync(character, _encoding, "UTF8", cancellation) is not { } utf8)
+        {
+            return new(Encoding.UTF8.GetBytes(string.Concat(character.Select(part => LenientUtf8.Decode([part])))), IsAmbiguous: false);
+        }
+
+        // EUC_JP has some characters twice. EUC_JIS_2004 has some for a pair of code points, which may be characters too.
+        _ = Rune.DecodeFromUtf8(utf8, out _, out int first);
+        bool isAmbiguous = await AskAsync(utf8, "UTF8", _encoding, cancellation) is not { } back || !back.SequenceEqual(character)
+            || (first < utf8.Length && await AskAsync(utf8[first..], "UTF8", _encoding, cancellation) is not null);
+        return new(utf8, isAmbiguous);
+    }
+
+    /// <returns>Null if the text has no equivalent.</returns>
+    private async Task<byte[]?> AskAsync(byte[] text, string from, string to, CancellationToken cancellation)
+    {
+        await using var command = new NpgsqlCommand($"SELECT pg_catalog.convert($1, '{from}', '{to}')", connection);
+        command.Parameters.Add(new NpgsqlParameter<byte[]> { TypedValue = text });
         try
         {
             return (byte[])(await command.ExecuteScalarAsync(cancellation))!;
@@ -123,13 +167,34 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         catch (PostgresException e)
             when (e.SqlState is PostgresErrorCodes.UntranslatableCharacter or PostgresErrorCodes.CharacterNotInRepertoire)
         {
-            return Encoding.UTF8.GetBytes(string.Concat(character.Select(part => LenientUtf8.Decode([part]))));
+            return null;
         }
     }
 
-    /// <summary>In every server encoding, a byte below 0x80 is an ASCII character.</summary>
-    private void WriteText(ReadOnlySpan<byte> text)
+    /// <summary>A line begins with its row's <c>ctid</c>, which is no column.</summary>
+    private void WriteLines(ReadOnlySpan<byte> text)
     {
+        int place = NoColumn;
+        while (text.IndexOfAny((byte)'\t', (byte)'\n') is >= 0 and var end)
+        {
+            WriteText(text[..(end + 1)], place);
+            place = text[end] == '\t' ? place + 1 : NoColumn;
+            text = text[(end + 1)..];
+        }
+
+        WriteText(text);
+    }
+
+    /// <summary>In every server encoding, a byte below 0x80 is an ASCII character.</summary>
+    private void WriteText(ReadOnlySpan<byte> text, int place = NoColumn)
+    {
+        if (_encoding == Raw)
+        {
+            NoteAmbiguous(place, LenientUtf8.FindSubstitute(text));
+            _output.Write(text);
+            return;
+        }
+
         while (text.IndexOfAnyInRange((byte)0x80, byte.MaxValue) is >= 0 and var at)
         {
             _output.Write(text[..at]);
@@ -141,9 +206,10 @@ internal sealed class Transcoder(NpgsqlConnection connection)
                 code = (code << 8) | part;
             }
 
-            if (_known.TryGetValue(code, out byte[]? converted))
+            if (_known.TryGetValue(code, out var equivalent))
             {
-                _output.Write(converted);
+                NoteAmbiguous(place, equivalent.IsAmbiguous ? code : null);
+                _output.Write(equivalent.Utf8);
             }
             else
             {
@@ -152,6 +218,14 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         }
 
         _output.Write(text);
+    }
+
+    private void NoteAmbiguous(int place, uint? code)
+    {
+        if (place != NoColumn && code is not null)
+        {
+            _ambiguous[place] = code.Value;
+        }
     }
 
     /// <summary><c>pg_euc_mblen</c> and <c>pg_euctw_mblen</c>, common/wchar.c.</summary>
@@ -195,13 +269,13 @@ internal sealed class Transcoder(NpgsqlConnection connection)
 
     private void WriteTuple(ref MessageReader reader)
     {
-        for (int left = CopyTagAndCount(ref reader); left > 0; left--)
+        for (int place = 0, count = CopyTagAndCount(ref reader); place < count; place++)
         {
             if (Copy(ref reader, 1)[0] == 't')
             {
                 int length = BinaryPrimitives.ReadInt32BigEndian(Copy(ref reader, sizeof(int)));
                 int start = _output.WrittenCount;
-                WriteText(reader.Take(length));
+                WriteText(reader.Take(length), place);
                 var written = MemoryMarshal.AsMemory(_output.WrittenMemory).Span;
                 BinaryPrimitives.WriteInt32BigEndian(written[(start - sizeof(int))..], written.Length - start);
             }
@@ -216,4 +290,6 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         _output.Write(bytes);
         return bytes;
     }
+
+    private readonly record struct Equivalent(byte[] Utf8, bool IsAmbiguous);
 }

@@ -105,6 +105,7 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
                 int sent = last == range.After ? SentBytes(_text.AsSpan(0, length), last) : 0;
                 int used = _text.AsSpan(0, length).LastIndexOf((byte)'\n') + 1;
                 var lines = await transcoder.TextAsync(_text.AsMemory(sent..used), cancellation);
+                transcoder.RequireDistinctKeys(encoder);
                 _ = _encoder.WriteRows(encoder, lines.Span, _batch, table.FirstIndex);
                 _text.AsSpan(used, length - used).CopyTo(_text);
                 length -= used;

@@ -50,7 +50,9 @@ internal static class Catalog
                    coalesce(r.oid::int8, 0), r.prqual IS NOT NULL OR r.prattrs IS NOT NULL,
                    {Transcoder.Name(stream.PublishViaPartitionRoot ? KeyNames : "NULL")},
                    {Transcoder.Name(Transcoder.EncodingOf(connection) == "UTF8" ? "NULL" : AllNames)},
-                   {HasNamingKey}
+                   {HasNamingKey},
+                   EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'n' AND NOT convalidated
+                              AND conkey && (i.indkey::int2[])[0:i.indnkeyatts - 1])
               FROM pg_class c
               JOIN pg_namespace n ON n.oid = c.relnamespace
               LEFT JOIN pg_inherits h ON h.inhrelid = c.oid AND c.relispartition AND NOT h.inhdetachpending
@@ -75,6 +77,7 @@ internal static class Catalog
             Key = row[11],
             HasInvalidName = LenientUtf8.HasSubstitute(row[12]),
             HasNamingKey = row[13] == "t",
+            HasNullableKey = row[14] == "t",
         })];
     }
 

@@ -28,6 +28,9 @@ internal sealed record CatalogTable(uint Oid, SqlTableName Name)
     /// <summary>Its key has a type such as <c>regclass</c>, whose text changes when another object is renamed or dropped.</summary>
     public bool HasNamingKey { get; init; }
 
+    /// <summary>The <c>NOT NULL</c> of a key column is not validated, so several rows may have the same key.</summary>
+    public bool HasNullableKey { get; init; }
+
     /// <summary>The names of its key columns, sorted; null without a key. Only a stream with topics of partition roots reads it.</summary>
     public string? Key { get; init; }
 

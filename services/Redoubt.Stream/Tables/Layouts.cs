@@ -23,12 +23,12 @@ internal static class Layouts
     public static Task<string?> StampAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         connection.ValueAsync(Stamp, cancellation);
 
-    /// <summary>By OID: the tables in the stream's publication, and the partitioned ones if those can have a topic.</summary>
+    /// <summary>By OID: the tables in the stream's publication, and the partitioned ones, which can have a topic too.</summary>
     public static async Task<Dictionary<uint, TableLayout>> ReadAsync(
         NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation)
     {
         string tables = $"SELECT prrelid FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = '{stream.Slot}'"
-            + (stream.PublishViaPartitionRoot ? " UNION SELECT partrelid FROM pg_partitioned_table" : "");
+            + " UNION SELECT partrelid FROM pg_partitioned_table";
         var columns = await connection.QueryAsync(ColumnsSql(tables), cancellation);
         var types = (await connection.QueryAsync(TypesSql(tables), cancellation)).ToLookup(row => row[0]);
         return columns.GroupBy(row => row[0]).ToDictionary(table => Catalog.Oid(table.Key), table => new TableLayout

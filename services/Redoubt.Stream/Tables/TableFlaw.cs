@@ -25,6 +25,8 @@ internal sealed record TableFlaw(SqlTableName Table, string Cause, string? Remed
         { HasNamingKey: true } => new(
             table.Name, "is identified by a value of regclass or a similar type, which a rename changes without an event",
             "give it a key of other types"),
+        { HasNullableKey: true } => new(
+            table.Name, "has a key column whose NOT NULL is NOT VALID, so rows may share a key", "validate that constraint"),
         { IsFiltered: true } => new(table.Name, "has a row filter or a column list in the stream's publication", "remove that"),
         { HasInvalidName: true } => new(table.Name, "has a name, a schema or a column that cannot be written in UTF-8", "rename that"),
 

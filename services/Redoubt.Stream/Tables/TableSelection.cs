@@ -44,7 +44,7 @@ internal sealed class TableSelection
         var live = state.Live.Select(table => (table.Oid, table.Root)).ToHashSet();
         List<List<WantedTable>> topics =
         [
-            .. catalog.DistinctBy(table => table.Oid).Select(table => Named(table, byOid)).OfType<WantedTable>()
+            .. catalog.DistinctBy(table => table.Oid).Select(table => Named(table, byOid, published)).OfType<WantedTable>()
                 .GroupBy(wanted => wanted.Root ?? wanted.Table.Oid, (_, members) => members.OrderBy(member => member.Root).ToList())
                 .Select(members => WithoutFlawedNewcomers(members, live))
                 .Where(members => Accept(members, published.Contains(members[0].Table.Name))),
@@ -154,6 +154,8 @@ internal sealed class TableSelection
             string? why = stale.Contains(topic.Key) ? "It gets a new snapshot." : null;
             return why is not null || entries.Count < topic.Count()
                 ? report with { State = StreamTableStates.Pending, Message = wait ?? why }
+                : topic.First().Table.Kind == 'p' && !_stream.PublishViaPartitionRoot
+                    ? report with { Message = "It is partitioned, so its rows are in the topics of its partitions." }
                 : entries.TrueForAll(entry => entry.Ranges.Count == 0) ? report
                 : report with { State = StreamStates.Snapshotting, Message = $"{blocks - left} of {blocks} blocks are sent." };
         });
@@ -195,7 +197,7 @@ internal sealed class TableSelection
     }
 
     /// <returns>Without a topic yet; null if the definition does not mean it.</returns>
-    private WantedTable? Named(CatalogTable table, Dictionary<uint, CatalogTable> byOid)
+    private WantedTable? Named(CatalogTable table, Dictionary<uint, CatalogTable> byOid, HashSet<SqlTableName> published)
     {
         var ancestors = new List<CatalogTable>();
         for (uint oid = table.Parent; byOid.TryGetValue(oid, out var parent); oid = parent.Parent)
@@ -205,7 +207,9 @@ internal sealed class TableSelection
 
         var names = ancestors.ConvertAll(ancestor => ancestor.Name);
         var root = _stream.PublishViaPartitionRoot ? ancestors.FindLast(ancestor => IsNamed(ancestor.Name, [])) : null;
-        bool isOfTopic = table.Kind != 'p' || (_stream.PublishViaPartitionRoot && root is null);
+
+        // A partitioned table has no rows of its own, so its snapshot empties the topic of an earlier table with its name.
+        bool isOfTopic = table.Kind != 'p' || (_stream.PublishViaPartitionRoot ? root is null : published.Contains(table.Name));
         return isOfTopic && IsNamed(table.Name, names) ? new WantedTable(table, "", names, root?.Oid) : null;
     }
 

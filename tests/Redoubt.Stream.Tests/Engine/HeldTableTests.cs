@@ -36,6 +36,45 @@ public sealed class HeldTableTests(EngineCluster cluster)
         });
     }
 
+    /// <summary>Outside a key, the character is converted as PostgreSQL does it.</summary>
+    [Theory]
+    [InlineData("EUC_JP", "a2e2", "adf0", "\u2252")]
+    [InlineData("EUC_JIS_2004", "a4f7", "abe5", "\u02E9\u02E5")]
+    [InlineData("SQL_ASCII", "e9", "eebfa9", "\uEFE9")]
+    public async Task A_key_that_another_could_equal_in_UTF8_holds_its_table(string encoding, string usual, string twin, string text)
+    {
+        await using var stream = await CreateAsync(encoding);
+        await stream.ExecuteAsync($"""
+            ALTER TABLE hit ADD body text DEFAULT {Text(twin)}, ADD k text DEFAULT {Text(usual)}, DROP CONSTRAINT hit_pkey,
+                ADD PRIMARY KEY (id, k)
+            """);
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "hit", "other");
+            await stream.ExecuteAsync("UPDATE hit SET v = v + 1");
+            await stream.VerifyAsync(engine, "hit", "other");
+            await HoldAsync(stream, engine, $"UPDATE hit SET k = {Text(twin)} WHERE id = 2", twin);
+        }
+
+        Assert.Equal("rruu", stream.Operations("hit"));
+        Assert.All(stream.Kafka.Committed("t.public.hit"), record =>
+            Assert.Equal(text, System.Text.Json.JsonElement.Parse(record.Value!).GetProperty("after").GetProperty("body").GetString()));
+
+        stream.Definition = stream.Definition with { SnapshotRequests = new Dictionary<string, string> { ["hit"] = "1" } };
+        await using (var again = stream.Start())
+        {
+            await again.UntilAsync("the snapshot", _ => stream.Operations("hit").Contains('t', StringComparison.Ordinal));
+            await again.HeldAsync(twin);
+        }
+
+        stream.Definition = stream.Definition with { SnapshotRequests = new Dictionary<string, string> { ["hit"] = "2" } };
+        await stream.ExecuteAsync($"UPDATE hit SET k = {Text(usual)}");
+        await using var later = stream.Start();
+        await RepairAsync(stream, later, "DELETE FROM hit WHERE id = 1");
+
+        string Text(string hex) => $"convert_from('\\x{hex}', '{encoding}')";
+    }
+
     [Fact]
     public async Task A_table_that_somebody_unpublishes_or_filters_gets_a_new_snapshot()
     {
@@ -182,8 +221,8 @@ public sealed class HeldTableTests(EngineCluster cluster)
     }
 
     /// <summary>A question mark stands for the byte 0x81.</summary>
-    private static Task ExecuteAsync(TestStream stream, string sql) =>
-        stream.ExecuteAsync($"DO $do$BEGIN EXECUTE replace($sql${sql}$sql$, '?', chr(129)); END$do$");
+    private static Task ExecuteAsync(TestStream stream, string sql) => stream.ExecuteAsync(
+        sql.Contains('?', StringComparison.Ordinal) ? $"DO $do$BEGIN EXECUTE replace($sql${sql}$sql$, '?', chr(129)); END$do$" : sql);
 
     private static Task UnpublishedAsync(TestStream stream) => Wait.UntilAsync(
         "the table to leave the publication",

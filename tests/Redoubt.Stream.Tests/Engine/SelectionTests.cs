@@ -77,6 +77,24 @@ public sealed class SelectionTests(EventServers servers)
     }
 
     [Theory]
+    [InlineData("ADD NOT NULL k NOT VALID", true)]
+    [InlineData("ADD NOT NULL k, ADD NOT NULL extra NOT VALID", false)]
+    public async Task A_table_is_refused_if_its_key_may_be_null(string constraints, bool isRefused)
+    {
+        await using var connection = new NpgsqlConnection((await servers.GetAsync(18)).ConnectionString("postgres"));
+        await connection.OpenAsync();
+        await using var transaction = await connection.BeginTransactionAsync();
+        string sql = $"""
+            CREATE SCHEMA nulls; SET LOCAL search_path = nulls; CREATE TABLE t (k int UNIQUE, extra int);
+            ALTER TABLE t {constraints}; ALTER TABLE t REPLICA IDENTITY USING INDEX t_k_key
+            """;
+        await using var create = new NpgsqlCommand(sql, connection);
+        await create.ExecuteNonQueryAsync();
+        var table = (await Catalog.TablesAsync(connection, All, default)).Single(table => table.Name.Schema == "nulls");
+        Assert.Equal(isRefused, new TableSelection(All, [table]).Refusal?.Message.Contains("NOT VALID", StringComparison.Ordinal) ?? false);
+    }
+
+    [Theory]
     [InlineData("a b", "a_b", @"s.public.a_b-\w{8} s.public.a_b")]
     [InlineData("a.b", "a_b", @"s.public.a\.b s.public.a_b-\w{8}")]
     [InlineData("订单", "客户", @"s.public.__-\w{8} s.public.__-\w{8}")]

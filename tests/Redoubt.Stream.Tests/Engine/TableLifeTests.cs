@@ -48,6 +48,24 @@ public sealed class TableLifeTests(EngineCluster cluster)
     }
 
     [Fact]
+    public async Task A_partitioned_table_that_takes_the_name_of_a_published_one_empties_its_topic()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "split");
+        await stream.ExecuteAsync(TestStream.Table("split", 2));
+        await using var engine = stream.Start();
+        await stream.CatchUpAsync(engine, "split");
+
+        await stream.ExecuteAsync("""
+            ALTER TABLE split RENAME TO split_old; CREATE TABLE split (LIKE split_old INCLUDING ALL) PARTITION BY RANGE (id);
+            ALTER TABLE split ATTACH PARTITION split_old DEFAULT; DELETE FROM split WHERE id = 1
+            """);
+        await stream.CatchUpAsync(engine, "split", "split_old");
+        await stream.ExecuteAsync("INSERT INTO split VALUES (3); TRUNCATE split; INSERT INTO split VALUES (4)");
+        await stream.VerifyAsync(engine, "split", "split_old");
+        Assert.Equal("rrt", stream.Operations("split"));
+    }
+
+    [Fact]
     public async Task A_key_gets_a_new_snapshot_when_its_rows_are_rewritten_even_if_no_change_follows()
     {
         await using var stream = await cluster.StreamAsync("postgres", "retyped");

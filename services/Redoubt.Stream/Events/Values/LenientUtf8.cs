@@ -26,6 +26,20 @@ internal static class LenientUtf8
     public static bool HasSubstitute(ReadOnlySpan<char> text) =>
         text.ContainsAnyInRange((char)(FirstSubstitute + 0x80), (char)(FirstSubstitute + byte.MaxValue));
 
+    /// <summary>The bytes, as a big-endian number, of a substitute that a text holds as valid UTF-8; null: there is none.</summary>
+    public static uint? FindSubstitute(ReadOnlySpan<byte> text)
+    {
+        for (int at; (at = text.IndexOf((byte)0xEE)) >= 0; text = text[(at + 1)..])
+        {
+            if (text[at..] is [_, (0xBE or 0xBF) and var second, (>= 0x80 and <= 0xBF) and var third, ..])
+            {
+                return 0xEE0000u | (uint)(second << 8) | third;
+            }
+        }
+
+        return null;
+    }
+
     public static string Decode(ReadOnlySpan<byte> text)
     {
         var decoded = new StringBuilder(text.Length);
