@@ -4,7 +4,6 @@ using Redoubt.CommandLine;
 using Redoubt.Control.Load;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.History;
-using Redoubt.Kubectl.Operations;
 
 namespace Redoubt.Kubectl.Verbs;
 

@@ -6,7 +6,6 @@ using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.History;
-using Redoubt.Kubectl.Operations;
 using Redoubt.Kubectl.Tools;
 using Redoubt.WebConsole.Model;
 

@@ -3,10 +3,9 @@ using Redoubt.Control.Load;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Kubectl.Api;
-using Redoubt.Kubectl.History;
 using Redoubt.Kubectl.Tools;
 
-namespace Redoubt.Kubectl.Operations;
+namespace Redoubt.Kubectl.History;
 
 /// <summary>
 /// Reads the load history through <c>kubectl exec</c> in a storage pod. A cluster in a pool has none, and its users may have no rights in
