@@ -244,8 +244,11 @@ internal sealed class StatusReader : IDisposable
     private static ClusterStatus.Member Describe(Observation observed, HashSet<(string Name, int Group)> cutOff)
     {
         var (process, storage, compute, problem, gateway) = observed;
-        string? failure = observed.State is null ? process.Failure : null;
-        string state = process.State switch
+
+        // It may have exited since it reported, and then its report does not say why.
+        string now = process.State;
+        string? failure = observed.State is null || now != ManagedProcess.Running ? process.Failure : null;
+        string state = now switch
         {
             ManagedProcess.Running or ManagedProcess.Waiting when failure is not null => ProcessStates.Failed,
             ManagedProcess.Running => observed.State ?? ProcessStates.Starting,
@@ -261,7 +264,7 @@ internal sealed class StatusReader : IDisposable
             Pid = process.Pid,
             PostgresPid = compute is { PostgresPid: > 0 } ? compute.PostgresPid : null,
             State = state,
-            Message = Text(compute?.Message) ?? Text(gateway?.Message) ?? failure ?? problem ?? storage?.Seeding?.Describe()
+            Message = failure ?? Text(compute?.Message) ?? Text(gateway?.Message) ?? problem ?? storage?.Seeding?.Describe()
                 ?? Text(storage?.Segments.FirstOrDefault(s => s.State == SegmentStates.Failed)?.Message),
             Restarts = process.Restarts,
             DataDir = process.Is.DataDir,
