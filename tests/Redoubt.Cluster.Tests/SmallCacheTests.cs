@@ -99,17 +99,26 @@ public sealed class SmallCacheTests
         _ = ProcessTree.Pause(checkpointer);
         await cluster.ExecuteAsync("BEGIN; INSERT INTO t VALUES (1); PREPARE TRANSACTION 'p'");
         await cluster.WriteLogAsync(300);
+        long written = await cluster.QueryAsync<long>($"SELECT (pg_current_wal_flush_lsn() - '{begin}')::int8");
         using (var standby = await ReplicationSocket.ConnectAsync(int.Parse(cluster.Supervisor.PortOf(null), CultureInfo.InvariantCulture), "late"))
         {
             await standby.SendAsync($"START_REPLICATION PHYSICAL {begin}");
-            var error = await Assert.ThrowsAsync<NpgsqlException>(async () =>
+            try
             {
-                while (true)
+                // Storage supplies what it has not trimmed yet. XLogData has a header of 25 bytes.
+                for (long received = 0; received < written;)
                 {
-                    _ = await standby.ReadAsync();
+                    if (await standby.ReadAsync() is ('d', [(byte)'w', ..] data))
+                    {
+                        Assert.True(data.AsSpan(25).IndexOf(new byte[8192]) < 0, $"A page of zeros follows the first {received} bytes.");
+                        received += data.Length - 25;
+                    }
                 }
-            });
-            Assert.Contains("could not read", error.Message, StringComparison.Ordinal);
+            }
+            catch (NpgsqlException error)
+            {
+                Assert.Contains("could not read", error.Message, StringComparison.Ordinal);
+            }
         }
 
         // PostgreSQL reads in the log what it has prepared.

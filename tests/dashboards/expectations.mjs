@@ -132,7 +132,7 @@ const rows = {
 export const ALERTS = {
   healthy: [],
   noPrimary: ["RedoubtNotReady"],
-  noQuorum: ["RedoubtCommitsWait", "RedoubtNotReady", "RedoubtSegmentsIncomplete"],
+  noQuorum: ["RedoubtCommitsWait", "RedoubtNotFaultTolerant", "RedoubtNotReady", "RedoubtSegmentsIncomplete"],
   deadStream: ["RedoubtStreamDown"],
   stalledArchive: ["RedoubtArchiveNotRestorable"],
   noOperator: ["RedoubtNoLeader"],

@@ -114,7 +114,7 @@ public sealed class DashboardTests(InstalledFixture installed)
         await DeletePodsAsync(shop, "redoubt.dev/role=storage,redoubt.dev/index!=0");
         await ObserveAsync(
             "noQuorum", RateSeconds,
-            [.. operated, Pods(5), Condition("WriteQuorum", 0), Condition("Ready", 0), Answering(1)]);
+            [.. operated, Pods(5), Condition("WriteQuorum", 0), Condition("FaultTolerant", 0), Condition("Ready", 0), Answering(1)]);
 
         string Condition(string type, int value) => $"redoubt_cluster_condition{{{of},type='{type}'}} == {value}";
         string Pods(int count) => $"sum(up{{{of}}}) == {count} and count(up{{{of}}}) == {count} and min(up) == 1";
