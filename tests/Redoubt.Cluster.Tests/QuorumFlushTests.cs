@@ -79,9 +79,10 @@ public sealed class QuorumFlushTests
         Assert.Equal(1L, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
     }
 
+    /// <summary>Under pgshim, <c>cp</c> would fail at WAL from before the start that storage has trimmed.</summary>
     [Theory]
     [InlineData("rm -f pg_wal/0*")]
-    [InlineData("for f in pg_wal/0*; do cp $f pg_wal/copy && mv pg_wal/copy $f; done")]
+    [InlineData("for f in pg_wal/0*; do env -u LD_PRELOAD cp $f pg_wal/copy && mv pg_wal/copy $f; done")]
     public async Task Who_removes_or_replaces_the_log_loses_nothing_that_was_acknowledged(string command)
     {
         await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
