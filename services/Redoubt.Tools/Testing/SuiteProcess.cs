@@ -30,7 +30,8 @@ internal sealed class SuiteProcess(string files, TestTier tier, string serialPha
 
     private string Journal => files + ".journal";
 
-    private TimeSpan Timeout => tier == TestTier.Soak ? TimeSpan.FromHours(5) : TimeSpan.FromHours(2);
+    /// <summary>The suites share the cores, so the longest takes as long as its whole tier.</summary>
+    private TimeSpan Timeout => TimeSpan.FromHours(tier switch { TestTier.Soak => 8, TestTier.Full => 5, _ => 2 });
 
     /// <summary>Runs tests of one suite.</summary>
     /// <param name="tests">All exclusive, or none.</param>
