@@ -37,6 +37,13 @@ internal sealed class Transcoder(NpgsqlConnection connection)
     private readonly Dictionary<int, uint> _ambiguous = [];
     private ArrayBufferWriter<byte> _output = new();
 
+    private enum Form
+    {
+        Message,
+        Lines,
+        Value,
+    }
+
     public static string EncodingOf(NpgsqlConnection session) => session.PostgresParameters["server_encoding"];
 
     public static bool IsNeeded(NpgsqlConnection session) => IsNeeded(EncodingOf(session));
@@ -73,11 +80,15 @@ internal sealed class Transcoder(NpgsqlConnection connection)
 
     /// <summary>Converts a name, or whole lines of <see cref="TableShape.CopyCommand"/>.</summary>
     public ValueTask<ReadOnlyMemory<byte>> TextAsync(ReadOnlyMemory<byte> text, CancellationToken cancellation) =>
-        ConvertAsync(text, isMessage: false, cancellation);
+        ConvertAsync(text, Form.Lines, cancellation);
 
     /// <summary>Converts the names and the values within a message of pgoutput.</summary>
     public ValueTask<ReadOnlyMemory<byte>> MessageAsync(ReadOnlyMemory<byte> message, CancellationToken cancellation) =>
-        ConvertAsync(message, isMessage: true, cancellation);
+        ConvertAsync(message, Form.Message, cancellation);
+
+    /// <summary>Whether a text has an equivalent in UTF-8, and no other text has the same.</summary>
+    public async ValueTask<bool> IsExactAsync(byte[] text, CancellationToken cancellation) =>
+        !LenientUtf8.HasSubstitute(LenientUtf8.Decode((await ConvertAsync(text, Form.Value, cancellation)).Span)) && _ambiguous.Count == 0;
 
     /// <summary>Consumers would take two rows for one if their keys had the same UTF-8.</summary>
     /// <param name="table">The table of the last result's rows.</param>
@@ -108,27 +119,31 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         return texts;
     }
 
-    private ValueTask<ReadOnlyMemory<byte>> ConvertAsync(ReadOnlyMemory<byte> input, bool isMessage, CancellationToken cancellation)
+    private ValueTask<ReadOnlyMemory<byte>> ConvertAsync(ReadOnlyMemory<byte> input, Form form, CancellationToken cancellation)
     {
         _ambiguous.Clear();
         bool mustRead = IsNeeded(_encoding) || (_encoding == Raw && LenientUtf8.FindSubstitute(input.Span) is not null);
-        return mustRead ? WriteAsync(input, isMessage, cancellation) : new(input);
+        return mustRead ? WriteAsync(input, form, cancellation) : new(input);
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> WriteAsync(ReadOnlyMemory<byte> input, bool isMessage, CancellationToken cancellation)
+    private async ValueTask<ReadOnlyMemory<byte>> WriteAsync(ReadOnlyMemory<byte> input, Form form, CancellationToken cancellation)
     {
         _output = _output.Capacity > MostKeptBytes ? new() : _output;
         do
         {
             _output.ResetWrittenCount();
             _unknown.Clear();
-            if (isMessage)
+            if (form == Form.Message)
             {
                 WriteMessage(input.Span);
             }
-            else
+            else if (form == Form.Lines)
             {
                 WriteLines(input.Span);
+            }
+            else
+            {
+                WriteText(input.Span, place: 0);
             }
 
             foreach (var (code, character) in _unknown)

@@ -3,7 +3,6 @@ using System.Text;
 using Npgsql;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Events;
-using Redoubt.Streaming.Events.Values;
 using Redoubt.Streaming.Postgres;
 
 namespace Redoubt.Streaming.Tables;
@@ -11,20 +10,22 @@ namespace Redoubt.Streaming.Tables;
 /// <summary>Reads tables and the publication from a server's catalogs, without a lock on any user's table.</summary>
 internal static class Catalog
 {
-    private const string KeyNames = """
+    private const string KeyColumns = "(i.indkey::int2[])[0:i.indnkeyatts - 1]";
+
+    private const string KeyNames = $"""
         (SELECT string_agg(quote_ident(attname), ',' ORDER BY attname) FROM pg_attribute
-          WHERE attrelid = c.oid AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))
+          WHERE attrelid = c.oid AND attnum = ANY ({KeyColumns}))
         """;
 
     private const string AllNames =
         "SELECT concat(n.nspname, ' ', c.relname, ' ', string_agg(attname, ' ')) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0";
 
     /// <summary>Looks through domains, arrays, composites and ranges. Without a key, the whole row identifies itself.</summary>
-    private const string HasNamingKey = """
+    private const string HasNamingKey = $"""
         EXISTS (
             WITH RECURSIVE used(type) AS (
                 SELECT atttypid FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0
-                   AND coalesce(attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]), c.relreplident = 'f')
+                   AND coalesce(attnum = ANY ({KeyColumns}), c.relreplident = 'f')
                 UNION
                 SELECT part.type FROM used JOIN pg_type t ON t.oid = used.type, LATERAL (
                     SELECT t.typbasetype UNION ALL SELECT t.typelem
@@ -46,13 +47,13 @@ internal static class Catalog
                    c.relreplident = 'f' OR i.indexrelid IS NOT NULL,
                    EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND {(publishesStored
                        ? "attgenerated = 'v' AND c.relreplident = 'f'"
-                       : "attgenerated <> '' AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])")}),
+                       : $"attgenerated <> '' AND attnum = ANY ({KeyColumns})")}),
                    coalesce(r.oid::int8, 0), r.prqual IS NOT NULL OR r.prattrs IS NOT NULL,
                    {Transcoder.Name(stream.PublishViaPartitionRoot ? KeyNames : "NULL")},
-                   {Transcoder.Name(Transcoder.EncodingOf(connection) == "UTF8" ? "NULL" : AllNames)},
+                   encode({Transcoder.Name(Transcoder.EncodingOf(connection) == "UTF8" ? "NULL" : AllNames)}, 'hex'),
                    {HasNamingKey},
                    EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'n' AND NOT convalidated
-                              AND conkey && (i.indkey::int2[])[0:i.indnkeyatts - 1])
+                              AND conkey && {KeyColumns})
               FROM pg_class c
               JOIN pg_namespace n ON n.oid = c.relnamespace
               LEFT JOIN pg_inherits h ON h.inhrelid = c.oid AND c.relispartition AND NOT h.inhdetachpending
@@ -64,21 +65,28 @@ internal static class Catalog
                AND n.nspname NOT IN ('pg_catalog', 'information_schema')
              ORDER BY n.nspname, c.relname
             """;
-        return [.. (await connection.QueryAsync(sql, cancellation)).Select(row => new CatalogTable(Oid(row[0]), new(row[1]!, row[2]!))
+        var transcoder = new Transcoder(connection);
+        var tables = new List<CatalogTable>();
+        foreach (string?[] row in await connection.QueryAsync(sql, cancellation))
         {
-            Kind = row[3]![0],
-            Parent = Oid(row[4]),
-            IsUnlogged = row[5] == "t",
-            IsOfExtension = row[6] == "t",
-            HasIdentity = row[7] == "t",
-            HasGeneratedIdentity = row[8] == "t",
-            Membership = Oid(row[9]),
-            IsFiltered = row[10] == "t",
-            Key = row[11],
-            HasInvalidName = LenientUtf8.HasSubstitute(row[12]),
-            HasNamingKey = row[13] == "t",
-            HasNullableKey = row[14] == "t",
-        })];
+            tables.Add(new CatalogTable(Oid(row[0]), new(row[1]!, row[2]!))
+            {
+                Kind = row[3]![0],
+                Parent = Oid(row[4]),
+                IsUnlogged = row[5] == "t",
+                IsOfExtension = row[6] == "t",
+                HasIdentity = row[7] == "t",
+                HasGeneratedIdentity = row[8] == "t",
+                Membership = Oid(row[9]),
+                IsFiltered = row[10] == "t",
+                Key = row[11],
+                HasInvalidName = row[12] is { } names && !await transcoder.IsExactAsync(Convert.FromHexString(names), cancellation),
+                HasNamingKey = row[13] == "t",
+                HasNullableKey = row[14] == "t",
+            });
+        }
+
+        return tables;
     }
 
     /// <summary>Whether a table is a partition of <paramref name="root"/>; null if it was dropped.</summary>

@@ -28,7 +28,8 @@ internal sealed record TableFlaw(SqlTableName Table, string Cause, string? Remed
         { HasNullableKey: true } => new(
             table.Name, "has a key column whose NOT NULL is NOT VALID, so rows may share a key", "validate that constraint"),
         { IsFiltered: true } => new(table.Name, "has a row filter or a column list in the stream's publication", "remove that"),
-        { HasInvalidName: true } => new(table.Name, "has a name, a schema or a column that cannot be written in UTF-8", "rename that"),
+        { HasInvalidName: true } =>
+            new(table.Name, "has a name, a schema or a column with no equivalent of its own in UTF-8", "rename that"),
 
         // Only the root's key is unique across its partitions.
         _ when table.Key != owner.Key => new(

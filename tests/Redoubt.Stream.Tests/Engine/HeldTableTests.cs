@@ -36,6 +36,20 @@ public sealed class HeldTableTests(EngineCluster cluster)
         });
     }
 
+    [Fact]
+    public async Task A_name_that_another_could_equal_in_UTF8_holds_its_table()
+    {
+        await using var stream = await CreateAsync("EUC_JP");
+        await stream.ExecuteAsync(Named("ALTER TABLE hit ADD %I int DEFAULT 1", "a2e2"));
+        await using var engine = stream.Start();
+        await stream.CatchUpAsync(engine, "hit", "other");
+
+        await HoldAsync(stream, engine, Named("ALTER TABLE hit ADD %I int", "adf0"), "UTF-8");
+        await RepairAsync(stream, engine, Named("ALTER TABLE hit RENAME %I TO twin", "adf0"));
+
+        static string Named(string sql, string hex) => $"DO $$BEGIN EXECUTE format('{sql}', convert_from('\\x{hex}', 'EUC_JP')); END$$";
+    }
+
     /// <summary>Outside a key, the character is converted as PostgreSQL does it.</summary>
     [Theory]
     [InlineData("EUC_JP", "a2e2", "adf0", "\u2252")]
