@@ -26,15 +26,12 @@ public static class SequencePage
     /// <returns>Null when no value is left, or when the page is not that record's.</returns>
     public static byte[]? ExactTuple(ReadOnlySpan<byte> page, Lsn record)
     {
-        ulong lsn = ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(page) << 32) | BinaryPrimitives.ReadUInt32LittleEndian(page[4..]);
-        if (lsn != record.Value || !Is(page))
+        if (LsnOf(page) != record || !Is(page))
         {
             return null;
         }
 
-        // ItemIdData, storage/itemid.h: 15 bits of offset, 2 of flags, 15 of length.
-        uint item = BinaryPrimitives.ReadUInt32LittleEndian(page[FirstItemAt..]);
-        byte[] tuple = page.Slice((int)(item & 0x7FFF), (int)(item >> 17)).ToArray();
+        byte[] tuple = TupleOf(page).ToArray();
         var unused = tuple.AsSpan(tuple[HeaderLengthAt] + UnusedAt, sizeof(long));
         if (BinaryPrimitives.ReadInt64LittleEndian(unused) == 0)
         {
@@ -44,6 +41,10 @@ public static class SequencePage
         unused.Clear(); // so whoever replays it writes a record before the next value
         return tuple;
     }
+
+    /// <summary>Whether a page holds the <see cref="ExactTuple"/> of an earlier one.</summary>
+    public static bool IsExactVersion(ReadOnlySpan<byte> page, ReadOnlySpan<byte> earlier) =>
+        Is(page) && ExactTuple(earlier, LsnOf(earlier)) is { } tuple && TupleOf(page).SequenceEqual(tuple);
 
     /// <summary>The record that <c>setval</c> would write for a tuple.</summary>
     /// <param name="control">State at the end of the WAL, which it continues.</param>
@@ -60,5 +61,15 @@ public static class SequencePage
         byte[] reference = [0, WillInit, 0, 0, .. file, 0, 0, 0, 0];
         byte[] data = [.. file, .. tuple];
         return control.MakeRecord(RmgrId.Sequence, Log, xid: 0, data, reference);
+    }
+
+    private static Lsn LsnOf(ReadOnlySpan<byte> page) =>
+        new(((ulong)BinaryPrimitives.ReadUInt32LittleEndian(page) << 32) | BinaryPrimitives.ReadUInt32LittleEndian(page[4..]));
+
+    private static ReadOnlySpan<byte> TupleOf(ReadOnlySpan<byte> page)
+    {
+        // ItemIdData, storage/itemid.h: 15 bits of offset, 2 of flags, 15 of length.
+        uint item = BinaryPrimitives.ReadUInt32LittleEndian(page[FirstItemAt..]);
+        return page.Slice((int)(item & 0x7FFF), (int)(item >> 17));
     }
 }

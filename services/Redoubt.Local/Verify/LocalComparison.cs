@@ -136,6 +136,13 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
             return Skip(); // added but never filled, or of a relation whose changes are not logged
         }
 
+        // A clean stop logs a sequence's exact value, and leaves the local page as it is.
+        if (found && page.Local < page.Stored && SequencePage.IsExactVersion(stored, local))
+        {
+            Compared++;
+            return true;
+        }
+
         if (page.Local < before.Stored && before.Stored <= written)
         {
             return Differs(page.Key, $"PostgreSQL's page has LSN {page.Local}, but must have at least {before.Stored}");
