@@ -79,6 +79,9 @@ public sealed record BaseManifest
     [JsonIgnore]
     public LogObject LogStart => new(Group, GroupEnd, GroupEnd, At, Group == 0 ? Time : 0);
 
+    /// <summary>Release 0.3.0 could leave <see cref="Time"/> at 0, which would pass for a time before every recovery target.</summary>
+    internal BaseManifest Timed() => Group == 0 && Time == 0 ? this with { Time = Math.Max(0, Wal.TransactionTime.Of(Made)) } : this;
+
     /// <summary>It can be followed, whoever wrote it.</summary>
     [JsonIgnore]
     public bool IsSound => Group >= 0 && Group < Groups && Groups <= GroupRouter.MaxGroups && Rows?.Contains(null!) == false && AreSound(Parts) && Changes.All(c => c is not null && AreSound(c.Parts));

@@ -124,7 +124,7 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
             var manifest = ObjectSeal.FormatOf(bytes) == ObjectSeal.SplitFormat
                 ? JsonSerializer.Deserialize(contents.Span, ManifestJson.Default.SplitManifest)?.Open(this)
                 : JsonSerializer.Deserialize(contents.Span, ManifestJson.Default.BaseManifest);
-            return manifest is { IsSound: true } && (manifest.Volume, manifest.At, manifest.Group) == (volume, at, group) ? manifest
+            return manifest is { IsSound: true } && (manifest.Volume, manifest.At, manifest.Group) == (volume, at, group) ? manifest.Timed()
                 : throw new ArchiveException($"{Full(name)} is a manifest that does not match its name");
         }
         catch (JsonException e)

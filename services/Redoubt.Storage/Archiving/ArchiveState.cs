@@ -18,6 +18,9 @@ internal sealed record ArchiveState(ulong End, ulong At, long Time, bool IsWrite
     /// <summary>What can be restored; null: this copy is not the writer, or has not audited the archive yet.</summary>
     public ArchiveHealth? Health { get; init; }
 
+    /// <summary>End of the log that <see cref="Time"/> covers. <see cref="End"/> can be ahead of it.</summary>
+    public ulong TimedEnd { get; init; }
+
     /// <summary>The archive is not this copy's own: <see cref="Problem"/> says why.</summary>
     public bool IsMismatch { get; init; }
 

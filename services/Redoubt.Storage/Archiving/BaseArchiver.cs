@@ -157,12 +157,13 @@ internal sealed class BaseArchiver(
             _hasMissed |= isEarly;
             if (!isOfNoUse && (pin.At > Newest || (pin.At == Newest && (_isNewestDamaged || WantsConfirmation || _newest is { ChainFrom: null }))))
             {
-                if (ledger.Archive.Archived < pin.GroupEnd)
+                var logged = log.State;
+                if (Math.Min(ledger.Archive.Archived, logged.TimedEnd) < pin.GroupEnd)
                 {
                     continue;
                 }
 
-                Write(pin, cancellation);
+                Write(pin, logged.Time, cancellation);
             }
 
             // The last group to write its part lets go of it; so does who cannot write one, or needs the room on the disk that versions for it take.
@@ -266,7 +267,7 @@ internal sealed class BaseArchiver(
         log.Report(term, Health);
     }
 
-    private void Write(SnapshotPin pin, CancellationToken cancellation)
+    private void Write(SnapshotPin pin, long time, CancellationToken cancellation)
     {
         var facts = Facts();
         var before = Predecessor;
@@ -282,7 +283,7 @@ internal sealed class BaseArchiver(
                 At = pin.At,
                 GroupEnd = pin.GroupEnd,
                 RecordStart = pin.RecordStart,
-                Time = pin.At == Newest ? _newest!.Time : log.State.Time,
+                Time = pin.At == Newest ? _newest!.Time : time,
                 Made = context.Time.GetUtcNow(),
                 PgVersion = (int)context.Options.PgVersion,
                 Copies = context.Options.Shape.Copies,

@@ -210,7 +210,8 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             ledger.Archive.HearArchived(_last.To);
 
             // An audit may begin at once. Without the new end it would miss a gap, and call the archive restorable.
-            State = State with { IsWriter = true, End = ledger.Archive.Archived };
+            Look();
+            State = State with { IsWriter = true };
             context.Budget.Wake();
         }
 
@@ -378,7 +379,10 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             health = health with { Window = window with { To = Math.Max(window.To, _last.At), ToTime = Math.Max(window.ToTime, _last.Time) } };
         }
 
-        State = State with { End = archived, At = _last.At, Time = _last.Time, LagMs = lag, Bytes = Volatile.Read(ref _bytes), Health = health };
+        State = State with
+        {
+            End = archived, At = _last.At, Time = _last.Time, TimedEnd = _last.To, LagMs = lag, Bytes = Volatile.Read(ref _bytes), Health = health,
+        };
         context.Metrics.Restorable(health?.IsRestorable == true, health?.Window, health?.IsConfirmed == true);
         context.Metrics.Archive(archived, State.Time, lag, State.IsWriter);
     }

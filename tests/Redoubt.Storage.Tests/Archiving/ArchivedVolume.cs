@@ -98,6 +98,7 @@ internal sealed class ArchivedVolume : IAsyncDisposable
     {
         var point = await new RestorePlanner(Archive).EndAsync(default);
         Assert.Equal(Writer.End, point.Base.At);
+        Assert.InRange(point.Base.Time, 1, TransactionTime.Of(point.Base.Made) - 1);
         var found = new SortedDictionary<uint, byte>();
         var image = new byte[PageRedo.PageSize];
         var pages = new ArchivedPages(Archive, 0, new ArchivePoint("", null, point.At, point.At));
