@@ -14,7 +14,7 @@ internal sealed class TargetProof(VolumeArchive archive)
     /// <param name="baseAt">LSN of the base backup.</param>
     /// <param name="target">LSN of the recovery target.</param>
     /// <param name="cancellation">Ends it.</param>
-    /// <exception cref="ArchiveException">An object is missing or damaged, or the WAL has a gap.</exception>
+    /// <exception cref="ArchiveException">An object is missing or damaged, the WAL has a gap, or no server starts there.</exception>
     /// <exception cref="Stores.ObjectStoreException">The store fails.</exception>
     public async Task RequireRestorableAsync(ulong baseAt, ulong target, CancellationToken cancellation)
     {
@@ -44,6 +44,12 @@ internal sealed class TargetProof(VolumeArchive archive)
                     // One failure among thousands of requests says nothing about the object.
                     _ = await archive.ReadPartAsync(manifest.Group, id, cancellation).ConfigureAwait(false);
                 }
+            }
+
+            if (manifest.Group == 0
+                && await new ImportedWal(archive).IsBeforeCutoverAsync(manifest, target, cancellation).ConfigureAwait(false))
+            {
+                throw new ArchiveException($"{new Lsn(target)} is before the cutover of the physical import, where no server starts");
             }
         }
     }

@@ -198,7 +198,12 @@ internal sealed class PhysicalOrders(
     /// <summary>Answers the orders for a physical import while PostgreSQL runs.</summary>
     public async Task AnswerAsync(AgentLogin login, CancellationToken cancellation)
     {
-        Pause?.Stop();
+        if (Pause is { IsRunning: true })
+        {
+            Pause.Stop();
+            await CommitNothingAsync(login, cancellation);
+        }
+
         var watch = new SourceWatch(Source);
         ImportFinding[] occupied = [];
         for (; options.Import.OrderFile is not null; await Cadence.WaitAsync(Order is null ? IdleInterval : PollInterval, cancellation))
@@ -245,6 +250,20 @@ internal sealed class PhysicalOrders(
     private bool IsOwnUnfinished => _record is { Stage: not Stage.Complete } && _record.Volume == options.Volume;
 
     private static MigrationException NoUri() => new("The source's URI is missing; provide it.");
+
+    /// <summary>A time stands for the last commit up to it, and the source's last one is before the cutover.</summary>
+    private async Task CommitNothingAsync(AgentLogin login, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var session = await login.OpenAsync(cancellation);
+            _ = await session.TextsAsync("SELECT pg_current_xact_id()::text", cancellation);
+        }
+        catch (Exception e) when (e is NpgsqlException or LockedOutException)
+        {
+            logger.PhysicalProblem($"No time before the cluster's first commit can be restored ({e.Message}).");
+        }
+    }
 
     /// <summary>The import replaces the whole volume, so anything that a user has created would be lost.</summary>
     private async Task<string?> OccupiedAsync(AgentLogin login, CancellationToken cancellation)
