@@ -381,7 +381,13 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
 
         State = State with
         {
-            End = archived, At = _last.At, Time = _last.Time, TimedEnd = _last.To, LagMs = lag, Bytes = Volatile.Read(ref _bytes), Health = health,
+            End = archived,
+            At = _last.At,
+            Time = _last.Time,
+            TimedEnd = _last.To,
+            LagMs = lag,
+            Bytes = Volatile.Read(ref _bytes),
+            Health = health,
         };
         context.Metrics.Restorable(health?.IsRestorable == true, health?.Window, health?.IsConfirmed == true);
         context.Metrics.Archive(archived, State.Time, lag, State.IsWriter);
