@@ -1,3 +1,5 @@
+using Redoubt.Wal;
+
 namespace Redoubt.Tools.Bench.Cold;
 
 /// <summary>An agent's counters of pages, since it started or between two readings.</summary>
@@ -15,8 +17,7 @@ internal readonly record struct PageCounters(double Misses, double Fetched, doub
     {
         double Sum(string name) => MetricsText.Sum(metrics, name) ?? 0;
         double misses = Sum("redoubt_pages_served_total");
-        double notFetched = Sum("redoubt_page_cache_hits_total") + Sum("redoubt_pages_left_total");
-        double fetched = misses - notFetched + Sum("redoubt_pages_prefetched_total");
+        double fetched = Sum("redoubt_page_bytes_received_total") / PageRedo.PageSize;
         return new PageCounters(misses, fetched, Sum("redoubt_cache_warmed_pages_total"), Sum("redoubt_cache_evicted"));
     }
 }
