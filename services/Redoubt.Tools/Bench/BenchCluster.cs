@@ -311,8 +311,16 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         NpgsqlConnection.ClearAllPools();
-        await _supervisor.DisposeAsync();
-        await Disks.DisposeAsync();
+        Disks.Unthrottle();
+        try
+        {
+            await _supervisor.DisposeAsync();
+        }
+        finally
+        {
+            await Disks.DisposeAsync();
+        }
+
         Directory.Delete(_paths.Folder, recursive: true);
     }
 

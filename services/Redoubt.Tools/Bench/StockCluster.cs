@@ -183,13 +183,20 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await Primary.DisposeAsync();
-        foreach (var standby in _standbys)
+        Disks.Unthrottle();
+        try
         {
-            await standby.DisposeAsync();
+            await Primary.DisposeAsync();
+            foreach (var standby in _standbys)
+            {
+                await standby.DisposeAsync();
+            }
+        }
+        finally
+        {
+            await Disks.DisposeAsync();
         }
 
-        await Disks.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 

@@ -39,6 +39,9 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
         Limit(servers, DiskLimits.None, memoryMiB);
     }
 
+    /// <summary>Comes before the servers stop: an fsync on a slow disk can outlast the wait after SIGKILL.</summary>
+    public void Unthrottle() => _disks.ForEach(disk => disk.Group.Unthrottle());
+
     public async ValueTask DisposeAsync() => await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));
 
     private void Limit(IReadOnlyList<ProcessRoot> servers, DiskLimits? inForce, int? memoryMiB)

@@ -40,6 +40,15 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
         }
     }
 
+    /// <summary>Lets the device work at its full speed again.</summary>
+    public void Unthrottle()
+    {
+        if (Directory.Exists(_folder))
+        {
+            Throttle(DiskLimits.None);
+        }
+    }
+
     /// <summary>The server must have been stopped. Its last processes may still be exiting.</summary>
     public async ValueTask DisposeAsync()
     {
