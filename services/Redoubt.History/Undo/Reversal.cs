@@ -35,6 +35,9 @@ internal sealed class Reversal : IAsyncDisposable
     /// <summary>PL/pgSQL that fails if the tables were altered after the plan was made.</summary>
     public string Guard { get; private set; } = "";
 
+    /// <summary>No transaction with an older ID can write the tables after this one has held their locks.</summary>
+    public uint OldestWriter { get; private set; }
+
     /// <summary>Rows that cannot be undone.</summary>
     public long ConflictCount { get; private set; }
 
@@ -109,6 +112,7 @@ internal sealed class Reversal : IAsyncDisposable
             Notes.AddRange(await Subscribers.NotesAsync(Session, Plan, cancellation));
             Guard = _workspace.Definitions.Guard(Plan.Tables);
             await TableLocks.BeginAsync(Session, Plan, Guard, Order.LockWait, cancellation);
+            OldestWriter = await TableLocks.OldestWriterAsync(Session, cancellation);
             await Order.RefuseRepeat(cancellation);
             await LocateAsync(conflicts, carried, cancellation);
             await FindRecoveredAsync(conflicts, cancellation);

@@ -59,8 +59,7 @@ internal static class UndoScript
         }
 
         // A search by value would find other rows when the script runs again. The tuple IDs are those of the present.
-        string[] guards =
-            [await PlaceGuardAsync(reversal, cancellation), reversal.Guard, .. await RepeatGuardAsync(reversal, counts, cancellation)];
+        string[] guards = [await PlaceGuardAsync(reversal, cancellation), reversal.Guard, .. RepeatGuards(reversal, counts)];
         await output.WriteAsync(ChangeScript.Block(plan, guards, [$"PERFORM {Mark.Call(reversal.Marks)}"], byValue: false) + "COMMIT;\n");
     }
 
@@ -98,20 +97,10 @@ internal static class UndoScript
     /// A script cannot read the log. After its first run or a recovery, it fails on a missing version or on a key. In a table without
     /// a key into which it only inserts, any row that was written since it was printed may be one of its own.
     /// </summary>
-    private static async Task<string[]> RepeatGuardAsync(
-        Reversal reversal, IReadOnlyList<TableCounts> counts, CancellationToken cancellation)
-    {
-        var unguarded = counts.Where(table => !table.Changes.IsKeyed && table.Updates + table.Deletes == 0).Select(table => table.Changes);
-        uint printed = await reversal.Session.ScalarAsync<uint>(
-            "SELECT split_part(next_xid, ':', 2)::oid FROM pg_control_checkpoint()", cancellation);
-        uint next = (uint)(reversal.Order.Commits[^1].Xid + 1), since = (int)(printed - next) > 0 ? printed : next;
-        return
-        [
-            .. unguarded.Select(table =>
-                $"IF (SELECT count(*) FROM {table.Target.Rows} t\n"
-                + $"    WHERE age(t.xmin) BETWEEN -1000000 AND age('{since}'::xid)) > 0 THEN\n"
-                + "    RAISE 'Nothing was changed, because these rows may be back already; undo --apply knows for certain.';\n"
-                + "  END IF"),
-        ];
-    }
+    private static IEnumerable<string> RepeatGuards(Reversal reversal, IReadOnlyList<TableCounts> counts) => counts
+        .Where(table => !table.Changes.IsKeyed && table.Updates + table.Deletes == 0)
+        .Select(table => $"IF (SELECT count(*) FROM {table.Changes.Target.Rows} t\n"
+            + $"    WHERE age(t.xmin) BETWEEN -1000000 AND age('{reversal.OldestWriter}'::xid)) > 0 THEN\n"
+            + "    RAISE 'Nothing was changed, because these rows may be back already; undo --apply knows for certain.';\n"
+            + "  END IF");
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Redoubt.Control.History;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Undo;
 
@@ -137,6 +138,21 @@ public sealed class ExactUndoTests(StockServers servers)
 
         await mistake.CommitAsync("UPDATE t SET v = 'edited'");
         Assert.Contains("back already", await mistake.PsqlAsync(script), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_script_runs_beside_keyless_rows_from_before_its_printing_and_not_after_an_older_transaction_edited_its_own()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t AS SELECT 1 v", "DELETE FROM t", since: "INSERT INTO t VALUES (1), (2)");
+        await using var older = await mistake.Live.ConnectAsync();
+        await older.ExecuteAsync("BEGIN; SELECT pg_current_xact_id()", default);
+        string script = (await mistake.UndoAsync(apply: false)).Output;
+
+        Assert.Equal("", await mistake.PsqlAsync(script));
+        await older.ExecuteAsync("UPDATE t SET v = -v; COMMIT", default);
+        Assert.Contains("back already", await mistake.PsqlAsync(script), StringComparison.Ordinal);
+        Assert.Equal("t(-1) t(-1) t(-2)", await mistake.RowsAsync());
     }
 
     [Fact]
