@@ -24,6 +24,8 @@ internal static class Programs
     {
         var result = await Tool.RunAsync(Require(name), arguments, cancellation: cancellation);
         string? fatal = result.Output.Split('\n').FirstOrDefault(line => line.StartsWith("FATAL", StringComparison.Ordinal));
-        return result.ExitCode == 0 ? result.Output.Trim() : throw new CliException($"{name} failed: {fatal ?? result.LastLine}");
+        return result.ExitCode == 0
+            ? result.Output.Trim()
+            : throw new CliException($"{name} failed with status {result.ExitCode}: {fatal ?? result.LastLine}");
     }
 }
