@@ -35,8 +35,8 @@ internal sealed class Reversal : IAsyncDisposable
     /// <summary>PL/pgSQL that fails if the tables were altered after the plan was made.</summary>
     public string Guard { get; private set; } = "";
 
-    /// <summary>No transaction with an older ID can write the tables after this one has held their locks.</summary>
-    public uint OldestWriter { get; private set; }
+    /// <summary>PL/pgSQL that fails if deleted rows may have come back after the plan was made. None if it inserts no row.</summary>
+    public string[] RepeatGuard { get; private set; } = [];
 
     /// <summary>Rows that cannot be undone.</summary>
     public long ConflictCount { get; private set; }
@@ -58,6 +58,19 @@ internal sealed class Reversal : IAsyncDisposable
 
     /// <summary>What the undo tells the log.</summary>
     public IEnumerable<ulong> Marks => Order.Commits.Select(commit => commit.Xid).Concat(ConflictCount == 0 ? [Mark.Whole] : []);
+
+    /// <summary>The statements that tell scripts of this undo.</summary>
+    public string[] Receipt =>
+    [
+        .. Refilled.Length == 0 ? [] : (string[])[Receipts.OfUndo(Roots)],
+        .. ConflictCount == 0 && TakenBack.Length > 0 ? [Receipts.Withdraw(TakenBack)] : (string[])[],
+    ];
+
+    private ulong[] TakenBack => [.. Order.Commits.Where(commit => commit.Undoes.Any()).Select(commit => commit.Xid)];
+
+    private uint[] Refilled => [.. Plan.Tables.Where(table => table.Inserts > 0).Select(table => table.Target.Table.Oid)];
+
+    private ulong[] Roots => [.. Order.Standings.SelectMany(standing => standing.Roots).DefaultIfEmpty(Order.Commits[0].Xid)];
 
     /// <exception cref="HistoryException">It is refused or has failed.</exception>
     public static async Task<Reversal> RunAsync(UndoOrder order, CancellationToken cancellation)
@@ -112,7 +125,7 @@ internal sealed class Reversal : IAsyncDisposable
             Notes.AddRange(await Subscribers.NotesAsync(Session, Plan, cancellation));
             Guard = _workspace.Definitions.Guard(Plan.Tables);
             await TableLocks.BeginAsync(Session, Plan, Guard, Order.LockWait, cancellation);
-            OldestWriter = await TableLocks.OldestWriterAsync(Session, cancellation);
+            RepeatGuard = Refilled.Length == 0 ? [] : [await Receipts.GuardAsync(Session, Roots, Refilled, cancellation)];
             await Order.RefuseRepeat(cancellation);
             await LocateAsync(conflicts, carried, cancellation);
             await FindRecoveredAsync(conflicts, cancellation);
@@ -238,8 +251,8 @@ internal sealed class Reversal : IAsyncDisposable
     private async Task FinishAsync(CancellationToken cancellation)
     {
         bool applies = Order.Request.Apply && !IsBlocked && RowCount > 0;
-        await Session.ExecuteAsync(
-            string.Join(";\n", [applies ? $"SELECT {Mark.Call(Marks)}" : "ROLLBACK TO attempt", .. Plan.Suspension.End]), cancellation);
+        string[] end = applies ? [$"SELECT {Mark.Call(Marks)}", .. Receipt] : ["ROLLBACK TO attempt"];
+        await Session.ExecuteAsync(string.Join(";\n", [.. end, .. Plan.Suspension.End]), cancellation);
         string xid = (await Session.ScalarAsync<string>("SELECT pg_current_xact_id()::text", cancellation))!;
         try
         {

@@ -59,14 +59,4 @@ internal static class TableLocks
             }
         }
     }
-
-    /// <summary>The oldest running transaction of the database, which may be the caller's own.</summary>
-    public static async Task<uint> OldestWriterAsync(NpgsqlConnection connection, CancellationToken cancellation)
-    {
-        await connection.ExecuteAsync("SELECT pg_current_xact_id(), pg_stat_clear_snapshot()", cancellation);
-        return await connection.ScalarAsync<uint>(
-            "SELECT backend_xid::text::oid FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL "
-            + "ORDER BY age(backend_xid) DESC LIMIT 1",
-            cancellation);
-    }
 }

@@ -59,8 +59,9 @@ internal static class UndoScript
         }
 
         // A search by value would find other rows when the script runs again. The tuple IDs are those of the present.
-        string[] guards = [await PlaceGuardAsync(reversal, cancellation), reversal.Guard, .. RepeatGuards(reversal, counts)];
-        await output.WriteAsync(ChangeScript.Block(plan, guards, [$"PERFORM {Mark.Call(reversal.Marks)}"], byValue: false) + "COMMIT;\n");
+        string[] guards = [await PlaceGuardAsync(reversal, cancellation), reversal.Guard, .. reversal.RepeatGuard];
+        string[] last = [$"PERFORM {Mark.Call(reversal.Marks)}", .. reversal.Receipt];
+        await output.WriteAsync(ChangeScript.Block(plan, guards, last, byValue: false) + "COMMIT;\n");
     }
 
     /// <summary>The rows of a stage, as a stream.</summary>
@@ -92,15 +93,4 @@ internal static class UndoScript
             + $"    OR ({Database}) <> '{oid}' THEN\n"
             + "    RAISE 'Nothing was changed, because this undo was made for another cluster, branch or database.';\n  END IF";
     }
-
-    /// <summary>
-    /// A script cannot read the log. After its first run or a recovery, it fails on a missing version or on a key. In a table without
-    /// a key into which it only inserts, any row that was written since it was printed may be one of its own.
-    /// </summary>
-    private static IEnumerable<string> RepeatGuards(Reversal reversal, IReadOnlyList<TableCounts> counts) => counts
-        .Where(table => !table.Changes.IsKeyed && table.Updates + table.Deletes == 0)
-        .Select(table => $"IF (SELECT count(*) FROM {table.Changes.Target.Rows} t\n"
-            + $"    WHERE age(t.xmin) BETWEEN -1000000 AND age('{reversal.OldestWriter}'::xid)) > 0 THEN\n"
-            + "    RAISE 'Nothing was changed, because these rows may be back already; undo --apply knows for certain.';\n"
-            + "  END IF");
 }

@@ -56,6 +56,28 @@ public sealed class UndoTests(HistoryCluster cluster)
         Assert.Contains("nothing to undo", await cluster.OnAsync("undo", empty), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("script")]
+    [InlineData("undo")]
+    [InlineData("recover")]
+    public async Task A_script_is_refused_when_its_rows_have_come_back_and_were_edited(string way)
+    {
+        string database = await cluster.CreateDatabaseAsync("CREATE TABLE t AS SELECT 1 v");
+        string xid = await cluster.CommitAsync(database, "DELETE FROM t"), script = $"{await cluster.OnAsync("undo", xid)}SELECT";
+        await (way switch
+        {
+            "script" => (Task)cluster.SqlAsync(database, script),
+            "undo" => cluster.OnAsync("undo", xid, "--apply"),
+            _ => cluster.OnAsync("recover", "table", "t", "--before", xid, "--replace"),
+        });
+        await cluster.SqlAsync(database, "UPDATE t SET v = 2");
+
+        await using var session = await cluster.ConnectAsync(database);
+        var refusal = await Assert.ThrowsAsync<Npgsql.PostgresException>(() => session.ExecuteAsync(script, default));
+        Assert.Contains("back already", refusal.MessageText, StringComparison.Ordinal);
+        Assert.Equal("(2)", await cluster.SqlAsync(database, Rows));
+    }
+
     [Fact]
     public async Task A_skipped_update_of_a_keyless_row_is_skipped_as_a_whole_and_DDL_is_refused()
     {

@@ -156,6 +156,34 @@ public sealed class ExactUndoTests(StockServers servers)
     }
 
     [Fact]
+    public async Task A_script_runs_beside_newer_keyless_rows_and_after_the_script_of_another_transaction()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t AS SELECT generate_series(1, 2) v", "DELETE FROM t WHERE v = 1");
+        var second = await mistake.ThenAsync("DELETE FROM t");
+        string first = (await mistake.UndoAsync(apply: false)).Output;
+        string other = (await Mistake.UndoAsync(mistake.With(apply: false) with { Commits = [second] })).Output;
+        await mistake.Live.RunAsync("INSERT INTO t VALUES (1), (3)");
+
+        Assert.Equal("", await mistake.PsqlAsync(other));
+        Assert.Equal("", await mistake.PsqlAsync(first));
+        Assert.Equal("t(1) t(1) t(2) t(3)", await mistake.RowsAsync());
+    }
+
+    [Fact]
+    public async Task A_script_does_not_insert_a_row_again_whose_key_has_changed()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)", "DELETE FROM t");
+        string script = (await mistake.UndoAsync(apply: false)).Output;
+        Assert.Equal("", await mistake.PsqlAsync(script));
+        await mistake.Live.RunAsync("UPDATE t SET id = 2");
+
+        Assert.Contains("back already", await mistake.PsqlAsync(script), StringComparison.Ordinal);
+        Assert.Equal("t(2)", await mistake.RowsAsync());
+    }
+
+    [Fact]
     public async Task Json_has_the_rows_and_the_script_and_no_sequence_goes_back()
     {
         await using var mistake = await Mistake.MakeAsync(

@@ -45,13 +45,7 @@ public sealed class RandomUndoTests(StockServers servers)
                 bool prints = i % 3 == 2;
                 var (status, output, notes) = await mistake.UndoAsync(apply: !prints, skip: i % 4 == 3);
                 Assert.True(status == 0 && !notes.Contains("conflict:", StringComparison.Ordinal), $"{sql}\n{notes}");
-                if (prints && await mistake.PsqlAsync(output) is { Length: > 0 } error)
-                {
-                    // A script cannot tell the writers' new rows in a table without a key from its own.
-                    Assert.Contains("back already", error, StringComparison.Ordinal);
-                    Assert.Matches(@"public\.(audit|events_[12]): insert \d+, update 0, delete 0\n", output);
-                    Assert.Equal(0, (await mistake.UndoAsync()).Status);
-                }
+                Assert.Equal("", prints ? await mistake.PsqlAsync(output) : "");
             });
             var after = await ChecksumsAsync("SELECT");
             Assert.True(before.SequenceEqual(after), $"Transaction {i} left {string.Join(", ", after.Except(before))}:\n{sql}");

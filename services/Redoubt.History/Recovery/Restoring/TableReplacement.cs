@@ -183,7 +183,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
     private async Task SuspendAsync(uint[] tables)
     {
         await Suspension.RefuseNewerAsync(sessions.Past, _live, tables, cancellation);
-        await _live.ExecuteAsync($"SELECT {Mark.Call(tables.Select(Mark.Replaced))}", cancellation);
+        await _live.ExecuteAsync($"SELECT {Mark.Call(tables.Select(Mark.Replaced))}; {Receipts.OfRecovery(tables)}", cancellation);
         var suspension = await Suspension.ReadAsync(_live, tables, tables, cancellation);
         report.Notes.AddRange(suspension.Notes);
         _resume.AddRange(suspension.End);

@@ -1,0 +1,49 @@
+using Npgsql;
+using Redoubt.History.Changes;
+using Redoubt.History.Rows;
+using Redoubt.Postgres.Queries;
+
+namespace Redoubt.History.Scripts;
+
+/// <summary>
+/// A script cannot read the log's marks. So a transaction that brings deleted rows back also adds a row to <c>pg_shseclabel</c> that
+/// describes no object (docs/internals/history.md). No dump copies it, and it is no change of the schema.
+/// </summary>
+internal static class Receipts
+{
+    private const string Prefix = "redoubt undo ";
+    private const string All = "pg_catalog.pg_shseclabel WHERE objoid = 2 AND classoid = 0";
+
+    /// <summary>The statement for an undo that stands for these transactions.</summary>
+    public static string OfUndo(IReadOnlyCollection<ulong> xids) => Insert([Span(xids)]);
+
+    /// <summary>The statement for a recovery that replaces the rows of these tables.</summary>
+    public static string OfRecovery(IEnumerable<uint> tables) => Insert(tables.Select(Replaced));
+
+    /// <summary>The statement for an undo that takes back all rows of these undos.</summary>
+    public static string Withdraw(IEnumerable<ulong> undos) =>
+        $"DELETE FROM {All} AND provider = ANY ({Array(undos.Select(xid => $"{Prefix}{xid}"))})";
+
+    /// <summary>PL/pgSQL that fails if a later receipt may concern the rows which the transactions deleted from the tables.</summary>
+    public static async Task<string> GuardAsync(
+        NpgsqlConnection connection, IReadOnlyCollection<ulong> xids, IEnumerable<uint> tables, CancellationToken cancellation)
+    {
+        string find = $"SELECT provider FROM {All} AND CASE WHEN starts_with(provider, '{Prefix}')\n"
+            + $"      THEN label::nummultirange && {Ranges([Span(xids), .. tables.Select(Replaced)])} END";
+        var known = await connection.TextsAsync(find, cancellation);
+        return $"IF NOT ARRAY({find}) <@ {Array(known)} THEN\n"
+            + "    RAISE 'Nothing was changed, because these rows may be back already; undo --apply knows for certain.';\n  END IF";
+    }
+
+    private static string Insert(IEnumerable<string> ranges) =>
+        $"INSERT INTO pg_catalog.pg_shseclabel\n    VALUES (2, 0, pg_catalog.concat('{Prefix}', pg_catalog.pg_current_xact_id()), "
+        + $"{Ranges(ranges)})";
+
+    private static string Span(IReadOnlyCollection<ulong> xids) => $"[{xids.Min()},{xids.Max()}]";
+
+    private static string Replaced(uint table) => Span([Mark.Replaced(table)]);
+
+    private static string Ranges(IEnumerable<string> ranges) => $"'{{{string.Join(',', ranges)}}}'";
+
+    private static string Array(IEnumerable<string> texts) => $"ARRAY[{string.Join(", ", texts.Select(SqlText.Literal))}]::text[]";
+}
