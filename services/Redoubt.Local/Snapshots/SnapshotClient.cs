@@ -41,6 +41,10 @@ internal sealed class SnapshotClient(ClusterSpec spec, IEnumerable<(string Name,
     /// <summary>Snapshots in force, oldest first.</summary>
     public Task<IReadOnlyList<Snapshot>> ListAsync(CancellationToken cancellation) => AskAsync(_storage.ListSnapshotsAsync(_volume, cancellation));
 
+    /// <summary>Whether a user, a replica or another cluster would miss a snapshot of the volume.</summary>
+    public async Task<bool> HasAnyButTheArchivesAsync(CancellationToken cancellation) =>
+        (await ListAsync(cancellation)).Any(snapshot => snapshot.NeededBy != Protocol.ArchivePin.NeededBy);
+
     /// <summary>Deletes a snapshot.</summary>
     public Task<ListSnapshotsReply> DeleteAsync(string name, CancellationToken cancellation) => AskAsync(_storage.DeleteSnapshotAsync(_volume, name, cancellation));
 

@@ -21,7 +21,7 @@ internal sealed record SnapshotPin
     public const ulong Nowhere = 1;
 
     /// <summary>What <see cref="NeededBy"/> says of the pin from which a base backup is written.</summary>
-    public const string NeededByArchive = "the archive, until a base is written";
+    public const string NeededByArchive = Protocol.ArchivePin.NeededBy;
 
     /// <summary>UUID; the pins of all groups and copies that are one snapshot have the same.</summary>
     public required string Id { get; init; }

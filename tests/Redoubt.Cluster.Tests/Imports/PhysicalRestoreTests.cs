@@ -1,4 +1,5 @@
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Snapshots;
 
 namespace Redoubt.Cluster.Tests.Imports;
 
@@ -9,6 +10,26 @@ public sealed class PhysicalRestoreTests : IDisposable
     private readonly DirectoryInfo _archive = Directory.CreateTempSubdirectory("redoubt-archive-");
 
     public void Dispose() => _archive.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_users_snapshot_stops_the_import_and_that_of_an_unfinished_base_backup_does_not()
+    {
+        await using var rig = await PhysicalRig.StartAsync();
+        await rig.UpAsync();
+        await rig.SucceedAsync("snapshot", "create", "mine");
+        Assert.Contains("has snapshots", await rig.FailAsync("import", "start", "--physical", "--from", rig.Source.Uri()));
+        await rig.SucceedAsync("snapshot", "delete", "mine");
+
+        // Without an archive, nothing finishes that backup.
+        using (var client = await SnapshotClient.OpenAsync(rig.Paths, default))
+        {
+            await client.CreateAsync("archive-0", of: "", "the archive, until a base is written", default);
+            Assert.Single(await client.ListAsync(default));
+        }
+
+        await rig.ImportAsync();
+        await rig.CaughtUpAsync();
+    }
 
     [Fact]
     public async Task A_restore_in_place_refuses_a_time_before_the_cutover_and_takes_one_before_the_first_write()

@@ -40,7 +40,7 @@ internal static class PhysicalStart
         using var snapshots = await SnapshotClient.OpenAsync(paths, cancellation);
         string? obstacle = spec.RestoredFrom is not null ? "still copies pages from its restore source"
             : new StreamFolder(paths).Names() is [_, ..] ? "has change streams"
-            : spec.Kept is not null || await snapshots.ListAsync(cancellation) is [_, ..] ? "has snapshots"
+            : spec.Kept is not null || await snapshots.HasAnyButTheArchivesAsync(cancellation) ? "has snapshots"
             : null;
         if (obstacle is not null)
         {
