@@ -116,8 +116,7 @@ public sealed class TimeBudgetTests
         var suites = TestSuite.In(RepositoryLayout.Root).Select(suite => suite.ListAsync(TestContext.Current.CancellationToken));
         var tests = (await Task.WhenAll(suites)).SelectMany(suite => suite).ToList();
         var areas = new TestAreas(Lines(TestAreas.File));
-        Assert.Empty(tests.Where(test => test.Tier == TestTier.Full).Select(test => test.Class).Except(
-            tests.Select(test => test.Class).Where(name => areas.OfClass(name).Any())));
+        Assert.Empty(tests.Where(test => test.Tier == TestTier.Full && !areas.OfClass(test.Class).Any()).Select(test => test.Class));
         Assert.All(areas.TestTexts, text => Assert.Contains(tests, test => test.Class.Contains(text, StringComparison.Ordinal)));
         Assert.All(
             new CpuBudgets(Lines(CpuBudgets.File)).Names, name => Assert.Contains(tests, test => name == test.Name || name == test.Class));
