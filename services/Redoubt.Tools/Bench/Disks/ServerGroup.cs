@@ -9,6 +9,9 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
     private const string Root = "/sys/fs/cgroup";
     private const int RemovalAttempts = 100;
 
+    /// <summary>The kernel's default for <c>vm.dirty_ratio</c>.</summary>
+    private const int DirtyPercent = 20;
+
     private static readonly bool IsUnified = File.Exists($"{Root}/cgroup.controllers");
 
     private readonly string _folder =
@@ -30,6 +33,7 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
             if (memoryMiB is { } mib)
             {
                 File.WriteAllText($"{_folder}/{(IsUnified ? "memory.max" : "memory.limit_in_bytes")}", $"{mib}M");
+                LimitDirtyPages(isStrict: true, "max_bytes", ((long)mib << 20) * DirtyPercent / 100);
             }
 
             pids.ToList().ForEach(Enter);
@@ -58,6 +62,7 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
         }
 
         Throttle(DiskLimits.None);
+        LimitDirtyPages(isStrict: false, "max_ratio", 100);
         for (int attempt = 0; attempt < RemovalAttempts && File.ReadLines(Members).Any(); attempt++)
         {
             await Task.Delay(100);
@@ -78,6 +83,20 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
         catch (IOException) when (!Directory.Exists($"/proc/{pid}"))
         {
             // A backend has ended.
+        }
+    }
+
+    /// <summary>
+    /// Version 2 slows writers when a share of the group's memory is dirty. Version 1 lets all of it become dirty, and then any
+    /// allocation waits for the disk's whole queue. Since Linux 6.2, the device can have that limit instead.
+    /// </summary>
+    private void LimitDirtyPages(bool isStrict, string name, long value)
+    {
+        string folder = $"/sys/class/bdi/{device}";
+        if (!IsUnified && File.Exists($"{folder}/strict_limit"))
+        {
+            File.WriteAllText($"{folder}/{name}", $"{value}");
+            File.WriteAllText($"{folder}/strict_limit", isStrict ? "1" : "0");
         }
     }
 
