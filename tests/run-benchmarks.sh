@@ -54,7 +54,7 @@ cost-three         1150 cost --copies 3
 cost-shards        1200 cost $shards
 everyday            280 everyday --copies 3
 disks-eighth       1500 commit --copies 3 --disk-iops 375 --disk-mbps 16 --seconds 450
-disks-whole        2900 commit --copies 3 --disk-iops 3000 --disk-mbps 125 --seconds 900
+disks-whole        2600 commit --copies 3 --disk-iops 3000 --disk-mbps 125 --seconds 900
 disks-unlimited     800 commit --copies 3 --part sustained
 gateway-pool        345 gateway --part pool --seconds 2 --copies 1
 gateway-state        60 gateway --part state --seconds 3 --copies 1
